@@ -144,7 +144,7 @@ func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 	first.missed = f.missed + response.RemovedMessages
 	// A new stream does not know the last message of the broken one.
 	if f.group != "" && f.lastSequence > 0 && first.sequence > f.lastSequence {
-		first.missed = f.missed + first.sequence - f.lastSequence - 1
+		first.missed = max(first.missed, f.missed+first.sequence-f.lastSequence-1)
 	}
 	f.nextOffset, f.lastSequence, f.missed = last.offset+1, last.sequence, 0
 	// A node gives earlier messages too if the time is in the future, or if the node is old.

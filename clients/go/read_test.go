@@ -85,6 +85,18 @@ func TestAReadCountsRemovedMessagesOnBothSidesOfABreak(t *testing.T) {
 	expectLines(t, got, "13 13 3", "end")
 }
 
+func TestAReadTakesTheNodesCountAfterAGroupHasBegunAgain(t *testing.T) {
+	n := startNode(t)
+	got := lines(numbers(n).Read(t.Context(), ReadOptions{Group: "a"}))
+	_, call := next[*pb.FetchRequest](n)
+	call.responses <- oneRun(10, 1, "1")
+	again := oneRun(20, 6, "6")
+	again.RouteEpoch, again.RemovedMessages = 3, 5
+	call.responses <- again
+	call.end <- nil
+	expectLines(t, got, "1 1 0", "6 6 5", "end")
+}
+
 func TestAFollowerLeavesANodeThatFallsSilent(t *testing.T) {
 	var frozen atomic.Bool
 	freeze := func(

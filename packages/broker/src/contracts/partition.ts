@@ -128,7 +128,7 @@ export interface GroupStay {
 export interface StayStatus {
   /** True if the group has moved away or ended: nothing is added to this stay. */
   readonly isOver: boolean;
-  /** The stays before this one that got messages, the oldest first. */
+  /** The stays before this one, the oldest first. A stay without messages may be missing. */
   readonly earlier: readonly GroupStay[];
   /** Missing if the partition has no record of the stay, or its leader is of an earlier release. */
   readonly lastSequence?: number;

@@ -114,7 +114,8 @@ export class PartitionReader {
         // Retention has removed the start of the log. The read begins at the new start.
         const beginsAgain = isOutOfRange && beginsAtStored(this.#from) && this.#lastSequence === undefined;
         if (beginsAgain) this.#next = undefined;
-        // A new stream of a group passes over removed messages, so even the first one is repeated.
+        // For a group, progress in the broken stream is enough for a retry, because a new stream
+        // passes over removed messages.
         const reached = this.#read.partition === undefined ? this.#next : before;
         const patience =
           beginsAgain || (isOutOfRange && reached !== undefined && reached !== this.#read.from);

@@ -3,7 +3,7 @@
  * or the end it asked for. See group-fetch.ts for a group that is followed over partitions.
  */
 import { FETCH_RESPONSE_BYTES_DEFAULT } from '@seriatim/protocol';
-import type { RecordRange } from '../../contracts/partition.ts';
+import type { RecordRange, StayStatus } from '../../contracts/partition.ts';
 import { cutRange } from '../../partition-calls/read-range.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
@@ -69,6 +69,7 @@ export async function* fetchRecords(
       if (slices.over) await slices.next();
       const { highWatermark } = answer;
       const hasLeft = answer.stay?.isOver === true;
+      const firstRouteEpoch = firstRouteEpochOf(answer.stay, routeEpoch);
       // Once the end is fixed, later messages don't belong to this read.
       if (end === Number.POSITIVE_INFINITY) lastSequence = answer.stay?.lastSequence ?? lastSequence;
       if (first && untilEnd && !hasLeft) end = highWatermark;
@@ -80,12 +81,13 @@ export async function* fetchRecords(
       const responds = range.runLengths.length > 0 || skipsDeleted || pins;
       if (responds) {
         for (const part of group === '' ? withoutGaps(range) : [range])
-          yield partOf(group, place, highWatermark, part);
+          yield { ...partOf(group, place, highWatermark, part), firstRouteEpoch };
       }
       const stops = !responds && !hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset;
       if (lastSequence > 0 && (stops || offset >= Math.min(end, highWatermark))) {
         const stayEnd = { lastSequence, hasLeft };
-        yield { partition: place.partition, routeEpoch, baseOffset: offset, highWatermark, stayEnd };
+        const position = { partition: place.partition, routeEpoch, baseOffset: offset };
+        yield { ...position, highWatermark, stayEnd, firstRouteEpoch };
       }
       if (stops) return false;
       if (hasLeft && offset >= highWatermark) return true;
@@ -110,6 +112,12 @@ async function untilChanged(
   if (!isLeaving) return watch.changed();
   await pauseUnless(stream.context.clock, ROUTE_MILLISECONDS, stream.signal);
   return 0;
+}
+
+function firstRouteEpochOf(stay: StayStatus | null, routeEpoch: number): number | undefined {
+  // Without a record of the stay, the list of earlier stays is empty even if the group has moved.
+  if (stay?.lastSequence === undefined) return stay?.earlier[0]?.routeEpoch;
+  return stay.earlier[0]?.routeEpoch ?? routeEpoch;
 }
 
 function partOf(

@@ -21,8 +21,8 @@ export class GapCounter {
   /** Adds the number of messages that are missing before a part. The part must have messages. */
   withGap(part: FetchPart): FetchPart {
     const { runSequences = [], runLengths = [] } = part;
-    const removedMessages =
-      this.#previous === null ? 0 : missedBetween(this.#previous, runSequences[0] as number);
+    const previous = this.#sequenceBefore(part);
+    const removedMessages = previous === null ? 0 : missedBetween(previous, runSequences[0] as number);
     this.#previous = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
     this.#routeEpoch = part.routeEpoch;
     return { ...part, removedMessages };
@@ -30,14 +30,29 @@ export class GapCounter {
 
   /** Reports a stay's last messages if they are missing. No later message shows such a gap. */
   gapAtEnd({ stayEnd, ...part }: FetchPart): FetchPart[] {
-    if (stayEnd === undefined || this.#previous === null) return [];
+    const previous = this.#sequenceBefore(part);
+    if (stayEnd === undefined || previous === null) return [];
     const { lastSequence } = stayEnd;
     // The leader has looked at the stay before it read the range, so the read can be ahead.
-    const isAhead = part.routeEpoch === this.#routeEpoch && this.#previous > lastSequence;
-    if (isAhead || this.#previous === lastSequence) return [];
-    const removedMessages = missedBetween(this.#previous, lastSequence + 1);
+    const isAhead = part.routeEpoch === this.#routeEpoch && previous > lastSequence;
+    if (isAhead || previous === lastSequence) return [];
+    const removedMessages = missedBetween(previous, lastSequence + 1);
     this.#previous = lastSequence;
     this.#routeEpoch = part.routeEpoch;
     return [{ ...part, removedMessages, passedSequence: lastSequence }];
+  }
+
+  /** True if the group may have ended and begun again between the last sequence and this part. */
+  mayHaveBegunAgain({ firstRouteEpoch, routeEpoch }: FetchPart): boolean {
+    return this.#isBefore(firstRouteEpoch ?? routeEpoch);
+  }
+
+  /** The sequence from which to count. It is 0 if the group has ended and begun again. */
+  #sequenceBefore({ firstRouteEpoch }: FetchPart): number | null {
+    return this.#isBefore(firstRouteEpoch) ? 0 : this.#previous;
+  }
+
+  #isBefore(routeEpoch: number | undefined): boolean {
+    return routeEpoch !== undefined && this.#routeEpoch !== undefined && this.#routeEpoch < routeEpoch;
   }
 }

@@ -38,7 +38,7 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
     if (part.stayEnd !== undefined) {
       if (pendingEnd === null) yield* gaps.gapAtEnd(part);
     } else if (part.runLengths?.length) yield gaps.withGap(part);
-    else yield* positionAt(request, start, part, gaps.previous ?? 0);
+    else yield* positionAt(request, start, part, gaps);
   }
   // A read to the end can stop in a stay that the group is leaving.
   if (pendingEnd !== null && !signal.aborted) yield* gaps.gapAtEnd(pendingEnd);
@@ -63,10 +63,13 @@ function positionAt(
   { from }: FetchRequest,
   start: GroupStart,
   part: FetchPart,
-  passedSequence: number,
+  gaps: GapCounter,
 ): FetchPart[] {
+  const passedSequence = gaps.previous ?? 0;
   // The reader keeps the beginning as its position, so that a new stream counts from there too.
   if (start === AT_FIRST && passedSequence === 0) return [];
+  // The reader keeps its old position, so that a new stream also sees the group begin again.
+  if (gaps.mayHaveBegunAgain(part)) return [];
   // A sequence from a broken stream or an earlier stay can be from before the group began again.
   const isOfThisStay = from !== FETCH_FROM_OFFSET && part.routeEpoch === start.place?.routeEpoch;
   return [isOfThisStay ? { ...part, passedSequence } : part];

@@ -117,6 +117,7 @@ class Node {
 /** A client's part: collects messages, and goes on after a broken stream. */
 class GroupReader {
   readonly seen: string[] = [];
+  removed = 0;
   reading: Promise<void> = Promise.resolve();
   readonly #node: Node;
   #request: FetchRequest;
@@ -150,6 +151,7 @@ class GroupReader {
     const stream = { context, followers: new Followers(context), request: this.#request, signal };
     for await (const answer of serveFetch({ ...stream, responseBytesMax: () => 1_000 })) {
       const { bytes, messageStarts, messageEnds, ...response } = decodeFetchResponse(answer);
+      this.removed += response.removedMessages;
       messageStarts.forEach(
         (start, at) => void this.seen.push(bytes.toString('utf8', start, messageEnds[at])),
       );
@@ -303,48 +305,49 @@ describe('Fetch that follows a group', () => {
       node.catchUp();
       for (let turns = 0; turns < 40; turns++) await topic.pass(25);
       expect(reader.seen).toEqual(sent);
+      expect(reader.removed).toBe(0);
     });
     await fc.assert(property, { numRuns: RUNS });
   });
 });
 
-describe("Fetch reports a group's removed last messages", () => {
-  /** Message 1 is in partition 1, and the messages 2 and 3 are in partition 0. */
-  async function setUp() {
-    const topic = await MovingTopic.create(PARTITIONS);
-    const node = new Node(topic);
-    await topic.move('a', 1);
-    await topic.send('a', [':1']);
-    await topic.move('a', 0);
-    await topic.send('a', [':2', ':3']);
-    node.catchUp();
-    const empty = async (number: number) => {
-      const { shard, partition } = topic.at(number);
-      const cut = { timestamp: 1, lowWatermark: partition.highWatermark, firstIndex: shard.committed };
-      shard.propose(encodeRemoveBefore(cut), () => {});
-      await topic.turn();
+/** Message 1 is in partition 1, and the messages 2 and 3 are in partition 0. */
+async function setUp() {
+  const topic = await MovingTopic.create(PARTITIONS);
+  const node = new Node(topic);
+  await topic.move('a', 1);
+  await topic.send('a', [':1']);
+  await topic.move('a', 0);
+  await topic.send('a', [':2', ':3']);
+  node.catchUp();
+  const empty = async (number: number) => {
+    const { shard, partition } = topic.at(number);
+    const cut = { timestamp: 1, lowWatermark: partition.highWatermark, firstIndex: shard.committed };
+    shard.propose(encodeRemoveBefore(cut), () => {});
+    await topic.turn();
+  };
+  /** The stream reads only while the test takes responses. */
+  const open = (given: Partial<FetchRequest>) => {
+    const context = node.ports;
+    const stream = { context, followers: new Followers(context), signal: new AbortController().signal };
+    const answers = serveFetch({ ...stream, request: { ...FIRST, ...given }, responseBytesMax: () => 1 });
+    return async (count = Number.POSITIVE_INFINITY) => {
+      const taken: (number | string)[] = [];
+      while (taken.length < count) {
+        const { value } = await node.until(answers.next());
+        if (value === undefined) break;
+        const { runSequences, removedMessages, passedSequence } = decodeFetchResponse(value);
+        const [first] = runSequences;
+        const where = first === undefined ? `up to ${passedSequence}` : `before ${first}`;
+        taken.push(removedMessages > 0 ? `${removedMessages} ${where}` : (first ?? 'empty'));
+      }
+      return taken;
     };
-    /** The stream reads only while the test takes responses. */
-    const open = (given: Partial<FetchRequest>) => {
-      const context = node.ports;
-      const stream = { context, followers: new Followers(context), signal: new AbortController().signal };
-      const answers = serveFetch({ ...stream, request: { ...FIRST, ...given }, responseBytesMax: () => 1 });
-      return async (count = Number.POSITIVE_INFINITY) => {
-        const taken: (number | string)[] = [];
-        while (taken.length < count) {
-          const { value } = await node.until(answers.next());
-          if (value === undefined) break;
-          const { runSequences, removedMessages, passedSequence } = decodeFetchResponse(value);
-          taken.push(
-            removedMessages > 0 ? `${removedMessages} up to ${passedSequence}` : (runSequences[0] ?? 'empty'),
-          );
-        }
-        return taken;
-      };
-    };
-    return { topic, empty, open };
-  }
+  };
+  return { topic, node, empty, open };
+}
 
+describe("Fetch reports a group's removed last messages", () => {
   it.each([false, true])('if an earlier stay keeps its own (during a move: %s)', async (moves) => {
     const { topic, empty, open } = await setUp();
     await empty(0);
@@ -398,5 +401,48 @@ describe("Fetch reports a group's removed last messages", () => {
     const { empty, open } = await setUp();
     for (const partition of [0, 1]) await empty(partition);
     expect(await open({})(2)).toEqual(['empty', '3 up to 3']);
+  });
+});
+
+describe('Fetch counts removed messages from 1 after the group has begun again', () => {
+  /** A reader has got 3 messages. The group ends, and its first `count` new messages are removed. */
+  async function beginAgain(count: number) {
+    const { topic, node, empty, open } = await setUp();
+    const take = open({});
+    expect(await take(4)).toEqual(['empty', 1, 2, 3]);
+    const position = { from: FETCH_FROM_OFFSET, offset: 2, routeEpoch: topic.route('a').epoch };
+    const last = topic.at(0);
+    const { settings } = last;
+    last.settings = { ...settings, groupTtlMs: 1_000, cleanupIntervalMs: 1_000 };
+    for (const partition of [0, 1]) await empty(partition);
+    for (let turns = 0; turns < 5; turns++) await topic.pass(5_000);
+    expect(last.removedRoutes).toHaveLength(1);
+    last.settings = settings;
+    topic.routes.delete('a');
+    expect(receipt(await topic.send('a', Array(count).fill(':new'))).firstSequence).toEqual([1]);
+    await empty(topic.route('a').partition);
+    node.catchUp();
+    return { topic, node, take, open, position };
+  }
+
+  it.each([2, 3, 5])('if %i are removed, and no message follows', async (count) => {
+    const { topic, take } = await beginAgain(count);
+    // No empty response comes first: a new stream from its position would not see the beginning.
+    expect(await take(1)).toEqual([`${count} up to ${count}`]);
+    await topic.send('a', [':next']);
+    expect(await take(1)).toEqual([count + 1]);
+  });
+
+  it.each([false, true])('before the next message (after a move: %s)', async (moves) => {
+    const { topic, node, take } = await beginAgain(5);
+    if (moves) await topic.move('a', (topic.route('a').partition + 1) % PARTITIONS);
+    await topic.send('a', [':6']);
+    node.catchUp();
+    expect(await take(1)).toEqual(['5 before 6']);
+  });
+
+  it.each([0, 3])('in a new stream with afterSequence %i', async (afterSequence) => {
+    const { open, position } = await beginAgain(5);
+    expect(await open({ ...position, afterSequence, untilEnd: true })()).toEqual(['5 up to 5']);
   });
 });
