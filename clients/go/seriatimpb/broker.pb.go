@@ -3964,7 +3964,8 @@ type FetchResponse struct {
 	GroupRouteEpoch uint64 `protobuf:"varint,11,opt,name=group_route_epoch,json=groupRouteEpoch,proto3" json:"group_route_epoch,omitempty"`
 	// Only with `follow_group`: how many messages of the group the stream has left out just before
 	// this response, because they are not stored any more. After a start at an offset, at a time or
-	// at the end, the stream counts from its first message on, or from `after_sequence`.
+	// at the end, the stream counts from its first message on, or from `after_sequence`. If the group
+	// ends and begins again, the stream counts from the new sequence 1.
 	RemovedMessages uint64 `protobuf:"varint,12,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
 	// Only with `follow_group`, in a response without messages: a read after this sequence and
 	// `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.

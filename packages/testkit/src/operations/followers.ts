@@ -101,9 +101,9 @@ class Follower {
     scene.world.note(`followed ${nameOf(stored)}`);
     if (place < (previous ? next : this.#first)) fail('comes again, or from before the start');
     if (missed !== undefined) fail(`comes without ${nameOf(missed)}`);
-    // Nobody can count the messages of a group that has ended.
-    const isOneLife = [...skipped, stored].every((one) => one.sequence > 1);
-    if (previous && isOneLife && skipped.length !== this.#removed)
+    // Nobody can count the messages from before a group's end.
+    const countable = Math.min(skipped.length, sequence - 1);
+    if (previous && (this.#removed < countable || this.#removed > skipped.length))
       fail(`follows ${skipped.length} removed messages, but ${this.#removed} were reported`);
     scene.count('followed');
     scene.count('followedAfterSleep', Number(previous?.sleptAfter === true));

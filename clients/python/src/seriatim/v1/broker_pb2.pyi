@@ -1853,7 +1853,8 @@ class FetchResponse(google.protobuf.message.Message):
     removed_messages: builtins.int
     """Only with `follow_group`: how many messages of the group the stream has left out just before
     this response, because they are not stored any more. After a start at an offset, at a time or
-    at the end, the stream counts from its first message on, or from `after_sequence`.
+    at the end, the stream counts from its first message on, or from `after_sequence`. If the group
+    ends and begins again, the stream counts from the new sequence 1.
     """
     passed_sequence: builtins.int
     """Only with `follow_group`, in a response without messages: a read after this sequence and

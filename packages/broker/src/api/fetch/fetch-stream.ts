@@ -36,7 +36,7 @@ export interface FetchPart
    * Only a read with a route epoch gets such a part, and sends it only to report removed messages.
    */
   readonly stayEnd?: { readonly lastSequence: number; readonly hasLeft: boolean };
-  /** The route epoch in which the group's present sequences began, if known. It is not sent. */
+  /** The route epoch of the group's first stay since it last began, if known. It is not sent. */
   readonly firstRouteEpoch?: number | undefined;
 }
 

@@ -44,15 +44,15 @@ export class GapCounter {
 
   /** True if the group may have ended and begun again between the last sequence and this part. */
   mayHaveBegunAgain({ firstRouteEpoch, routeEpoch }: FetchPart): boolean {
-    return this.#isBefore(firstRouteEpoch ?? routeEpoch);
+    return this.#isLaterStay(firstRouteEpoch ?? routeEpoch);
   }
 
   /** The sequence from which to count. It is 0 if the group has ended and begun again. */
   #sequenceBefore({ firstRouteEpoch }: FetchPart): number | null {
-    return this.#isBefore(firstRouteEpoch) ? 0 : this.#previous;
+    return this.#isLaterStay(firstRouteEpoch) ? 0 : this.#previous;
   }
 
-  #isBefore(routeEpoch: number | undefined): boolean {
+  #isLaterStay(routeEpoch: number | undefined): boolean {
     return routeEpoch !== undefined && this.#routeEpoch !== undefined && this.#routeEpoch < routeEpoch;
   }
 }

@@ -70,7 +70,7 @@ function positionAt(
   if (start === AT_FIRST && passedSequence === 0) return [];
   // The reader keeps its old position, so that a new stream also sees the group begin again.
   if (gaps.mayHaveBegunAgain(part)) return [];
-  // A sequence from a broken stream or an earlier stay can be from before the group began again.
+  // Only a start that has searched this stay is sure that the sequence belongs to it.
   const isOfThisStay = from !== FETCH_FROM_OFFSET && part.routeEpoch === start.place?.routeEpoch;
   return [isOfThisStay ? { ...part, passedSequence } : part];
 }

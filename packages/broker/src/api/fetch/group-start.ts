@@ -42,7 +42,10 @@ interface Search {
   readonly before: Message | null;
 }
 
-/** Null: the stream's signal aborted. Throws OFFSET_OUT_OF_RANGE for a position beyond the last. */
+/**
+ * Null: the read waits for the group's first message, or the stream's signal aborted. Throws
+ * OFFSET_OUT_OF_RANGE for a position beyond the last.
+ */
 export async function findStart(stream: FetchStream, present: GroupStay): Promise<GroupStart | null> {
   const { request } = stream;
   const stays = await staysUpTo(stream, present);
@@ -54,6 +57,7 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
   }
   const last = await lastSequenceOf(stream, stays);
   const previous = sequenceBefore(request, stays, last);
+  if (previous === 0 && !last) return null;
   const { place, isFound } = await searchStays(stream, stays, ({ sequence }) => sequence > previous);
   if (isFound || last === null) return { place, previous, removed: 0 };
   return { place, previous: last, removed: missedBetween(previous, last + 1) };

@@ -4,13 +4,14 @@ import type { NodeId } from '@seriatim/multiraft';
 import {
   DEFAULT_LIMITS,
   decodeFetchResponse,
+  FETCH_FROM_AFTER_SEQUENCE,
   FETCH_FROM_EARLIEST,
   FETCH_FROM_LATEST,
   FETCH_FROM_OFFSET,
   type FetchRequest,
 } from '@seriatim/protocol';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { ApiContext } from '../../../src/api/context.ts';
 import { Followers } from '../../../src/api/fetch/followers.ts';
 import { serveFetch } from '../../../src/api/fetch/serve-fetch.ts';
@@ -18,8 +19,11 @@ import { Fitness } from '../../../src/contracts/fitness.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
 import { readRange } from '../../../src/partition-calls/read-range.ts';
+import { FIND_GROUPS } from '../../../src/partition-calls/sleeping-groups.ts';
 import { MovingTopic } from '../../partition/leader/moves/moving-topic.ts';
 import { receipt } from '../../partition/setup.ts';
+
+type Handler = Parameters<ApiContext['calls']['handle']>[1];
 
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 150);
 const PARTITIONS = 3;
@@ -53,7 +57,7 @@ class Node {
       replicas: [],
     }));
     const route = () => this.#routes.get('a') ?? { partition: 0, epoch: 0 };
-    let answer: Parameters<ApiContext['calls']['handle']>[1] = async () => [];
+    const handlers = new Map<number, Handler>();
     this.ports = {
       node: 1 as NodeId,
       clock: topic.at(0).clock,
@@ -77,15 +81,14 @@ class Node {
       },
       partitions: { get: (shard: number) => topic.at(shard).partition },
       calls: {
-        handle: (_kind: number, handler: typeof answer) => {
-          answer = handler;
-        },
-        call: async (_to: NodeId, _kind: number, parts: readonly Uint8Array[], deadline: number) =>
-          Buffer.concat(await answer(1 as NodeId, Buffer.concat(parts), deadline)),
+        handle: (kind: number, handler: Handler) => void handlers.set(kind, handler),
+        call: async (_to: NodeId, kind: number, parts: readonly Uint8Array[], deadline: number) =>
+          Buffer.concat(await (handlers.get(kind) as Handler)(1 as NodeId, Buffer.concat(parts), deadline)),
       },
     } as unknown as ApiContext;
     const other = { ...this.ports, node: 2 as NodeId };
     serveLeader(other, readRange());
+    serveLeader(other, FIND_GROUPS);
   }
 
   catchUp(): void {
@@ -135,9 +138,10 @@ class GroupReader {
     expect(this.seen).toHaveLength(count);
   }
 
-  async break(): Promise<void> {
+  async break(meanwhile?: () => Promise<void>): Promise<void> {
     this.#stop.abort();
     await this.#node.until(this.reading);
+    await meanwhile?.();
     this.#open();
   }
 
@@ -405,8 +409,8 @@ describe("Fetch reports a group's removed last messages", () => {
 });
 
 describe('Fetch counts removed messages from 1 after the group has begun again', () => {
-  /** A reader has got 3 messages. The group ends, and its first `count` new messages are removed. */
-  async function beginAgain(count: number) {
+  /** A reader has got 3 messages, and the group ends. */
+  async function endGroup() {
     const { topic, node, empty, open } = await setUp();
     const take = open({});
     expect(await take(4)).toEqual(['empty', 1, 2, 3]);
@@ -419,6 +423,12 @@ describe('Fetch counts removed messages from 1 after the group has begun again',
     expect(last.removedRoutes).toHaveLength(1);
     last.settings = settings;
     topic.routes.delete('a');
+    return { topic, node, empty, take, open, position };
+  }
+
+  /** The group ends and begins again, and its first `count` new messages are removed. */
+  async function beginAgain(count: number) {
+    const { topic, node, empty, take, open, position } = await endGroup();
     expect(receipt(await topic.send('a', Array(count).fill(':new'))).firstSequence).toEqual([1]);
     await empty(topic.route('a').partition);
     node.catchUp();
@@ -439,6 +449,32 @@ describe('Fetch counts removed messages from 1 after the group has begun again',
     await topic.send('a', [':6']);
     node.catchUp();
     expect(await take(1)).toEqual(['5 before 6']);
+  });
+
+  it.each([FETCH_FROM_OFFSET, FETCH_FROM_AFTER_SEQUENCE])(
+    'if a stream from start %i breaks before the first message',
+    async (from) => {
+      const { topic, node, empty, position } = await endGroup();
+      const { partition } = topic.route('a');
+      node.catchUp();
+      const reader = new GroupReader(node, { ...FIRST, ...position, from, afterSequence: 3 });
+      for (let turns = 0; turns < 40; turns++) await topic.pass(25);
+      await reader.break(async () => {
+        await topic.send('a', Array(5).fill(':new'));
+        await empty(partition);
+        await topic.send('a', [':6']);
+      });
+      await reader.untilSeen(1);
+      expect(reader.removed).toBe(5);
+    },
+  );
+
+  it('but not after a move, if the leader has no record of the stay yet', async () => {
+    const { topic, open } = await setUp();
+    const take = open({ untilEnd: true });
+    expect(await take(1)).toEqual([1]);
+    vi.spyOn(topic.at(0).partition, 'stay').mockResolvedValue({ isOver: false, earlier: [] });
+    expect(await take()).toEqual([2, 3]);
   });
 
   it.each([0, 3])('in a new stream with afterSequence %i', async (afterSequence) => {
