@@ -104,11 +104,12 @@ class Follower {
     // Nobody can count the messages from before a group's end.
     const countable = Math.min(skipped.length, sequence - 1);
     if (previous && (this.#removed < countable || this.#removed > skipped.length))
-      fail(`follows ${skipped.length} removed messages, but ${this.#removed} were reported`);
+      fail(`follows ${countable} to ${skipped.length} removed messages, but ${this.#removed} were reported`);
     scene.count('followed');
     scene.count('followedAfterSleep', Number(previous?.sleptAfter === true));
     scene.count('followedAfterMove', Number(previous !== undefined && previous.partition !== partition));
     scene.count('followedAfterRemoval', Number(this.#removed > 0));
+    scene.count('followedAfterEnd', Number(previous !== undefined && skipped.length >= sequence - 1));
     this.#previous = { message, stored };
     this.#removed = 0;
   }

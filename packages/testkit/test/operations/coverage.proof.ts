@@ -26,6 +26,7 @@ test.each([
   ['transferAsleep,replaceNodeAsleep', 'nodesWipedAsleep,nodesReplacedAsleep'],
   ['follow,send,send,idle,move,kill', 'followedAfterSleep,followedAfterMove'],
   ['follow,send,send,retentionBySize,powerCut', 'followedAfterRemoval'],
+  ['follow,send,send,idle,retentionByAge,move', 'followedAfterEnd'],
   [
     'deleteUser,sendToUser,resetUsers,backup,wipeNode',
     'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored,nodesWiped',

@@ -58,17 +58,22 @@ export function readLed(
   return untilLed<ReadAnswer | null>(context, partition, ask, signal);
 }
 
-/** The stays of the group up to `present`, oldest first. Null: the stream's signal aborted. */
-export async function staysUpTo(stream: FetchStream, present: GroupStay): Promise<GroupStay[] | null> {
-  const answer = await readLed(stream, partitionOf(stream, present.partition), {
+/** Asks the leader for the status of a stay. Null: the stream's signal aborted. */
+export function askAboutStay(stream: FetchStream, stay: GroupStay): Promise<ReadAnswer | null> {
+  return readLed(stream, partitionOf(stream, stay.partition), {
     from: 'latest',
     offset: 0,
     bytesMax: 1,
-    routeEpoch: present.routeEpoch,
+    routeEpoch: stay.routeEpoch,
     waitMilliseconds: 0,
     // A new leader may not know yet that the group has arrived.
     confirm: true,
   });
+}
+
+/** The stays of the group up to `present`, oldest first. Null: the stream's signal aborted. */
+export async function staysUpTo(stream: FetchStream, present: GroupStay): Promise<GroupStay[] | null> {
+  const answer = await askAboutStay(stream, present);
   if (answer === null) return null;
   const stays = [...(answer.stay?.earlier ?? []), present];
   return stays.map(({ partition, routeEpoch }) => ({ partition, routeEpoch }));

@@ -115,8 +115,8 @@ async function untilChanged(
 }
 
 function firstRouteEpochOf(stay: StayStatus | null, routeEpoch: number): number | undefined {
-  // An empty list proves nothing without a record of the stay. Only `lastSequence` shows that the
-  // record exists, and a leader of an earlier release never sends it.
+  // Without a record of the stay, the list of earlier stays is empty even if the group has moved.
+  // Only `lastSequence` shows that the record exists. A leader of an earlier release omits it.
   if (stay?.lastSequence === undefined) return stay?.earlier[0]?.routeEpoch;
   return stay.earlier[0]?.routeEpoch ?? routeEpoch;
 }

@@ -65,14 +65,14 @@ function positionAt(
   part: FetchPart,
   gaps: GapCounter,
 ): FetchPart[] {
-  const passedSequence = gaps.previous ?? 0;
   // The reader keeps the beginning as its position, so that a new stream counts from there too.
-  if (start === AT_FIRST && passedSequence === 0) return [];
+  // `{}` stands for the beginning. For AT_FIRST, the stream has sent it already.
+  if (gaps.previous === 0) return start === AT_FIRST ? [] : [{}];
   // The reader keeps its old position, so that a new stream also sees the group begin again.
   if (gaps.mayHaveBegunAgain(part)) return [];
-  // Only a start that has searched this stay is sure that the sequence belongs to it.
+  // Send the sequence only if `findStart` has checked it against this stay.
   const isOfThisStay = from !== FETCH_FROM_OFFSET && part.routeEpoch === start.place?.routeEpoch;
-  return [isOfThisStay ? { ...part, passedSequence } : part];
+  return [isOfThisStay ? { ...part, passedSequence: gaps.previous ?? 0 } : part];
 }
 
 /** The response that reports the removed messages of a start, if it has any. */

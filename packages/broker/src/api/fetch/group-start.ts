@@ -12,7 +12,14 @@ import {
 import type { GroupStay } from '../../contracts/partition.ts';
 import { askLeader } from '../../partition-calls/leader-call.ts';
 import { FIND_GROUPS, LOOK_UP_MILLISECONDS } from '../../partition-calls/sleeping-groups.ts';
-import { type FetchPlace, type FetchStream, partitionOf, readLed, staysUpTo } from './fetch-stream.ts';
+import {
+  askAboutStay,
+  type FetchPlace,
+  type FetchStream,
+  partitionOf,
+  readLed,
+  staysUpTo,
+} from './fetch-stream.ts';
 import { untilLed } from './until-led.ts';
 
 /** Where the read of a group begins. */
@@ -42,10 +49,7 @@ interface Search {
   readonly before: Message | null;
 }
 
-/**
- * Null: the read waits for the group's first message, or the stream's signal aborted. Throws
- * OFFSET_OUT_OF_RANGE for a position beyond the last.
- */
+/** Null: the stream's signal aborted. Throws OFFSET_OUT_OF_RANGE for a position beyond the last. */
 export async function findStart(stream: FetchStream, present: GroupStay): Promise<GroupStart | null> {
   const { request } = stream;
   const stays = await staysUpTo(stream, present);
@@ -57,7 +61,6 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
   }
   const last = await lastSequenceOf(stream, stays);
   const previous = sequenceBefore(request, stays, last);
-  if (previous === 0 && !last) return null;
   const { place, isFound } = await searchStays(stream, stays, ({ sequence }) => sequence > previous);
   if (isFound || last === null) return { place, previous, removed: 0 };
   return { place, previous: last, removed: missedBetween(previous, last + 1) };
@@ -95,6 +98,9 @@ async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]):
   const status = found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch);
   if (status !== undefined) return status.lastSequence;
   // The group is being moved, or has had no message yet.
+  const recorded = (await askAboutStay(stream, present))?.stay?.lastSequence;
+  if (recorded !== undefined) return recorded;
+  // The stay has no record, or its leader is of an earlier release.
   for (const stay of stays.toReversed()) {
     const { before } = await searchStay(stream, stay, () => false);
     if (before !== null) return before.sequence;

@@ -6,6 +6,7 @@ import {
   decodeFetchResponse,
   FETCH_FROM_AFTER_SEQUENCE,
   FETCH_FROM_EARLIEST,
+  FETCH_FROM_LAST_MESSAGES,
   FETCH_FROM_LATEST,
   FETCH_FROM_OFFSET,
   type FetchRequest,
@@ -359,6 +360,16 @@ describe("Fetch reports a group's removed last messages", () => {
     expect(await open({ untilEnd: true })()).toEqual([1, '2 up to 3']);
   });
 
+  it.each([
+    { from: FETCH_FROM_LAST_MESSAGES, lastMessages: 1 },
+    { from: FETCH_FROM_AFTER_SEQUENCE, afterSequence: 2 },
+  ] as const)('only from the start %o on, during a move', async (start) => {
+    const { topic, empty, open } = await setUp();
+    await empty(0);
+    await topic.move('a', 2, 'seal');
+    expect(await open({ ...start, untilEnd: true })()).toEqual(['1 up to 3']);
+  });
+
   it('if another node leads the last stay', async () => {
     const { topic, empty, open } = await setUp();
     await topic.move('a', 2);
@@ -451,23 +462,25 @@ describe('Fetch counts removed messages from 1 after the group has begun again',
     expect(await take(1)).toEqual(['5 before 6']);
   });
 
-  it.each([FETCH_FROM_OFFSET, FETCH_FROM_AFTER_SEQUENCE])(
-    'if a stream from start %i breaks before the first message',
-    async (from) => {
-      const { topic, node, empty, position } = await endGroup();
-      const { partition } = topic.route('a');
-      node.catchUp();
-      const reader = new GroupReader(node, { ...FIRST, ...position, from, afterSequence: 3 });
-      for (let turns = 0; turns < 40; turns++) await topic.pass(25);
-      await reader.break(async () => {
-        await topic.send('a', Array(5).fill(':new'));
-        await empty(partition);
-        await topic.send('a', [':6']);
-      });
-      await reader.untilSeen(1);
-      expect(reader.removed).toBe(5);
-    },
-  );
+  it.each([
+    ['an offset', FETCH_FROM_OFFSET],
+    ['a sequence', FETCH_FROM_AFTER_SEQUENCE],
+    ['the last messages', FETCH_FROM_LAST_MESSAGES],
+  ] as const)('if a stream from %s breaks before the first message', async (_name, from) => {
+    const { topic, node, empty, position } = await endGroup();
+    // This gives the group a new route, but no message.
+    const { partition } = topic.route('a');
+    node.catchUp();
+    const reader = new GroupReader(node, { ...FIRST, ...position, from, afterSequence: 3 });
+    for (let turns = 0; turns < 40; turns++) await topic.pass(25);
+    await reader.break(async () => {
+      await topic.send('a', Array(5).fill(':new'));
+      await empty(partition);
+      await topic.send('a', [':6']);
+    });
+    await reader.untilSeen(1);
+    expect(reader.removed).toBe(5);
+  });
 
   it('but not after a move, if the leader has no record of the stay yet', async () => {
     const { topic, open } = await setUp();
