@@ -11,15 +11,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import {
-  HANDLER_TIMERS_LEVEL,
-  IDS_LEVEL,
-  LASTING_SLEEP_LEVEL,
-  SAFEGUARDS_LEVEL,
-  SLEEP_LEVEL,
-  STUCK_SENDS_LEVEL,
-  TIMERS_LEVEL,
-} from '../meta/model.ts';
+import { STUCK_SENDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import {
   awaitedRoute,
   defaultPartitionConfig,
@@ -35,6 +27,7 @@ import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
+import { levelSwitches } from './level-switches.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
@@ -168,8 +161,7 @@ export class NodePartitions implements LocalPartitions {
       clockTrusted,
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
-      keepsHandlerTimers: () => state.featureLevel >= HANDLER_TIMERS_LEVEL,
-      knowsIds: () => state.featureLevel >= IDS_LEVEL,
+      ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       timerPace: this.#timerPace,
       diskHasRoom: () => space.hasRoom(shard),
@@ -183,7 +175,6 @@ export class NodePartitions implements LocalPartitions {
       watchTerm: this.#context.watchTerm,
       sessionSilence: services.sessionSilence,
       forwardedPosition: (...question) => this.#forwardedPosition(services, ...question),
-      canCarrySends: () => state.featureLevel >= STUCK_SENDS_LEVEL,
       catchUp,
       source: disk.sourceOf(shard),
       config: this.#config,
@@ -195,8 +186,6 @@ export class NodePartitions implements LocalPartitions {
       partitionOf: (group) => services.partitionOf(wanted.topic.id, group),
       partitionCount: () => state.loads(wanted.topic.id).length,
       ledCount: () => this.#ledCount(wanted.topic.id),
-      canSleep: () => state.featureLevel >= SLEEP_LEVEL,
-      canSleepLasting: () => state.featureLevel >= LASTING_SLEEP_LEVEL,
       indexStore: this.#indexStore,
       nameFilters: this.#nameFilters,
       askOtherReplicas: (names, applied) => services.askOtherReplicas(shard, names, applied),
@@ -205,7 +194,6 @@ export class NodePartitions implements LocalPartitions {
         count: () => state.loads(wanted.topic.id)[partition] ?? 0,
         list: () => state.routes(wanted.topic.id),
       },
-      hasSafeguards: () => state.featureLevel >= SAFEGUARDS_LEVEL,
       routeCount: () => state.routeCount(wanted.topic.id),
       movesOf: (partition) => this.#movesOf(services, wanted.topic.id, partition),
       onCleanup: (milliseconds) => {

@@ -26,6 +26,7 @@ import { RUN_STORED } from '../../src/contracts/cluster.ts';
 import { Fitness } from '../../src/contracts/fitness.ts';
 import type { Partition, RecordRange } from '../../src/contracts/partition.ts';
 import type { SubscriptionDefinitions } from '../../src/contracts/subscription.ts';
+import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 import type { MetaState } from '../../src/meta/state.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { FakeDefinitions } from '../partition/fake-definitions.ts';
@@ -377,6 +378,11 @@ export class FakeCluster {
     };
   }
 
+  /** For a test of an earlier level than the newest. */
+  setLevel(featureLevel: number): void {
+    Object.assign(this.client.context.state, { featureLevel });
+  }
+
   /** The part of the meta state that describes nodes, topics, routes and subscriptions. */
   #state(): MetaView & Pick<SubscriptionDefinitions, 'subscriptions' | 'subscription' | 'subscriptionById'> {
     return {
@@ -385,7 +391,7 @@ export class FakeCluster {
       subscriptionById: (id) => this.definitions.subscriptionById(id),
       clusterId: 'test',
       appliedIndex: 1,
-      featureLevel: 2,
+      featureLevel: FEATURE_LEVEL,
       producersEnd: 1_000,
       nodes: () => [1, 2].map((id) => this.#node(id)),
       node: (id) => this.#node(id),

@@ -11,6 +11,7 @@ import type { LeaderDirectory, PeerCalls } from '../../src/contracts/cluster.ts'
 import { encodeCommand } from '../../src/meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../../src/meta/execute.ts';
 import { wantedMembers } from '../../src/meta/membership.ts';
+import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 import { MetaState } from '../../src/meta/state.ts';
 
 /** Leaders as the test says. */
@@ -209,7 +210,7 @@ export class FakeMetaShard {
 }
 
 /** Registers nodes 1 to n. */
-export function registerNodes(meta: FakeMetaShard, nodes: number, featureLevel = 1): void {
+export function registerNodes(meta: FakeMetaShard, nodes: number, featureLevel = FEATURE_LEVEL): void {
   meta.apply({ type: 'form', clusterId: 'c', nodes: ids(nodes) });
   for (const id of ids(nodes)) {
     meta.apply({

@@ -7,7 +7,7 @@ import { MetaTables } from '../../src/meta/meta-tables.ts';
 import { RouteTable } from '../../src/meta/route-table.ts';
 import { finish } from './fakes.ts';
 
-// test/releases opens a whole cluster of that release. These cases do not show in its answers.
+// test/always/releases opens a whole cluster of that release. These cases do not show in its answers.
 
 test('a block of producer ids that the first release reserved is not given out again', () => {
   const tables = new MetaTables();

@@ -3,6 +3,8 @@ import { MemoryIndexStore } from '@seriatim/storage';
 import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
+import { FEATURE_LEVEL } from '../../src/meta/model.ts';
+import { levelSwitches } from '../../src/node/level-switches.ts';
 import { NameFilters, type PartitionOptions } from '../../src/partition/index.ts';
 import {
   defaultSubscriptionLimits,
@@ -32,7 +34,6 @@ export interface Setup {
   /** Not null: removing routes fails with it. */
   routesFail: Error | null;
   clockTrusted: boolean;
-  hasSafeguards: boolean;
   diskHasRoom: boolean;
   /** False: the node can't confirm that its settings and definitions are current. */
   isCurrent: boolean;
@@ -48,9 +49,6 @@ export const ALONE = {
   partitionOf: async () => -1,
   partitionCount: () => 1,
   ledCount: () => 1,
-  canSleep: () => false,
-  canSleepLasting: () => false,
-  knowsIds: () => true,
   get indexStore() {
     return new MemoryIndexStore();
   },
@@ -66,15 +64,16 @@ export const ALONE = {
   holdsTimers: () => false,
   timerPace: { sliceTimers: 128, fired: () => 0 },
   diskHasReserve: () => true,
-  canCarrySends: () => true,
 } satisfies Partial<PartitionOptions>;
+
+type Surroundings = Partial<Pick<PartitionOptions, keyof typeof ALONE> & { featureLevel: () => number }>;
 
 /** A partition on a shard that a test drives by hand. */
 export async function setUp(
   config: Partial<PartitionConfig> = {},
   limits: Partial<SubscriptionLimits> = {},
   settings: Partial<TopicSettings> = {},
-  others: Partial<Pick<PartitionOptions, keyof typeof ALONE>> = {},
+  { featureLevel = () => FEATURE_LEVEL, ...others }: Surroundings = {},
 ): Promise<Setup> {
   const clock = new ManualClock(MANUAL_TURNS);
   const source = new FakeSource();
@@ -88,7 +87,6 @@ export async function setUp(
     removedRoutes: [] as OldRoute[],
     routesFail: null as Error | null,
     clockTrusted: true,
-    hasSafeguards: true,
     diskHasRoom: true,
     isCurrent: true,
   };
@@ -105,8 +103,7 @@ export async function setUp(
       holder.removedRoutes.push(...routes);
     },
     clockTrusted: () => holder.clockTrusted,
-    keepsHandlerTimers: () => false,
-    hasSafeguards: () => holder.hasSafeguards,
+    ...levelSwitches(featureLevel),
     diskHasRoom: () => holder.diskHasRoom,
     majorityHasRoom: () => holder.diskHasRoom,
     catchUp: async () => {

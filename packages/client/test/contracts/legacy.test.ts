@@ -1,4 +1,4 @@
-/** The programs in test/compatibility use each old name against a node. These are the edges. */
+/** The programs in test/always/compatibility use each old name against a node. These are the edges. */
 import { describe, expect, it } from 'vitest';
 import { NEW_SUBSCRIPTION } from '../../src/admin/subscription-info.ts';
 import { Cluster } from '../../src/cluster.ts';

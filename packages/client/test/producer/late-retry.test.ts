@@ -13,6 +13,7 @@ function setUpCut(fate: 'answer lost' | 'request lost', settings: Partial<TopicI
   const backoff = { firstMilliseconds: 5_000, maxMilliseconds: 5_000 };
   const parts = setUp({ partitions: 1, timeoutMilliseconds: 60 * MINUTE, quiet: true, backoff, ...options });
   const { broker, transport, producer } = parts;
+  broker.featureLevel = 8;
   Object.assign(broker.topic('t').info, settings);
   const fates = [fate];
   transport.fate = () => fates.shift() ?? 'refused';

@@ -175,6 +175,7 @@ it.each([
 
 it('does not repeat a placeholder after its group may have ended, even without retention', async () => {
   const { clock, producer, broker, transport } = setUp({ partitions: 1, quiet: true });
+  broker.featureLevel = 8;
   Object.assign(broker.topic('t').info, { retentionMs: 0, groupTtlMs: 6_000 });
   transport.fate = () => 'request lost';
   const calls = [failure(producer.schedule('t', { group: 'a', ...timer })), producer.send('t', plain)];

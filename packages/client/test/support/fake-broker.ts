@@ -23,6 +23,7 @@ import {
   type WalkedMessages,
   type WalkedOrderedProduce,
 } from '@seriatim/protocol';
+import { FEATURE_LEVEL } from '../../../broker/src/meta/model.ts';
 import {
   type FakePartition,
   type FakeTopic,
@@ -56,7 +57,7 @@ export class FakeBroker {
   >();
   readonly openings: OpenWriterRequest[] = [];
   /** What InitProducer reports. At no level does this broker judge the ages of runs. */
-  featureLevel = 0;
+  featureLevel = FEATURE_LEVEL;
   /** Behind gRPC, ListTopics is never answered. */
   stalled = false;
   /** Behind gRPC, DescribeCluster refuses the field `nodesOnly`, as the first release does. */

@@ -6,6 +6,7 @@ import {
   type ListRoutesRequest,
   RefusalError,
 } from '@seriatim/protocol';
+import { FEATURE_LEVEL } from '../../../broker/src/meta/model.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import type {
   BrokerConnection,
@@ -32,7 +33,7 @@ export type Fate =
 
 const CAPABILITIES = {
   version: 'fake',
-  featureLevel: 1,
+  featureLevel: FEATURE_LEVEL,
   messageBytesMax: 1024 * 1024,
   requestBytesMax: 4 * 1024 * 1024,
   requestMessagesMax: 65_536,

@@ -45,7 +45,8 @@ it('refuses both calls for a subscription without steps', async () => {
 });
 
 it('keeps the timers in a corrected state, unless the old state is damaged', async () => {
-  const { leader, call } = setUp();
+  const { cluster, leader, call } = setUp();
+  cluster.setLevel(8);
   const { state } = CORRECTION;
   leader.storedState.mockRejectedValueOnce(NO_LEADER).mockRejectedValueOnce(DAMAGED);
   await expect(call('SetState', CORRECTION)).rejects.toBe(NO_LEADER);
@@ -58,7 +59,8 @@ it('keeps the timers in a corrected state, unless the old state is damaged', asy
 });
 
 it('refuses the calls of feature level 9 below it', async () => {
-  const { call } = setUp();
+  const { cluster, call } = setUp();
+  cluster.setLevel(8);
   const list = call('ListWaitingGroups', { ...PLACE, kind: 0, prefix: '', after: '', limit: 0 });
   await expect(list).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   const states = call('ListStates', { ...PLACE, prefix: '', cursor: '', limit: 0 });

@@ -445,7 +445,8 @@ describe('administration of groups', () => {
     ['SetState', { ...RESOLVE, state: Buffer.from('new') }],
     ['ResetSubscription', { ...PLACE, ...ACTOR, ...NO_SETTINGS, start: 1, state: 0 }],
   ])('lets the client repeat %s if only a look-up got no answer', async (name, request) => {
-    const { call, partition } = setUp();
+    const { cluster, call, partition } = setUp();
+    if (name === 'SetState') cluster.definitions.change(1, { steps: true });
     partition(1).refusal = new RefusalError('NOT_LEADER', 'no answer', { outcome: 'unknown' });
     await expect(call(name, request)).rejects.toMatchObject({ code: 'NOT_LEADER', outcome: 'not-applied' });
   });

@@ -96,7 +96,8 @@ describe("a consumer's stream", () => {
   });
 
   it('refuses a POSTPONE row below feature level 8, and stays open', async () => {
-    const { responses, wire, send, open } = setUp();
+    const { cluster, responses, wire, send, open } = setUp();
+    cluster.setLevel(7);
     await open();
     send({
       ...ack([[0, 1, 1]]),
@@ -441,6 +442,7 @@ it.each([
   { timerKeeping: TIMER_KEEPING_BROKER, canReply: true, ended: [] },
 ])('below level 9, takes replies if the partition knows better: $canReply', async (wanted) => {
   const { cluster, dispatch, responses, send, wire } = setUp();
+  cluster.setLevel(8);
   cluster.definitions.set(definition(1, { steps: true }));
   send({ open: { ...OPEN, steps: true }, creditMessages: 10, creditBytes: 1_000 });
   await turn();

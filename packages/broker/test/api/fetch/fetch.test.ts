@@ -14,6 +14,7 @@ import {
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
 import { describe, expect, test } from 'vitest';
+import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 import { FakeCluster, type FakePartition } from '../fakes.ts';
 
 async function store(
@@ -307,6 +308,6 @@ describe('descriptions', () => {
     const capabilities = await cluster.client.call('GetCapabilities', {});
     expect(capabilities.requestTypes).toContain(22);
     // What the whole cluster understands, as the meta state says.
-    expect(capabilities.featureLevel).toBe(2);
+    expect(capabilities.featureLevel).toBe(FEATURE_LEVEL);
   });
 });

@@ -25,7 +25,7 @@ const NO_RUNS = { producerId: 0, runLengths: [], runSequences: [] };
 /** Sends runs of 2, 1 and 1 messages. As in the SDK's requests, the runs follow the messages. */
 async function refusalOf(fields: object, featureLevel: number): Promise<RefusalError> {
   const cluster = new FakeCluster(1, 1, { ...DEFAULT_LIMITS, messageBytesMax: 200 });
-  Object.assign(cluster.client.context.state, { featureLevel });
+  cluster.setLevel(featureLevel);
   const head = { topic: 'orders', producerId: 7, producerEpoch: 1, runSequences: [1, 1, 1] };
   const { runLengths, ...rest } = { ...head, runLengths: [2, 1, 1], messages: [A, A, B, C], ...fields };
   const parts = [rest, { runLengths }].map(

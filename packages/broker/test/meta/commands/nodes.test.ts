@@ -34,6 +34,9 @@ describe('nodes', () => {
   });
 
   test('the feature level rises only when every node knows it, and above this program it stops the shard', () => {
+    meta = new FakeMetaShard(1);
+    state = meta.state(1);
+    registerNodes(meta, 3, 1);
     expect(run({ type: 'raiseFeatureLevel', level: 1 })).toEqual({ type: 'done' });
     expect(run({ type: 'raiseFeatureLevel', level: 2 })).toMatchObject({ type: 'refused' });
     expect(state.featureLevel).toBe(1);

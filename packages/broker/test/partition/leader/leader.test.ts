@@ -17,9 +17,12 @@ it.each([
   ['an id', { ids: Int32Array.of(1, 0, 0, 0, 0) }, TIMER_KEEPING_BROKER],
   ['a timer with an origin', timers({ ...TIMER, origin }), TIMER_KEEPING_BROKER],
 ])('a new leader delivers at the level that %s in its log shows', async (_name, fields, timerKeeping) => {
-  const { setup, done } = await withCalls();
+  let level = timerKeeping === TIMER_KEEPING_BROKER ? 9 : 8;
+  const { setup, done } = await withCalls({}, { featureLevel: () => level });
   const run = { ...batch([{ group: 'a', values: [':x'] }]), ...fields };
   receipt(await done(setup.partition.append(run, setup.clock.time + 1_000)));
+  // The new leader's node has not heard of the upgrade.
+  level = 8;
   await nextLeader(setup);
   const consumer = new Stepper('two');
   const deliver = vi.spyOn(consumer, 'deliver');

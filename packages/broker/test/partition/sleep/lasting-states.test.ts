@@ -121,7 +121,7 @@ describe('a group with states', () => {
 
 it('groups with states or timers stay awake until feature level 9', async () => {
   let level = 8;
-  const { setup, call, step } = await withStates('a', { canSleepLasting: () => level >= 9 });
+  const { setup, call, step } = await withStates('a', { featureLevel: () => level });
   await step('b', '');
   await step('c', '');
   await commit(setup, [{ group: 'b', changes: [set('t', HOUR)] }]);

@@ -12,12 +12,11 @@ import { answered, deadline, IDLE, pass, type Services, TTL, withGroups } from '
 export const HOUR = 3_600_000;
 /** After this time, a round of retention has run, and the groups that it woke sleep again. */
 export const UPKEEP: number = 10_000 + IDLE;
-const LASTING = { canSleep: () => true, canSleepLasting: () => true };
 const ACTOR = { who: 'operator', why: 'test' };
 
 /** A leader without groups and subscriptions. */
 export const lastingLeader = (services: Services = {}, settings: Partial<TopicSettings> = {}) =>
-  withGroups('', { ...LASTING, ...services }, settings);
+  withGroups('', services, settings);
 
 export const storedOf = (text: string): Uint8Array | string =>
   text && encodeStoredState({ state: Buffer.from(text), timers: [] });
@@ -25,7 +24,7 @@ export const storedOf = (text: string): Uint8Array | string =>
 /** Each letter of `groups` is a group with one message. Its state is the capital letter. */
 export async function withStates(groups: string, services: Services = {}) {
   const settings = { groupTtlMs: TTL, cleanupIntervalMs: 1_000 };
-  const { setup, one, call, attach } = await withSteps({}, { ...LASTING, ...services }, settings);
+  const { setup, one, call, attach } = await withSteps({}, services, settings);
   const { partition } = setup;
   /** Sends a message whose step leaves this state. */
   const step = async (group: string, state: string): Promise<void> => {

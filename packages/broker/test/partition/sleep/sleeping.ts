@@ -18,7 +18,7 @@ export type Services = NonNullable<Parameters<typeof setUp>[3]>;
 /** An empty replica. Its index stores a table for each sleep command. */
 export function replica(services: Services = {}, settings: Partial<TopicSettings> = {}): Promise<Setup> {
   const all = { groupTtlMs: TTL, cleanupIntervalMs: 1_000, ...settings };
-  return setUp({ indexTableCommandsMax: 1 }, {}, all, { canSleep: () => true, ...services });
+  return setUp({ indexTableCommandsMax: 1 }, {}, all, services);
 }
 
 /** A leader. Each letter of `groups` is a message to the group with that name. */

@@ -135,8 +135,9 @@ it('keeps a group that is paused, however long nobody uses it', async () => {
 });
 
 it('ends a group with a dead letter only from feature level 8 on, and keeps its actions by name', async () => {
-  const setup = await withExpiry({ maxDeliveries: 1, poisonPolicy: 1, deadLetterTopic: 5 as TopicId });
-  setup.hasSafeguards = false;
+  let level = 7;
+  const settings = { maxDeliveries: 1, poisonPolicy: 1, deadLetterTopic: 5 as TopicId };
+  const setup = await withExpiry(settings, {}, {}, { featureLevel: () => level });
   const { state } = setup.partition;
   const first = await consumer(setup, 'first');
   await produce(setup, 'a1');
@@ -146,7 +147,7 @@ it('ends a group with a dead letter only from feature level 8 on, and keeps its 
   await passLong(setup, 8_000);
   const version = (): number | undefined => [...state.image()][0]?.[0];
   expect([setup.partition.groupCount(), version()]).toEqual([1, 5]);
-  setup.hasSafeguards = true;
+  level = 8;
   await passLong(setup, 2_000);
   expect([setup.partition.groupCount(), version()]).toEqual([0, 6]);
   // This group gets the number of a.

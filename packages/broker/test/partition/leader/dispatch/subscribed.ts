@@ -53,8 +53,9 @@ export async function subscribed(
   settings: Partial<SubscriptionView> = {},
   limits: Partial<SubscriptionLimits> = {},
   config: Partial<PartitionConfig> = {},
+  surroundings: Parameters<typeof setUp>[3] = {},
 ): Promise<Setup> {
-  const setup = await setUp(config, limits);
+  const setup = await setUp(config, limits, {}, surroundings);
   setup.shard.leadConfirmed();
   setup.definitions.set(definition(1, settings));
   setup.partition.definitionsChanged();

@@ -23,8 +23,8 @@ async function send(setup: Setup, group: string, routeEpoch = 1, sequence = 0): 
 }
 
 /** A leading partition whose groups `a` and `b` have one message each, removed by retention. */
-async function withOldGroups(): Promise<Setup> {
-  const setup = await setUp({}, {}, { groupTtlMs: TTL, cleanupIntervalMs: INTERVAL });
+async function withOldGroups(surroundings?: Parameters<typeof setUp>[3]): Promise<Setup> {
+  const setup = await setUp({}, {}, { groupTtlMs: TTL, cleanupIntervalMs: INTERVAL }, surroundings);
   setup.shard.leadConfirmed();
   await send(setup, 'a');
   await send(setup, 'b');
@@ -178,7 +178,8 @@ describe('a group with a stamp from the future', () => {
 
 describe('a group stays', () => {
   it('while one of its messages is stored', async () => {
-    const setup = await withOldGroups();
+    // From level 8, it would sleep.
+    const setup = await withOldGroups({ featureLevel: () => 7 });
     await send(setup, 'kept');
     await pass(setup, TTL + 3_000);
     expect(setup.partition.groupCount()).toBe(1);

@@ -108,7 +108,7 @@ it('lets both stays of a moved group sleep when its moved ids are gone', async (
 
 it('takes no ids until its own node has heard that the upgrade is finished', async () => {
   let isFinished = false;
-  const { at, done, send } = await idTopic({ knowsIds: () => isFinished });
+  const { at, done, send } = await idTopic({ featureLevel: () => (isFinished ? 9 : 8) });
   expect(await send(X)).toBe('NOT_READY');
   const plain = { ...batchWithIds([{}]), ids: undefined };
   expect(told(await done(at().partition.append(plain, at().clock.time + 1_000)))).toBe('stored 0/1');

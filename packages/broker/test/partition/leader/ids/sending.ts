@@ -48,12 +48,12 @@ interface TopicOptions {
   readonly partitions?: number;
   readonly config?: Partial<PartitionConfig>;
   readonly settings?: Partial<TopicSettings>;
-  readonly knowsIds?: () => boolean;
+  readonly featureLevel?: () => number;
 }
 
 /** All groups begin in partition 0. A consumer gets their messages, and waits for `handle`. */
 export async function idTopic(options: TopicOptions = {}) {
-  const { partitions = 1, config = {}, settings = {}, knowsIds = () => true } = options;
+  const { partitions = 1, config = {}, settings = {}, featureLevel } = options;
   const routes = new Map<string, { partition: number; epoch: number }>();
   const routeOf = (group: string) => routes.get(group) ?? { partition: 0, epoch: 1 };
   const parts: Awaited<ReturnType<typeof withSteps>>[] = [];
@@ -61,9 +61,7 @@ export async function idTopic(options: TopicOptions = {}) {
   for (let partition = 0; partition < partitions; partition++) {
     const services = {
       partition,
-      knowsIds,
-      canSleep: () => true,
-      canSleepLasting: () => true,
+      featureLevel,
       movesOf: (other: number) => at(other).partition.administration,
       partitionOf: async (group: string) => routeOf(group).partition,
       routeEpochOf: (name: Uint8Array) => routeOf(Buffer.from(name).toString()).epoch,

@@ -10,7 +10,8 @@ import { type Stepper, withSteps } from '../steps/stepper.ts';
 export const ACTOR = { who: 'operator', why: 'a test' };
 export const WINDOW_MILLISECONDS = 60_000;
 
-export const withCalls = (config = {}) => withSteps(config, {}, { idWindowMs: WINDOW_MILLISECONDS });
+export const withCalls = (config = {}, others = {}) =>
+  withSteps(config, others, { idWindowMs: WINDOW_MILLISECONDS });
 
 /** Stores messages with the id that a number above 0 stands for. Gives the place of the first. */
 export async function send(setup: Setup, group: string, id = 0, count = 1): Promise<MessagePlace> {

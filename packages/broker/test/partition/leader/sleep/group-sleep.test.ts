@@ -163,7 +163,10 @@ describe.each([
   });
 
   it('moves with its sequence, and then stays in the memory of its new partition', async () => {
-    const [from, to] = [await withGroups('aa'), await withGroups('b', { partition: 1 })];
+    // From level 9, a group that has moved sleeps too.
+    const featureLevel = () => 8;
+    const from = await withGroups('aa', { featureLevel });
+    const to = await withGroups('b', { partition: 1, featureLevel });
     await fallAsleep(from);
     const sealed = await answered(
       from,
@@ -272,7 +275,7 @@ it('counts the dead letters of a group on after each sleep, so that none passes 
 
 it('wakes no group for a subscription that has too many groups behind', async () => {
   const settings = { groupTtlMs: TTL, cleanupIntervalMs: 1_000 };
-  const setup = await setUp({}, { behindToWakeMax: 1 }, settings, { canSleep: () => true });
+  const setup = await setUp({}, { behindToWakeMax: 1 }, settings);
   setup.shard.leadConfirmed();
   for (const group of 'ab') await send(setup, { group });
   await sleep(setup);

@@ -35,7 +35,7 @@ describe('an idle group', () => {
 
   it.each(['feature level', 'clock'])('stays awake until the %s allows sleep', async (cause) => {
     let hasLevel = cause !== 'feature level';
-    const setup = await withGroups('a', { canSleep: () => hasLevel });
+    const setup = await withGroups('a', { featureLevel: () => (hasLevel ? 8 : 7) });
     setup.clockTrusted = cause !== 'clock';
     const { proposed } = setup.shard;
     await pass(setup, IDLE);
@@ -47,7 +47,7 @@ describe('an idle group', () => {
 
   it('is explained as kept while the feature level allows no sleep, and while it is unread', async () => {
     let hasLevel = false;
-    const setup = await withGroups('a', { canSleep: () => hasLevel });
+    const setup = await withGroups('a', { featureLevel: () => (hasLevel ? 8 : 7) });
     await subscribe(setup);
     await pass(setup, IDLE);
     const keptBy = async (): Promise<string | undefined> => {

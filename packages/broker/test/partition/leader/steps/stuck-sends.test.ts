@@ -260,7 +260,11 @@ describe('an outbox with a stuck send', () => {
     [true, 0],
     [false, 1],
   ])('lets retention go on if it can copy sends: %s', async (canCarry, pinned) => {
-    const { setup, targets, wait, step } = await withTargets('x', {}, { canCarrySends: () => canCarry });
+    const { setup, targets, wait, step } = await withTargets(
+      'x',
+      {},
+      { featureLevel: () => (canCarry ? 9 : 8) },
+    );
     await step('a1', 'x1');
     const lastIndex = setup.shard.committed;
     const segment = { nextOffset: 1, lastTimestamp: 0, bytes: 1_000, endOfOlder: () => -1 };
@@ -324,7 +328,7 @@ describe('discarding', () => {
   });
 
   it('needs feature level 9', async () => {
-    const { outboxes } = await withTargets('x', {}, { canCarrySends: () => false });
+    const { outboxes } = await withTargets('x', {}, { featureLevel: () => 8 });
     await expect(outboxes().discard(1, A)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   });
 });

@@ -1,0 +1,26 @@
+import {
+  HANDLER_TIMERS_LEVEL,
+  IDS_LEVEL,
+  LASTING_SLEEP_LEVEL,
+  SAFEGUARDS_LEVEL,
+  SLEEP_LEVEL,
+  STUCK_SENDS_LEVEL,
+} from '../meta/model.ts';
+import type { PartitionOptions } from '../partition/index.ts';
+
+type LevelSwitches = Pick<
+  PartitionOptions,
+  'hasSafeguards' | 'canSleep' | 'canSleepLasting' | 'canCarrySends' | 'keepsHandlerTimers' | 'knowsIds'
+>;
+
+/** What a partition may do at the cluster's feature level, which can rise at any time. */
+export function levelSwitches(featureLevel: () => number): LevelSwitches {
+  return {
+    hasSafeguards: () => featureLevel() >= SAFEGUARDS_LEVEL,
+    canSleep: () => featureLevel() >= SLEEP_LEVEL,
+    canSleepLasting: () => featureLevel() >= LASTING_SLEEP_LEVEL,
+    canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,
+    keepsHandlerTimers: () => featureLevel() >= HANDLER_TIMERS_LEVEL,
+    knowsIds: () => featureLevel() >= IDS_LEVEL,
+  };
+}
