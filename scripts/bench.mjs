@@ -5,22 +5,22 @@ import { choose } from './lib/choose.mjs';
 import { root, runSource } from './lib/prepare.mjs';
 
 const BENCHMARKS = {
-  accounts: 'test/accounts/run.ts',
-  calls: 'test/calls/costs.ts',
-  clients: 'test/peers/languages/run-main.ts',
-  console: 'test/console/scale.ts',
-  costs: 'test/costs/run.ts',
-  fairness: 'test/costs/fairness.ts',
-  followers: 'test/costs/followers.ts',
-  growth: 'test/costs/growth.ts',
-  limits: 'test/costs/limits.ts',
-  'one-address': 'test/costs/one-address.ts',
-  'partial-failures': 'test/failover/partial-failures-main.ts',
-  peers: 'test/peers/run.ts',
-  sleep: 'test/costs/sleep.ts',
-  stalls: 'test/peers/stalls/run-main.ts',
-  steps: 'test/steps/costs.ts',
-  timers: 'test/costs/timers.ts',
+  accounts: 'bench/accounts/run.ts',
+  calls: 'bench/calls/run.ts',
+  clients: 'bench/peers/languages/run-main.ts',
+  console: 'bench/console.ts',
+  costs: 'bench/costs/run.ts',
+  fairness: 'bench/fairness.ts',
+  followers: 'bench/followers.ts',
+  growth: 'bench/growth.ts',
+  limits: 'bench/limits/run.ts',
+  'one-address': 'bench/one-address.ts',
+  'partial-failures': 'bench/partial-failures.ts',
+  peers: 'bench/peers/run.ts',
+  sleep: 'bench/sleep.ts',
+  stalls: 'bench/peers/stalls/run-main.ts',
+  steps: 'bench/steps/run.ts',
+  timers: 'bench/timers.ts',
 };
 
 const [file, args] = choose('benchmark', BENCHMARKS, process.argv.slice(2));

@@ -5,4 +5,4 @@
 import { prepare, runSource } from './lib/prepare.mjs';
 
 prepare();
-process.exitCode = runSource('test/demo/run.ts', process.argv.slice(2));
+process.exitCode = runSource('test/long/chaos/demo/run.ts', process.argv.slice(2));

@@ -2,4 +2,4 @@
 import { prepare, runSource } from './lib/prepare.mjs';
 
 prepare();
-process.exitCode = runSource('test/console/run.ts', process.argv.slice(2));
+process.exitCode = runSource('test/long/console/run.ts', process.argv.slice(2));

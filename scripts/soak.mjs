@@ -9,17 +9,17 @@ import { SUITES } from './lib/suites.mjs';
 
 /** Each of these takes arguments of its own, such as its length or a seed. */
 const PROGRAMS = {
-  calls: 'test/calls/run.ts',
-  chaos: 'test/chaos/run.ts',
+  calls: 'test/long/ledger/calls/run.ts',
+  chaos: 'test/long/chaos/run.ts',
   compose: 'scripts/compose-test.mjs',
-  crowd: 'test/crowd/run.ts',
-  damage: 'test/damage/run.ts',
-  failover: 'test/failover/run.ts',
-  fuzz: 'test/fuzz/run.ts',
-  'index-damage': 'test/damage/index-main.ts',
-  ledger: 'test/steps/run.ts',
-  'power-loss': 'test/power-loss/run.ts',
-  race: 'test/timers/run.ts',
+  crowd: 'test/long/chaos/crowd/run.ts',
+  damage: 'test/long/damage/run.ts',
+  failover: 'test/long/failover/run.ts',
+  fuzz: 'test/always/slow/fuzz/run.ts',
+  'index-damage': 'test/long/damage/index-main.ts',
+  ledger: 'test/long/ledger/steps/run.ts',
+  'power-loss': 'test/long/power-loss/run.ts',
+  race: 'test/long/ledger/timers/run.ts',
 };
 
 /** @type {Record<string, string | import('./lib/suites.mjs').Suite>} */

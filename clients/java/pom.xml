@@ -264,9 +264,9 @@
                 <directory>src</directory>
                 <directory>examples/checkout/src</directory>
                 <!-- The Kafka client of the benchmark "peers", which has no build of its own. -->
-                <directory>../../test/peers</directory>
+                <directory>../../bench/peers</directory>
                 <!-- The programs that were written for the releases. -->
-                <directory>../../test/compatibility</directory>
+                <directory>../../test/always/compatibility</directory>
               </sourceDirectories>
               <includeResources>false</includeResources>
               <includeTestResources>false</includeTestResources>

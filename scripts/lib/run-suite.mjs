@@ -20,7 +20,7 @@ const CHECKS = {
  * @param {readonly string[]} args for vitest; filters among them narrow the suite
  */
 export async function runSuite(suite, args) {
-  const { checks, env, note } = suite;
+  const { checks, env, isQuiet, note } = suite;
   checkNodeVersion();
   // Without dependencies and compiled packages nothing below means anything.
   const prepared = (await passes('install', install)) && (await passes('build', build));
@@ -30,7 +30,7 @@ export async function runSuite(suite, args) {
   );
   Object.assign(process.env, env);
   console.log(`The tests use TEST_SEED=${TEST_SEED}. ${note ?? ''}`);
-  const counts = runTests(...select(suite, args));
+  const counts = runTests(...select(suite, isQuiet && args.length === 0 ? ['--silent=passed-only'] : args));
   for (const ok of results) counts[ok ? 'passed' : 'failed']++;
   conclude(counts);
 }

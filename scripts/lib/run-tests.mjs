@@ -37,9 +37,7 @@ export function runTests(projects, args) {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-test-'));
   const report = join(directory, 'report.json');
   try {
-    const reporters = ['default', 'json', './scripts/lib/slowest-files.mjs'].map(
-      (one) => `--reporter=${one}`,
-    );
+    const reporters = ['json', './scripts/lib/short-report.mjs'].map((one) => `--reporter=${one}`);
     const chosen = projects.map((project) => `--project=${project}`);
     const code = runTool('vitest', ['run', ...chosen, ...reporters, `--outputFile.json=${report}`, ...args]);
     const counts = readReport(report);

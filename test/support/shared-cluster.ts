@@ -20,7 +20,8 @@ export interface SharedCluster {
  */
 export function sharedCluster(): SharedCluster {
   const endpoints = inject('sharedEndpoints');
-  if (endpoints === undefined) throw new Error('Add this file to SHARED_CLUSTER in vitest.config.ts.');
+  if (endpoints === undefined)
+    throw new Error('Only a file in test/always or test/long can use the shared cluster.');
   const cluster = new Cluster({ endpoints });
   afterAll(() => cluster.close());
   return { endpoints, cluster, admin: cluster.admin };

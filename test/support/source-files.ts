@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, relative, sep } from 'node:path';
+import { join, posix, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The clone's top directory. */
@@ -48,4 +48,17 @@ export function importsOf(file: SourceFile): string[] {
     }
   }
   return specifiers;
+}
+
+/** The test files of `test/always` and `test/long` that import `target`, also through others. */
+export function testsThatImport(target: string): string[] {
+  const files = sourceFiles('test', ['.ts']).map((file) => ({
+    path: file.path,
+    imports: importsOf(file).map((specifier) => posix.join(posix.dirname(file.path), specifier)),
+  }));
+  const reached = new Set([target]);
+  for (const imported of reached) {
+    for (const { path, imports } of files) if (imports.includes(imported)) reached.add(path);
+  }
+  return [...reached].filter((path) => /^test\/(?:always|long)\/.*\.(?:test|proof)\.ts$/.test(path));
 }

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Clock, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
+import { percentile } from '../../../bench/support/statistics.ts';
 import { defaultStorageConfig, nodeFileSystem } from '../src/index.ts';
 import { Journal } from '../src/journal/journal.ts';
 
@@ -83,17 +84,13 @@ await new Promise<void>((resolve) => {
 const seconds = (performance.now() - started) / 1_000;
 const used = process.cpuUsage(cpu);
 const { flushes } = journal.statistics();
-latencies.sort((a, b) => a - b);
 process.stdout.write(
   `${JSON.stringify({
     megabytesPerSecond: Math.round(durable / 1e6 / seconds),
     flushes,
     kibibytesPerFlush: Math.round(durable / 1_024 / flushes),
     cpuSeconds: (used.user + used.system) / 1e6,
-    latencyMs: {
-      p50: latencies[Math.floor(latencies.length / 2)],
-      p99: latencies[Math.floor(latencies.length * 0.99)],
-    },
+    latencyMs: { p50: percentile(latencies, 50), p99: percentile(latencies, 99) },
   })}\n`,
 );
 await journal.close();

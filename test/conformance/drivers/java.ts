@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { installJavaClient, JAVA_CLIENT, JVM_FLAGS } from '../../languages/java-library.ts';
+import { installJavaClient, JAVA_CLIENT, JVM_FLAGS } from '../../support/java-library.ts';
 import { findProgram } from '../../support/tools.ts';
 
 export async function buildDriver(): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { installPythonClient, PYTHON_CLIENT } from '../../languages/python-package.ts';
+import { installPythonClient, PYTHON_CLIENT } from '../../support/python-package.ts';
 import { repository } from '../../support/source-files.ts';
 
 export async function buildDriver(): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-/** The examples at the end of each command's help. test/manual/help-examples.test.ts runs them. */
+/** The examples at the end of each command's help. `npm test -- manual` runs them. */
 
 /** What the example does, and its command line. */
 export type Example = readonly [purpose: string, line: string];

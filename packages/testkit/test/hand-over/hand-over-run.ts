@@ -5,7 +5,7 @@ import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts';
-import { NAMES } from '../work/simulated-worker.ts';
+import { NAMES } from '../slow/work/simulated-worker.ts';
 import { dropOrders } from './drop-orders.ts';
 import { HandlingRecord } from './handling-record.ts';
 import { MEMBERS, type Surroundings } from './members.ts';

@@ -2,7 +2,7 @@
 import type { Cluster, ConsumedMessage, Consumer } from '@seriatim/client';
 import { TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_POSTPONED } from '@seriatim/protocol';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
-import { NAMES, SimulatedWorker } from '../work/simulated-worker.ts';
+import { NAMES, SimulatedWorker } from '../slow/work/simulated-worker.ts';
 import {
   type HandlingRecord,
   type Outcome,

@@ -6,7 +6,7 @@ import { MixedLoad } from '../../src/mixed-load/mixed-load.ts';
 import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
-import { lastingWorkers } from '../work/lasting-worker.ts';
+import { lastingWorkers } from '../slow/work/lasting-worker.ts';
 
 /** No work may take longer than this. */
 const BOUND_MILLISECONDS = 3_000;

@@ -6,7 +6,7 @@ import { MixedLoad } from '../../src/mixed-load/mixed-load.ts';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
 import { TopicCluster } from '../../src/nodes/topic-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
-import { lastingWorkers } from '../work/lasting-worker.ts';
+import { lastingWorkers } from '../slow/work/lasting-worker.ts';
 
 /** A deaf node sends to other nodes, but receives nothing from them. A mute one is the reverse. */
 export const FAULTS = ['deaf', 'mute', 'isolated', 'stalled'] as const;

@@ -1,0 +1,240 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { promises as dns } from 'node:dns';
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
+import { constants, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { grpcTransport } from '../../../src/connection/grpc-transport.ts';
+import type { BrokerConnection } from '../../../src/contracts/ports.ts';
+import { FakeBroker } from '../../support/fake-broker.ts';
+import { serveFake } from '../../support/fake-server.ts';
+
+const ends: (() => unknown)[] = [];
+afterEach(() => {
+  for (const end of ends.splice(0)) end();
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+});
+
+async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<number> {
+  server.on('connection', (socket: Socket) => ends.push(() => socket.on('error', () => {}).destroy()));
+  await once(server.listen(port, host), 'listening');
+  ends.push(() => server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+async function fakeNode() {
+  const broker = new FakeBroker(['n:1']);
+  const { port, server } = await serveFake(broker, 0);
+  ends.push(() => server.forceShutdown());
+  return { broker, port };
+}
+
+function open(address: string): BrokerConnection {
+  const connection = grpcTransport({}).connect(address);
+  ends.push(() => connection.close());
+  return connection;
+}
+
+/** Forwards to `port`. `freeze` stops all bytes, and closes nothing. */
+function forwarder(port: number) {
+  const sockets: Socket[] = [];
+  const server = createServer((near) => {
+    const far = connect(port, '127.0.0.1').on('error', () => {});
+    near
+      .on('close', () => far.destroy())
+      .pipe(far)
+      .pipe(near);
+    sockets.push(near, far);
+  });
+  const freeze = (): void => {
+    for (const socket of sockets) socket.unpipe();
+  };
+  return { server, freeze };
+}
+
+const outcomeOf = (connection: BrokerConnection, timeout = 60_000): Promise<unknown> =>
+  connection.call('ListTopics', {}, timeout).then(
+    () => 'ok',
+    ({ code, outcome }) => `${code} ${outcome}`,
+  );
+
+describe('a connection', () => {
+  it('ends its attempt to connect when it is closed, so that the process can end', async () => {
+    const connection = open(`127.0.0.1:${await listen(createServer())}`);
+    const state = await new Promise((resolve) => {
+      const onSocket = (message: unknown): void => {
+        const { socket } = message as { socket: Socket };
+        queueMicrotask(() => {
+          const { connecting } = socket;
+          connection.close();
+          resolve({ connecting, destroyed: socket.destroyed });
+        });
+      };
+      subscribe('net.client.socket', onSocket);
+      ends.push(() => unsubscribe('net.client.socket', onSocket));
+      connection.ready();
+    });
+    expect(state).toEqual({ connecting: true, destroyed: true });
+  });
+
+  it('leaves no socket open if it is closed just before its attempt to connect', async () => {
+    const address = `127.0.0.1:${await listen(createServer())}`;
+    const sockets: Socket[] = [];
+    const onSocket = (message: unknown): void => void sockets.push((message as { socket: Socket }).socket);
+    subscribe('net.client.socket', onSocket);
+    ends.push(() => unsubscribe('net.client.socket', onSocket));
+    const connection = open(address);
+    connection.ready();
+    await new Promise((resolve) => process.nextTick(resolve));
+    connection.close();
+    for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
+    expect(sockets.filter(({ destroyed }) => !destroyed)).toHaveLength(0);
+  });
+
+  it('gives a silent node up long before the deadline of its call', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const connection = open(`127.0.0.1:${await listen(server)}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    freeze();
+    expect(await outcomeOf(connection, 600_000)).toBe('PEER_UNREACHABLE unknown');
+  });
+
+  it('gives a silent node up although each call is short', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const connection = open(`127.0.0.1:${await listen(server)}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    freeze();
+    await expect.poll(() => outcomeOf(connection, 300), { timeout: 20_000 }).toBe('ok');
+  });
+
+  it('gives a silent node up whose name has a second address that never answered', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const slow = createServer(
+      (socket) => void once(silent, 'connection').then(() => server.emit('connection', socket)),
+    );
+    const silent = createServer();
+    const port = await listen(slow);
+    await listen(silent, '127.0.0.2', port);
+    const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }));
+    vi.spyOn(dns, 'lookup').mockResolvedValue(addresses as never);
+    for (const name of ['grpc_proxy', 'https_proxy', 'http_proxy']) vi.stubEnv(name, '');
+    const connection = open(`node.test:${port}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    freeze();
+    expect(await outcomeOf(connection, 600_000)).toBe('PEER_UNREACHABLE unknown');
+  });
+
+  it('gets an answer over a link whose pauses are longer than its first limit', async () => {
+    const { port } = await fakeNode();
+    const pausing = createServer((near) => {
+      const far = connect(port, '127.0.0.1').on('error', () => {});
+      near
+        .on('close', () => far.destroy())
+        .pipe(far)
+        .pipe(near);
+      near.on('data', (bytes) => {
+        if (bytes.length < 10_000 || far.isPaused()) return;
+        far.unpipe().pause();
+        setTimeout(() => far.pipe(near), 1_800);
+      });
+    });
+    const connection = open(`127.0.0.1:${await listen(pausing)}`);
+    const ask = () =>
+      connection
+        .call('GetRoute', { topic: 'x'.repeat(12_000), group: 'g' }, 60_000)
+        .catch(({ code }) => code);
+    await expect.poll(ask, { timeout: 30_000 }).toBe('UNKNOWN_TOPIC');
+  });
+
+  it('keeps a call whose node answers pings, also after this process stood still', async () => {
+    const { broker, port } = await fakeNode();
+    const connection = open(`127.0.0.1:${port}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    broker.stalled = true;
+    const outcome = outcomeOf(connection, 4_000);
+    await new Promise((resolve) => setTimeout(resolve, 300));
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_800);
+    expect(await outcome).toBe('DEADLINE unknown');
+  });
+
+  it.each(['refuses connections', 'is silent'])('follows a name whose old address %s', async (how) => {
+    const port = await listen(forwarder((await fakeNode()).port).server);
+    if (how === 'is silent') await listen(createServer(), '127.0.0.2', port);
+    let address = '127.0.0.2';
+    vi.spyOn(dns, 'lookup').mockImplementation(async () => [{ address, family: 4 }] as never);
+    for (const name of ['grpc_proxy', 'https_proxy', 'http_proxy']) vi.stubEnv(name, '');
+    const connection = open(`node.test:${port}`);
+    expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE not-applied');
+    address = '127.0.0.1';
+    await expect.poll(() => outcomeOf(connection), { timeout: 20_000 }).toBe('ok');
+  });
+
+  it('looks a name up again that led to another cluster', async () => {
+    const [own, other] = [await fakeNode(), await fakeNode()];
+    vi.spyOn(other.broker, 'describe').mockReturnValue({ ...own.broker.describe(), clusterId: 'other' });
+    const port = await listen(forwarder(own.port).server);
+    await listen(forwarder(other.port).server, '127.0.0.2', port);
+    let address = '127.0.0.2';
+    vi.spyOn(dns, 'lookup').mockImplementation(async () => [{ address, family: 4 }] as never);
+    for (const name of ['grpc_proxy', 'https_proxy', 'http_proxy']) vi.stubEnv(name, '');
+    const expected = { id: own.broker.describe().clusterId, confirmed: () => {}, refused: () => {} };
+    const connection = grpcTransport({}).connect(`node.test:${port}`, expected);
+    ends.push(() => connection.close());
+    await expect.poll(() => outcomeOf(connection)).toBe('WRONG_CLUSTER not-applied');
+    address = '127.0.0.1';
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+  });
+
+  it('uses the proxy of the environment only for other machines', async () => {
+    const asked: unknown[] = [];
+    const proxy = createHttpServer().on('connect', ({ url }, socket) => {
+      asked.push(url);
+      socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
+    });
+    vi.stubEnv('grpc_proxy', `http://127.0.0.1:${await listen(proxy)}`);
+    for (const name of ['no_grpc_proxy', 'no_proxy']) vi.stubEnv(name, '');
+    const { port } = await fakeNode();
+    for (const host of ['127.0.0.1', 'localhost', 'ipv4:127.0.0.1', '127.1']) {
+      const connection = open(`${host}:${port}`);
+      await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    }
+    expect(asked).toEqual([]);
+    await outcomeOf(open('node.test:7101'));
+    await expect.poll(() => asked).toContain('node.test:7101');
+  });
+});
+
+describe('an answer that no node wrote', () => {
+  const http = (status: number) => (stream: ServerHttp2Stream) => {
+    stream.respond({ ':status': status, 'content-type': 'text/plain' }, { endStream: true });
+  };
+  const reset = (code: number) => (stream: ServerHttp2Stream) => stream.close(code);
+
+  it.each([
+    ['ENHANCE_YOUR_CALM', reset(constants.NGHTTP2_ENHANCE_YOUR_CALM), 'OVERLOADED'],
+    ['REFUSED_STREAM', reset(constants.NGHTTP2_REFUSED_STREAM), 'PEER_UNREACHABLE'],
+    ['400', http(400), 'PEER_UNREACHABLE'],
+    ['401', http(401), 'UNAUTHENTICATED'],
+    ['403', http(403), 'PERMISSION_DENIED'],
+    ['404', http(404), 'PEER_UNREACHABLE'],
+    ['413', http(413), 'PEER_UNREACHABLE'],
+    ['502', http(502), 'PEER_UNREACHABLE'],
+  ])('has an unknown outcome: %s', async (_name, answer, code) => {
+    const proxy = createHttp2Server().on('stream', (stream) => answer(stream.on('error', () => {})));
+    const connection = open(`127.0.0.1:${await listen(proxy)}`);
+    await expect.poll(() => connection.ready()).toBe(true);
+    for (const bytes of [100, 100_000]) {
+      const sent = connection.orderedProduce(Buffer.alloc(bytes), 60_000);
+      await expect(sent).rejects.toMatchObject({ code, outcome: 'unknown' });
+    }
+  });
+
+  it('is not applied if the request was too large to be sent', async () => {
+    const connection = open(`127.0.0.1:${(await fakeNode()).port}`);
+    await expect.poll(() => connection.ready()).toBe(true);
+    const sent = connection.orderedProduce(Buffer.alloc(40_000_000), 60_000);
+    await expect(sent).rejects.toMatchObject({ code: 'BATCH_TOO_LARGE', outcome: 'not-applied' });
+  });
+});

@@ -1,0 +1,24 @@
+/** Every program and command of Start, Build and Other clients runs, and prints what is shown. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { repository, sourceFiles } from '../../support/source-files.ts';
+import { followPage } from './follow-page.ts';
+
+/** These pages need the tools of a language, so the test of that client follows them. */
+const FOLLOWED_ELSEWHERE: Readonly<Record<string, string>> = {
+  'docs/clients/go.md': 'test/always/languages/go-client.proof.ts',
+  'docs/clients/java.md': 'test/always/languages/java-client.proof.ts',
+  'docs/clients/python.md': 'test/always/languages/python-client.proof.ts',
+};
+
+const pages = ['start', 'build', 'clients']
+  .flatMap((part) => sourceFiles(`docs/${part}`, ['.md']))
+  .map(({ path }) => path)
+  .filter((path) => !(path in FOLLOWED_ELSEWHERE));
+
+it.each(['README.md', ...pages])('%s works as it is written', (path) => followPage(path));
+
+it.each(Object.entries(FOLLOWED_ELSEWHERE))('%s is followed by %s', (path, test) => {
+  expect(readFileSync(join(repository, test), 'utf8')).toContain(`followPage('${path}'`);
+});

@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Cluster } from '@seriatim/client';
+import { everyShardLed } from '../../../scripts/lib/cluster-status.mjs';
+import {
+  clientEndpoints,
+  documentedPorts,
+  localNodes,
+  takenPorts,
+} from '../../../scripts/lib/local-cluster.mjs';
+import { type NodeProcess, until } from '../../../scripts/lib/node-process.mjs';
+
+/** The data contains the addresses of its nodes, so these never change. */
+const PORTS = documentedPorts(3, 7501);
+
+/** Three nodes in a temporary directory, not started yet. */
+export class ReleaseCluster {
+  readonly directory: string = mkdtempSync(join(tmpdir(), 'seriatim-release-'));
+  readonly endpoints: readonly string[] = clientEndpoints(PORTS);
+  readonly nodes: readonly [NodeProcess, NodeProcess, NodeProcess];
+  readonly cluster: Cluster = new Cluster({ endpoints: this.endpoints, quiet: true });
+
+  constructor(settings: object) {
+    this.nodes = localNodes(this.directory, PORTS, () => settings) as [NodeProcess, NodeProcess, NodeProcess];
+  }
+
+  /** Starts the nodes that do not run, and waits until all replicas have caught up. */
+  async start(): Promise<void> {
+    const taken = await takenPorts(PORTS.filter((_, at) => !this.nodes[at]?.running));
+    if (taken.length > 0) throw new Error(`another program uses port ${taken.join(', ')}`);
+    for (const node of this.nodes) if (!node.running) node.start();
+    const giveUp = (): string | undefined => this.nodes.find((node) => !node.running)?.logTail();
+    await everyShardLed(this.cluster, this.nodes.length, { giveUp });
+    await until('all replicas catching up', 60_000, async () => {
+      const { partitions } = await this.cluster.admin.cluster.get();
+      const ready = await Promise.all(PORTS.map(({ http }) => fetch(`http://127.0.0.1:${http}/readyz`)));
+      const replicas = partitions.flatMap(({ replicaStates }) => replicaStates);
+      return ready.every(({ ok }) => ok) && replicas.every(({ behind, reason }) => behind === 0 && !reason);
+    });
+  }
+
+  /** Gives a node an empty disk, and waits until it is filled again. */
+  async wipe(node: NodeProcess): Promise<void> {
+    await node.stop();
+    node.wipe();
+    await this.start();
+  }
+
+  async destroy(): Promise<void> {
+    this.cluster.close();
+    await Promise.all(this.nodes.map((node) => node.kill()));
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,116 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { Cluster } from '@seriatim/client';
+import { expect, onTestFinished, test } from 'vitest';
+import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/model.ts';
+import { until } from '../../../scripts/lib/node-process.mjs';
+import { seriatim } from '../../support/command.ts';
+import { newCluster } from '../../support/restored-cluster.ts';
+import { unpack } from './archive.ts';
+import { type Contents, contentsOf } from './contents.ts';
+import { goOn } from './going-on.ts';
+import { keepLedgerFull } from './ledger-scenario.ts';
+import { ReleaseCluster } from './release-cluster.ts';
+import { LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, THOUSAND_YEARS, TOPICS } from './scenario.ts';
+
+/** What the nodes of a release answered. */
+interface Recorded {
+  readonly level: number;
+  readonly contents: Contents;
+  /** What applications saw when they went on after a restart of that release. */
+  readonly afterwards: Contents;
+}
+
+const RELEASES = ['c67531c', '22d8508', 'cb7c6bed'].map((commit) => {
+  const file = join(import.meta.dirname, 'data', commit);
+  const recorded = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Recorded;
+  return { commit, data: readFileSync(`${file}.br`), ...recorded };
+});
+
+/** In the recording of cb7c6bed only a distant timer fills a topic. At level 9 its group sleeps. */
+async function keepEmitsStuck(cluster: Cluster, level: number): Promise<void> {
+  if (level >= LEVEL_WITH_STEPS) await Promise.all(TOPICS.map((topic) => keepLedgerFull(cluster, topic)));
+}
+
+test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', async (recorded) => {
+  const { data, level, contents, afterwards } = recorded;
+  const release = new ReleaseCluster({});
+  onTestFinished(() => release.destroy());
+  const { cluster, directory, endpoints, nodes } = release;
+  const { admin } = cluster;
+  const operationsEnd = (): Promise<void> =>
+    until('the end of all operations', 60_000, async () =>
+      (await admin.operations.list()).every(({ endedMs }) => endedMs > 0),
+    );
+  unpack(data, directory);
+
+  // Node 1 was stopped in order, node 2 was killed, and node 3 is behind.
+  await release.start();
+  expect(await contentsOf(cluster, level)).toEqual(contents);
+  await operationsEnd();
+  expect((await cluster.admin.nodes.list()).featureLevel).toBe(level);
+  await keepEmitsStuck(cluster, level);
+  expect(await cluster.admin.cluster.finishUpgrade()).toBe(FEATURE_LEVEL);
+
+  // New replicas apply the old commands from the beginning.
+  await release.wipe(nodes[0]);
+  await operationsEnd();
+  await nodes[1].stop();
+  const refilled = new Cluster({ endpoints: endpoints.slice(0, 1), quiet: true });
+  onTestFinished(() => refilled.close());
+  expect(await contentsOf(refilled, level)).toEqual(contents);
+  if (level < LEVEL_WITH_EXTRAS) {
+    // That release never ended a group.
+    const topics = await refilled.admin.topics.list();
+    expect([...new Set(topics.map(({ groupTtlMs }) => groupTtlMs))]).toEqual([THOUSAND_YEARS]);
+  }
+  expect(await goOn(refilled, level)).toEqual(afterwards);
+
+  const backup = await seriatim(endpoints.slice(0, 1), 'backup', 'create', join(directory, 'backup'));
+  expect(backup.code, backup.stderr).toBe(0);
+});
+
+test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS))(
+  'a backup of $commit is restored whole',
+  async (recorded) => {
+    const directory = mkdtempSync(join(tmpdir(), 'seriatim-release-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    unpack(recorded.data, directory);
+    const { cluster, start } = await newCluster([1]);
+    await start([join(directory, 'backup')]);
+    await keepEmitsStuck(cluster, recorded.level);
+    expect(await contentsOf(cluster, recorded.level)).toEqual(recorded.contents);
+    expect(await goOn(cluster, recorded.level)).toEqual(recorded.afterwards);
+  },
+);
+
+// The tests above compare with the release's answers. This shows that those are the intended ones.
+test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_STEPS))(
+  'the recording of $commit has states, timers, unsent emits and sleeping groups, which go on',
+  ({ contents, afterwards }) => {
+    for (const topic of TOPICS) {
+      expect(contents).toMatchObject({
+        [`${topic} states`]: 'payer: (open)(pay-1)(pay-2), moved: (open), cleared: none',
+        // Handlers have set "expiry" and "renewal", and a producer the others.
+        [`${topic} timers`]:
+          'empty/distant empty/first moved/expiry moved/renewal payer/expiry payer/reminder payer/renewal payer/withdrawn',
+        [`${topic} unsent emits`]: '2 to newcomer',
+        [`${topic} arrived emits`]: 'resident 1 pay-1, resident 2 pay-2',
+        [`${topic} sleeping groups`]: 'one three two',
+      });
+      expect(afterwards).toMatchObject({
+        [`${topic} states`]:
+          'payer: (open)(pay-1)(pay-2)(pay-3)(close)(expire)(remind), moved: (open)(close)(expire), cleared: (again)',
+        [`${topic} operator cancelled a timer`]: 'true',
+        [`${topic} fired timers`]: 'empty/first, moved/expiry, payer/expiry, payer/reminder key producer',
+        [`${topic} arrived emits`]:
+          'newcomer 1 pay-1, newcomer 2 pay-2, newcomer 3 pay-3, resident 1 pay-1, resident 2 pay-2, resident 3 pay-3',
+        [`${topic} receipts of sleepers`]: 'two 3, three 5',
+        [`${topic} deliveries of sleepers`]: 'three 5, two 3',
+        [`${topic} sleeping groups`]: 'one',
+      });
+    }
+  },
+);

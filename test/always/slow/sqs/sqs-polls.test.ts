@@ -1,0 +1,119 @@
+/** The SQS endpoint on the test broker, for cases that need a large backlog or a virtual clock. */
+import { createHash } from 'node:crypto';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Message } from '@aws-sdk/client-sqs';
+import { encodeGroupField, messageSize } from '@seriatim/protocol';
+import { startSqsEndpoint } from '@seriatim/sqs';
+import { describe, expect, it } from 'vitest';
+import { TestBroker } from '../../../../packages/testing/src/index.ts';
+import { bodies, sqsClient, TestQueue } from '../../../support/sqs-client.ts';
+
+const MEBIBYTE = 1024 * 1024;
+
+interface Scene {
+  readonly broker: TestBroker;
+  readonly queue: TestQueue;
+}
+
+async function withScene(play: (scene: Scene) => Promise<void>): Promise<void> {
+  const broker = await TestBroker.start();
+  const endpoint = await startSqsEndpoint({ cluster: broker.cluster, port: 0 });
+  const client = sqsClient(endpoint.url);
+  let isOver = false;
+  const work = TestQueue.create(client, { VisibilityTimeout: '43200' })
+    .then((queue) => play({ broker, queue }))
+    .finally(async () => {
+      client.destroy();
+      await endpoint.close({ drainMilliseconds: 0 });
+      isOver = true;
+    });
+  // The endpoint waits on the broker's clock, which moves only when it is told to.
+  const passTime = async (): Promise<void> => {
+    for (; !isOver; await nextTurn()) await broker.advance(5);
+  };
+  await Promise.all([work, passTime()]).finally(() => broker.close());
+}
+
+async function addGroups({ broker, queue }: Scene, count: number): Promise<void> {
+  const messages = Array.from({ length: count }, (_, at) => ({ group: `g${at}`, value: `g${at}` }));
+  await broker.cluster.producer().send(queue.name, messages);
+}
+
+describe('a message with a visibility timeout of 0', () => {
+  const ONE = { MaxNumberOfMessages: 1 };
+
+  async function expectAgain(queue: TestQueue, message: Message | undefined): Promise<Message | undefined> {
+    await queue.changeVisibility(message, 0);
+    const next = await queue.receive({ ...ONE, WaitTimeSeconds: 0 });
+    expect(bodies(next)).toEqual([message?.Body]);
+    return next[0];
+  }
+
+  it('comes with each next poll, ahead of 500 groups', () =>
+    withScene(async (scene) => {
+      await addGroups(scene, 500);
+      let [message] = await scene.queue.receive(ONE);
+      for (let left = 5; left > 0; left--) message = await expectAgain(scene.queue, message);
+      expect(message?.Attributes?.ApproximateReceiveCount).toBe('6');
+    }));
+
+  it('parks its group after maxReceiveCount receives, with that many failures', () =>
+    withScene(async ({ broker, queue }) => {
+      const { sqs, QueueUrl, name } = queue;
+      const RedrivePolicy = (await TestQueue.create(sqs)).redrivePolicy(3);
+      await sqs.setQueueAttributes({ QueueUrl, Attributes: { RedrivePolicy } });
+      await queue.send('g', 'a');
+      const [first] = await queue.receive();
+      await queue.changeVisibility(await expectAgain(queue, await expectAgain(queue, first)), 0);
+      expect(await queue.receive({ WaitTimeSeconds: 2 })).toEqual([]);
+      const group = await broker.cluster.admin.groups.get(name, 'sqs', 'g');
+      expect(group).toMatchObject({ state: 'parked', failures: 3 });
+    }));
+});
+
+it("derives message ids from an id of the queue's own cluster, in the way of earlier releases", () =>
+  withScene(async ({ broker, queue }) => {
+    const [sent] = await queue.send('g', 'a');
+    expect(await queue.send('g', 'a')).toEqual([sent]);
+    expect(await queue.receive()).toMatchObject([{ MessageId: sent }]);
+    const { topic } = await broker.cluster.admin.topics.get(queue.name);
+    expect(topic?.id).toBeGreaterThan(2 ** 48);
+    const [stored] = await broker.messages(queue.name);
+    const digits = createHash('md5').update(`${topic?.id}/${stored?.partition}/0`).digest('hex');
+    expect(sent).toBe(digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-3$3-8$4-'));
+  }));
+
+it("stores a message that fits the node's limit only without the headers that nobody asked for", () =>
+  withScene(async ({ queue }) => {
+    const headers = [{ name: 'aws.deduplication-id', value: '0' }];
+    const sample = { value: 'x'.repeat(1_000_000), headers };
+    const longest = MEBIBYTE - messageSize(sample, encodeGroupField('g').length) + sample.value.length;
+    const trace = 'Root=1-5759e988-bd862e3fe1be46a994272793';
+    const statuses: number[] = [];
+    for (const [id, length] of [longest - 200, longest - 30, longest, longest + 1].entries()) {
+      const message = {
+        MessageGroupId: 'g',
+        MessageDeduplicationId: `${id}`,
+        MessageBody: 'x'.repeat(length),
+      };
+      const response = await fetch(new URL('/', queue.QueueUrl), {
+        method: 'POST',
+        headers: {
+          'content-type': 'application/x-amz-json-1.0',
+          'x-amz-target': 'AmazonSQS.SendMessage',
+          'x-amzn-trace-id': trace,
+        },
+        body: JSON.stringify({ QueueUrl: queue.QueueUrl, ...message }),
+      });
+      await response.text();
+      statuses.push(response.status);
+    }
+    expect(statuses).toEqual([200, 200, 200, 400]);
+    const traces: (string | undefined)[] = [];
+    while (traces.length < 3) {
+      const [message] = await queue.receive({ MaxNumberOfMessages: 1 });
+      traces.push(message?.Attributes?.AWSTraceHeader);
+      await queue.delete(message);
+    }
+    expect(traces).toEqual([trace, undefined, undefined]);
+  }));

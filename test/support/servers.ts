@@ -1,0 +1,76 @@
+/** Real Postgres and Redis servers, each on a free port and in a temporary directory. */
+import { execFileSync } from 'node:child_process';
+import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { freePorts } from './free-ports.ts';
+import { Program } from './program.ts';
+import { findProgram } from './tools.ts';
+
+/** Debian keeps each version of Postgres in a folder here, and not on the PATH. */
+const DEBIAN_POSTGRES = '/usr/lib/postgresql';
+/** Postgres refuses to run as root. */
+const NOBODY = { uid: 65_534, gid: 65_534 };
+
+/** A server that runs. */
+export interface Server {
+  readonly url: string;
+  /** Ends the server, and removes its files. */
+  stop(): Promise<void>;
+}
+
+/** By default, the server does not flush its files. */
+export function startPostgres(
+  settings: Readonly<Record<string, string>> = { fsync: 'off' },
+): Promise<Server> {
+  return start('ready to accept connections', 'SIGQUIT', (directory, port) => {
+    const versions = existsSync(DEBIAN_POSTGRES) ? readdirSync(DEBIAN_POSTGRES) : [];
+    const debian = versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'));
+    const path = findProgram('postgres', debian);
+    const data = join(directory, 'data');
+    mkdirSync(data);
+    const isRoot = process.getuid?.() === 0;
+    if (isRoot) chownSync(data, NOBODY.uid, NOBODY.gid);
+    const options = { cwd: data, env: { ...process.env, LC_ALL: 'C' }, ...(isRoot ? NOBODY : {}) };
+    const setup = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync'];
+    execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
+    const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+    const program = new Program(
+      path,
+      ['-D', data, '-h', '127.0.0.1', '-p', port, '-k', '', ...flags],
+      options,
+    );
+    return { program, url: `postgres://postgres@127.0.0.1:${port}/postgres` };
+  });
+}
+
+export function startRedis(): Promise<Server> {
+  return start('Ready to accept connections', 'SIGKILL', (directory, port) => {
+    const path = findProgram('redis-server');
+    const args = ['--bind', '127.0.0.1', '--port', port, '--save', ''];
+    return { program: new Program(path, args, { cwd: directory }), url: `redis://127.0.0.1:${port}` };
+  });
+}
+
+async function start(
+  readyLine: string,
+  stopSignal: NodeJS.Signals,
+  launch: (directory: string, port: string) => { program: Program; url: string },
+): Promise<Server> {
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-recipe-'));
+  chmodSync(directory, 0o755);
+  let running: Program | undefined;
+  const stop = async (): Promise<void> => {
+    await running?.end(stopSignal);
+    rmSync(directory, { recursive: true, force: true });
+  };
+  try {
+    const { program, url } = launch(directory, String((await freePorts(1))[0]));
+    running = program;
+    await program.printed(readyLine);
+    return { url, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
