@@ -1,6 +1,6 @@
 /**
  * `npm run pack [DIRECTORY]`: makes the tarball of `seriatim`, and one for each package in the
- * scope `@seriatim`. Each tarball installs alone.
+ * scope `@seriatim`. Each tarball installs alone, and has a copy under its name of version 0.1.0.
  */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +16,7 @@ import {
   writeFiles,
 } from './lib/packages.mjs';
 import { prepare, root, run } from './lib/prepare.mjs';
+import { LEGACY_VERSION, VERSION } from './lib/version.mjs';
 
 /** What only a clone needs of a manifest. */
 const PRIVATE_FIELDS = ['private', 'packageManager', 'scripts', 'devDependencies', 'seriatim-source'];
@@ -103,11 +104,13 @@ try {
 } finally {
   rmSync(staging, { recursive: true });
 }
-const { version } = manifestOf('client');
+// Not links: a script may copy such a file into a project or an image.
+for (const name of ['seriatim', ...names.map((part) => `seriatim-${part}`)])
+  cpSync(join(target, `${name}-${VERSION}.tgz`), join(target, `${name}-${LEGACY_VERSION}.tgz`));
 console.log(`Made ${names.length + 1} packages. To install Seriatim, run this in your project:
 
-  npm install ${join(target, `seriatim-${version}.tgz`)}
+  npm install ${join(target, `seriatim-${VERSION}.tgz`)}
 
 Or only the client, as @seriatim/client:
 
-  npm install ${join(target, `seriatim-client-${version}.tgz`)}`);
+  npm install ${join(target, `seriatim-client-${VERSION}.tgz`)}`);

@@ -4,7 +4,7 @@
 
   <groupId>seriatim</groupId>
   <artifactId>seriatim-client</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <name>Seriatim client</name>
   <description>The client of the message broker Seriatim</description>
   <licenses>
@@ -19,6 +19,9 @@
     <protobuf.version>3.25.8</protobuf.version>
     <junit.version>5.13.4</junit.version>
     <opentelemetry.version>1.58.0</opentelemetry.version>
+    <!-- All releases before 0.2.0 had this version, so users' projects depend on it. -->
+    <legacy.version>0.1.0</legacy.version>
+    <legacy.path>${project.build.directory}/${project.artifactId}-${legacy.version}</legacy.path>
   </properties>
 
   <dependencies>
@@ -131,6 +134,21 @@
               </target>
             </configuration>
           </execution>
+          <execution>
+            <id>copy-to-legacy-version</id>
+            <phase>package</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <copy file="${project.build.directory}/${project.build.finalName}.jar"
+                  tofile="${legacy.path}.jar" overwrite="true"/>
+                <copy file="${project.basedir}/pom.xml" tofile="${legacy.path}.pom" overwrite="true"/>
+                <!-- Replaces only the first version, which is that of the project. -->
+                <replaceregexp file="${legacy.path}.pom" encoding="UTF-8"
+                  match="version>[0-9.]+" replace="version>${legacy.version}"/>
+              </target>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -190,6 +208,31 @@
   </build>
 
   <profiles>
+    <!-- Installs the library under the legacy version too. The goal ignores maven.install.skip. -->
+    <profile>
+      <id>legacy-version</id>
+      <activation>
+        <property><name>maven.install.skip</name><value>!true</value></property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-install-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>install-legacy-version</id>
+                <phase>install</phase>
+                <goals><goal>install-file</goal></goals>
+                <configuration>
+                  <file>${legacy.path}.jar</file>
+                  <pomFile>${legacy.path}.pom</pomFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- With -Dquick, the build leaves out the jars with the sources and the Javadoc. -->
     <profile>
       <id>documentation</id>

@@ -3,6 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { VERSION } from '../../scripts/lib/version.mjs';
 import { repository } from '../support/source-files.ts';
 import { findProgram } from '../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../support/user-project.ts';
@@ -22,7 +23,7 @@ it('builds jars with the sources and the Javadoc', slow, async () => {
   // Other tests use the copy of `installJavaClient`, so this one must not replace it.
   await maven([...words.map((word) => word.replace('$CLONE', copy)), '-Dmaven.install.skip'], copy);
   const filesOf = (kind: string): Promise<string> =>
-    run(findProgram('jar'), ['--list', '--file', `target/seriatim-client-0.1.0-${kind}.jar`], library);
+    run(findProgram('jar'), ['--list', '--file', `target/seriatim-client-${VERSION}-${kind}.jar`], library);
 
   expect(await filesOf('sources')).toContain('seriatim/client/Producer.java');
   expect(await filesOf('javadoc')).toContain('seriatim/client/admin/Admin.html');

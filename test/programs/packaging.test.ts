@@ -101,7 +101,7 @@ it.each(['seriatim', ...PUBLIC_PACKAGES.map((name) => `seriatim-${name}`)])(
 );
 
 it('names no package of ours as a dependency, so that no registry is asked for one', async () => {
-  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith('.tgz'));
+  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith(`-${version}.tgz`));
   expect(tarballs).toHaveLength(['seriatim', ...bundled()].length);
   for (const tarball of tarballs) {
     const manifest = JSON.parse(

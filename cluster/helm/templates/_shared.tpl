@@ -1,3 +1,4 @@
+{{- /* Selectors use these labels, and an upgrade can't change a selector. Add no version. */ -}}
 {{- define "seriatim.labels" -}}
 { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
 {{- end }}
