@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
+import { VERSION } from '../../scripts/lib/version.mjs';
 import { syntheticChanges } from '../support/change-history.ts';
 import { type CommandResult, seriatim } from '../support/command.ts';
 import { freePortRange } from '../support/free-ports.ts';
@@ -139,6 +140,8 @@ describe('seriatim', () => {
         address: cluster.endpoints[node.id - 1],
         alive: true,
         pid: node.pid,
+        version: VERSION,
+        commit: expect.any(String),
       })),
       meta: { leader: expect.any(Number), term: expect.any(Number) },
       partitions: expect.any(Array),

@@ -832,6 +832,8 @@ func decodeNodeInfo(
 	out.Address = in.Address
 	out.Alive = in.Alive
 	out.PID = in.Pid
+	out.Version = in.Version
+	out.Commit = in.Commit
 	return out
 }
 

@@ -421,6 +421,13 @@ type NodeInfo struct {
 
 	// Process id, as the node registered it at its last start.
 	PID uint32
+
+	// Version of the node's program at its last start. Empty if it is unknown, and always if the
+	// answering node has a release before 0.2.0.
+	Version string
+
+	// The commit that this program was built from. Empty if it is unknown.
+	Commit string
 }
 
 // MetaInfo is a part of a request or a response.

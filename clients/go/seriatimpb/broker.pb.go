@@ -756,7 +756,12 @@ type NodeInfo struct {
 	// True if the node is connected to the answering node, or is that node.
 	Alive bool `protobuf:"varint,3,opt,name=alive,proto3" json:"alive,omitempty"`
 	// Process id, as the node registered it at its last start.
-	Pid           uint32 `protobuf:"varint,4,opt,name=pid,proto3" json:"pid,omitempty"`
+	Pid uint32 `protobuf:"varint,4,opt,name=pid,proto3" json:"pid,omitempty"`
+	// Version of the node's program at its last start. Empty if it is unknown, and always if the
+	// answering node has a release before 0.2.0.
+	Version string `protobuf:"bytes,5,opt,name=version,proto3" json:"version,omitempty"`
+	// The commit that this program was built from. Empty if it is unknown.
+	Commit        string `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -817,6 +822,20 @@ func (x *NodeInfo) GetPid() uint32 {
 		return x.Pid
 	}
 	return 0
+}
+
+func (x *NodeInfo) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *NodeInfo) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
 }
 
 type MetaInfo struct {
@@ -5201,12 +5220,14 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x18\x04 \x03(\v2\x1a.seriatim.v1.PartitionInfoR\n" +
 	"partitions\x12\x1d\n" +
 	"\n" +
-	"meta_index\x18\x05 \x01(\x04R\tmetaIndex\"\\\n" +
+	"meta_index\x18\x05 \x01(\x04R\tmetaIndex\"\x8e\x01\n" +
 	"\bNodeInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05alive\x18\x03 \x01(\bR\x05alive\x12\x10\n" +
-	"\x03pid\x18\x04 \x01(\rR\x03pid\"6\n" +
+	"\x03pid\x18\x04 \x01(\rR\x03pid\x12\x18\n" +
+	"\aversion\x18\x05 \x01(\tR\aversion\x12\x16\n" +
+	"\x06commit\x18\x06 \x01(\tR\x06commit\"6\n" +
 	"\bMetaInfo\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\rR\x06leader\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\"\xf1\x02\n" +

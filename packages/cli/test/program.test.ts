@@ -374,12 +374,12 @@ describe('seriatim route and cluster', () => {
     broker.createTopic('t', 1);
     const [status] = (await seriatim('cluster', 'status', '--json')).lines();
     expect(status).toEqual({
-      nodes: [{ id: 1, address: endpoint, alive: true, pid: process.pid }],
+      nodes: [{ id: 1, address: endpoint, alive: true, pid: process.pid, version: '', commit: '' }],
       meta: { leader: 1, term: 1 },
       partitions: [{ topic: 't', partition: 0, leader: 1, term: 1, replicas: [1], highWatermark: 0 }],
     });
     const { out } = await seriatim('status');
-    expect(out).toMatch(/^1\t.*\tup\t\d+\t1 partition and the meta shard$.*^t\t0\t0\t/ms);
+    expect(out).toMatch(/^1\t.*\tup\t\d+\t1 partition and the meta shard\tunknown$.*^t\t0\t0\t/ms);
   });
 });
 

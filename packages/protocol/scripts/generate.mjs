@@ -43,6 +43,8 @@ const OPTIONAL = new Set([
   'PartitionError.retryable',
   'CallError.retryable',
   'CallError.refusedRuns',
+  'NodeInfo.version',
+  'NodeInfo.commit',
   'Overview.notes',
   'WorkRequest.slots',
   'WorkRequest.takesAhead',

@@ -194,6 +194,9 @@ export interface NodeView {
   readonly peerAddress: string;
   readonly pid: number;
   readonly bootNumber: number;
+  readonly version?: string | undefined;
+  /** Needs no feature level: no command reads it, and earlier releases accept unknown fields. */
+  readonly commit?: string | undefined;
 }
 
 /** How a node reaches the peer `node`: over their own link, through `via`, or not at all. */

@@ -108,7 +108,6 @@ export const ENDED_OPERATIONS_MAX = 64;
 
 /** A node as registered, with the feature level its program knows. */
 export interface NodeRecord extends NodeView, Labels {
-  readonly version?: string | undefined;
   readonly featureLevel: number;
 }
 

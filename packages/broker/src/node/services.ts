@@ -15,6 +15,7 @@ import type { OpenReplica } from '../control/member/placement-watcher.ts';
 import { MetaService, type MetaServiceOptions } from '../control/service.ts';
 import { LeaderAdministration, serveAdministration } from '../partition-calls/administration.ts';
 import { askOtherReplicas, findSleeping, placeOfGroup } from '../partition-calls/sleeping-groups.ts';
+import { COMMIT } from '../runtime/commit.ts';
 import type { Logger } from '../runtime/log.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { NodeConfig } from './config/config.ts';
@@ -99,6 +100,7 @@ export function openServices(foundation: Foundation): Services {
       clientAddress: config.advertise.client,
       peerAddress: config.advertise.peer,
       version: VERSION,
+      commit: COMMIT,
       machine: config.machine,
       zone: config.zone,
       pid: process.pid,

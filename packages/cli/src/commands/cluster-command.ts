@@ -36,7 +36,7 @@ const TOPICS: Columns<TopicStatus> = {
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 250;
-/** Time for the last look of `--wait`, and for each question about parked groups. */
+/** Time for the last look of `--wait`, and for each question about parked groups or versions. */
 const ANSWER_MILLISECONDS = 3_000;
 
 /** Options of `status`. */
@@ -60,11 +60,13 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
     if (options.json) {
       const cluster = awaited ?? (await admin.cluster.get(call));
-      await writeJson(terminal, forScripts(cluster, noteOutage(terminal, cluster)));
+      const nodes = await withVersions(admin, cluster.nodes, options);
+      await writeJson(terminal, forScripts({ ...cluster, nodes }, noteOutage(terminal, cluster)));
       return awaited?.isHealthy ?? true;
     }
     const status = awaited ?? (await statusOf(admin, options));
-    await writeStatus(terminal, status, noteOutage(terminal, status));
+    const nodes = await withVersions(admin, status.nodes, options);
+    await writeStatus(terminal, { ...status, nodes }, noteOutage(terminal, status));
     if (!status.isHealthy)
       note(
         terminal,
@@ -75,6 +77,25 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     );
     return status.isHealthy;
   });
+}
+
+/** A node of a release before 0.2.0 describes no versions, but its overview has them. */
+async function withVersions(
+  admin: ClusterAdmin,
+  nodes: readonly NodeInfo[],
+  { timeout }: CommonOptions,
+): Promise<readonly NodeInfo[]> {
+  if (nodes.length === 0 || nodes.some(({ version }) => version)) return nodes;
+  try {
+    const call = { timeoutMilliseconds: Math.min(timeout, ANSWER_MILLISECONDS) };
+    const overview = await admin.cluster.overview(undefined, call);
+    const versions = new Map(overview.nodes.map(({ id, version }) => [id, version]));
+    return nodes.map((node) => ({ ...node, version: versions.get(node.id) ?? '' }));
+  } catch (error) {
+    // The status is useful without the versions.
+    if (error instanceof SeriatimError) return nodes;
+    throw error;
+  }
 }
 
 /** Parked groups are no fault of the cluster, but somebody has to look at them. */
@@ -156,6 +177,7 @@ async function writeStatus(
       alive
         ? prose(`${count(leads(id), 'partition')}${id === metaLeader ? ' and the meta shard' : ''}`)
         : UNKNOWN,
+    Version: versionCell,
   };
   await writeTable(terminal, nodes, columns);
   await write(terminal.stdout, '\n');
@@ -171,9 +193,22 @@ async function writeStatus(
   );
 }
 
+function versionCell({ version, commit }: NodeInfo): string {
+  if (!version) return UNKNOWN;
+  // Eight digits of a hash are enough for people.
+  return commit ? `${version} (${commit.replace(/^([\da-f]{8})[\da-f]+/, '$1')})` : version;
+}
+
 function forScripts({ nodes, meta, partitions }: DescribeClusterResponse, outage: Outage): object {
   return {
-    nodes: nodes.map(({ id, address, alive, pid }) => ({ id, address, alive, pid })),
+    nodes: nodes.map(({ id, address, alive, pid, version = '', commit = '' }) => ({
+      id,
+      address,
+      alive,
+      pid,
+      version,
+      commit,
+    })),
     meta: { leader: meta?.leader ?? 0, term: meta?.term ?? 0 },
     partitions: partitions.map(partitionLine),
     ...unknownField(outage, partitions.filter(isSilent).length),

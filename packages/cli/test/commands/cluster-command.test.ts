@@ -3,6 +3,7 @@ import { FakeBroker } from '../../../client/test/support/fake-broker.ts';
 import { serveFake } from '../../../client/test/support/fake-server.ts';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
+import { giveView } from './given-view.ts';
 
 it('waits for a new cluster that has a leader but lists no node yet', async () => {
   const broker = new FakeBroker(['unbound']);
@@ -27,4 +28,25 @@ it('leaves out a topic that is deleted while it asks', async () => {
   broker.topics.delete('gone');
   const env = { SERIATIM_ENDPOINTS: broker.addresses[0] };
   expect(await run(['status'], { stdout: new Sink(), stderr: new Sink(), env })).toBe(0);
+});
+
+it.each([
+  ['the version and the short commit', '1.2.3', '0123abcd'.repeat(5), '1.2.3 (0123abcd)'],
+  ['a version without a commit', '1.2.3', '', '1.2.3'],
+  ['the version of the overview if the node describes none', '', '', '0.1.0'],
+])('shows %s', async (_, version, commit, cell) => {
+  const broker = new FakeBroker(['unbound']);
+  const { server, port } = await serveFake(broker, 0);
+  onTestFinished(() => server.forceShutdown());
+  broker.addresses[0] = `127.0.0.1:${port}`;
+  const described = broker.describe();
+  const nodes = described.nodes.map((node) => ({ ...node, version, commit }));
+  vi.spyOn(broker, 'describe').mockReturnValue({ ...described, nodes });
+  giveView('GetOverview', { overview: { nodes: [{ id: 1, version: '0.1.0' }] } });
+  const env = { SERIATIM_ENDPOINTS: broker.addresses[0] };
+  const [table, json] = [new Sink(), new Sink()];
+  await run(['status'], { stdout: table, stderr: new Sink(), env });
+  await run(['status', '--json'], { stdout: json, stderr: new Sink(), env });
+  expect(table.text).toContain(`\t${cell}\n`);
+  expect(JSON.parse(json.text).nodes).toMatchObject([{ version: version || cell, commit }]);
 });

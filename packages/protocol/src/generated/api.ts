@@ -1154,6 +1154,13 @@ export interface NodeInfo {
   readonly alive: boolean;
   /** Process id, as the node registered it at its last start. */
   readonly pid: number;
+  /**
+   * Version of the node's program at its last start. Empty if it is unknown, and always if the
+   * answering node has a release before 0.2.0.
+   */
+  readonly version?: string;
+  /** The commit that this program was built from. Empty if it is unknown. */
+  readonly commit?: string;
 }
 
 export interface MetaInfo {

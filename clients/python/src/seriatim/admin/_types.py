@@ -226,6 +226,12 @@ class NodeInfo:
     """True if the node is connected to the answering node, or is that node."""
     pid: int = 0
     """Process id, as the node registered it at its last start."""
+    version: str = ""
+    """Version of the node's program at its last start. Empty if it is unknown, and always if the
+    answering node has a release before 0.2.0.
+    """
+    commit: str = ""
+    """The commit that this program was built from. Empty if it is unknown."""
 
 
 @dataclass(frozen=True, kw_only=True)

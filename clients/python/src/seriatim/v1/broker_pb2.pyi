@@ -439,6 +439,8 @@ class NodeInfo(google.protobuf.message.Message):
     ADDRESS_FIELD_NUMBER: builtins.int
     ALIVE_FIELD_NUMBER: builtins.int
     PID_FIELD_NUMBER: builtins.int
+    VERSION_FIELD_NUMBER: builtins.int
+    COMMIT_FIELD_NUMBER: builtins.int
     id: builtins.int
     """From 1."""
     address: builtins.str
@@ -447,6 +449,12 @@ class NodeInfo(google.protobuf.message.Message):
     """True if the node is connected to the answering node, or is that node."""
     pid: builtins.int
     """Process id, as the node registered it at its last start."""
+    version: builtins.str
+    """Version of the node's program at its last start. Empty if it is unknown, and always if the
+    answering node has a release before 0.2.0.
+    """
+    commit: builtins.str
+    """The commit that this program was built from. Empty if it is unknown."""
     def __init__(
         self,
         *,
@@ -454,8 +462,10 @@ class NodeInfo(google.protobuf.message.Message):
         address: builtins.str = ...,
         alive: builtins.bool = ...,
         pid: builtins.int = ...,
+        version: builtins.str = ...,
+        commit: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["address", b"address", "alive", b"alive", "id", b"id", "pid", b"pid"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["address", b"address", "alive", b"alive", "commit", b"commit", "id", b"id", "pid", b"pid", "version", b"version"]) -> None: ...
 
 global___NodeInfo = NodeInfo
 

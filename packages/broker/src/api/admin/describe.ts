@@ -44,6 +44,8 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
         address: node.clientAddress,
         alive: context.alive(node.id) && !context.fitness.isSilent(node.id),
         pid: node.pid,
+        version: node.version ?? '',
+        commit: node.commit ?? '',
       })),
       meta: { leader: meta?.node ?? 0, term: meta?.term ?? 0 },
       partitions: partitions.filter(({ topic }) => caller.sees(topic)),

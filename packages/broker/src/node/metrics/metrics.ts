@@ -8,7 +8,9 @@ import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { TROUBLES } from '../../contracts/fitness.ts';
 import type { Partition } from '../../contracts/partition.ts';
+import { COMMIT } from '../../runtime/commit.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
+import { VERSION } from '../../runtime/version.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
 import type { OpenNode } from '../wiring.ts';
@@ -68,6 +70,7 @@ export class NodeMetrics {
       registers: [this.#registry],
     });
     this.#pulled = [
+      buildMetric(),
       ...routingMetrics(sources),
       ...shardMetrics(sources),
       ...fitnessMetrics(sources),
@@ -113,6 +116,14 @@ export class NodeMetrics {
     }
     return { contentType: this.#registry.contentType, body };
   }
+}
+
+function buildMetric(): PulledMetric {
+  return gauge(
+    'seriatim_build_info',
+    'Always 1. The labels `version` and `commit` name the program of this node. The commit is empty if the build did not know it.',
+    by(['version', 'commit'], () => [[{ version: VERSION, commit: COMMIT }, 1]]),
+  );
 }
 
 function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources): PulledMetric[] {

@@ -4,6 +4,7 @@
  */
 
 import { FEATURE_LEVEL } from '../../meta/model.ts';
+import { COMMIT } from '../../runtime/commit.ts';
 import { guardStandardStreams } from '../../runtime/line-output.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { RealClock } from '../../runtime/real-clock.ts';
@@ -90,7 +91,7 @@ export async function run(
   { start = startNode, ended }: RunOptions = {},
 ): Promise<void> {
   const log = output.openLog(config);
-  log.info({ config, version: VERSION, pid: process.pid }, 'starting');
+  log.info({ config, version: VERSION, commit: COMMIT, pid: process.pid }, 'starting');
   let running: RunningNode | null = null;
   const fail = (error: Error, event: string, prefix = ''): never => {
     log.fatal({ err: error }, event);

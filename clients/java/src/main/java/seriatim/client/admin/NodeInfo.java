@@ -29,6 +29,19 @@ public final class NodeInfo {
     return wire.getPid();
   }
 
+  /**
+   * Version of the node's program at its last start. Empty if it is unknown, and always if the
+   * answering node has a release before 0.2.0.
+   */
+  public String version() {
+    return wire.getVersion();
+  }
+
+  /** The commit that this program was built from. Empty if it is unknown. */
+  public String commit() {
+    return wire.getCommit();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof NodeInfo that && wire.equals(that.wire);
