@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster, OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { packChart } from '../../scripts/lib/artefacts.mjs';
+import { VERSION } from '../../scripts/lib/version.mjs';
 import { seriatim } from '../support/command.ts';
 import { findProgram, TOOLS_PATH } from '../support/tools.ts';
 import { ControlPlane, PATIENCE } from './control-plane.ts';
@@ -81,6 +83,10 @@ describe('the Helm chart', () => {
     );
   });
 
+  it('renders no version, because an upgrade cannot change selectors and volume claims', async () => {
+    expect(await plane.run(`${RENDER} --set sqs.enabled=true,external.type=NodePort`)).not.toContain(VERSION);
+  });
+
   it('is valid with other values, and refuses wrong ones', async () => {
     await plane.run(
       `helm template other cluster/helm --set nodes=5,onePerMachine=false,storage.className=fast
@@ -127,11 +133,12 @@ describe('the Helm chart', () => {
     });
   });
 
-  it('forms a secured cluster, and updates it pod by pod within the disruption budget', async () => {
-    await plane.run('helm install seriatim cluster/helm');
+  it('forms a secured cluster from its package, and updates it pod by pod within the disruption budget', async () => {
+    await plane.run('helm install seriatim', packChart(plane.directory));
     for (const pod of await startPods(...NAMES)) await pod.reportReady();
     const cluster = connect();
     await cluster.admin.topics.create({ name: 'orders', partitions: 3, replicas: 3 });
+    await cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
     const producer = new OrderedProducer({ cluster });
     await vi.waitFor(() => tryEviction('seriatim-1'), PATIENCE);
 
@@ -150,6 +157,12 @@ describe('the Helm chart', () => {
       await pod?.reportReady();
     }
     await producer.close();
+
+    const handled: string[] = [];
+    const consumer = cluster.consumer({ topic: 'orders', subscription: 'billing' });
+    void consumer.run(({ value }) => void handled.push(value.toString()));
+    await expect.poll(() => handled).toEqual(NAMES.toReversed());
+    await consumer.close();
   });
 
   it('scales that cluster up and down as docs/operating/kubernetes.md says, and restarts no other pod', async () => {

@@ -17,7 +17,8 @@ export const TEST_BROKER_VARIABLES: Readonly<Record<string, string>> = {
 };
 
 /** With a repository of its own, Maven neither finds nor replaces the user's installed copy. */
-export const OWN_REPOSITORY: string = `-Dmaven.repo.local=${join(JAVA_CLIENT, '.repository')}`;
+export const REPOSITORY_DIRECTORY: string = join(JAVA_CLIENT, '.repository');
+export const OWN_REPOSITORY: string = `-Dmaven.repo.local=${REPOSITORY_DIRECTORY}`;
 const MAVEN_FLAGS = ['--batch-mode', '--quiet', OWN_REPOSITORY];
 const MAVEN_VARIABLES = { MAVEN_OPTS: JVM_FLAGS.join(' ') };
 

@@ -1,15 +1,12 @@
 /** In an empty project, one command installs Seriatim. Then the quick start's first steps work. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { expect, it, onTestFinished } from 'vitest';
-import { until } from '../../scripts/lib/node-process.mjs';
+import { expect, it } from 'vitest';
 import { pnpmCommand } from '../../scripts/lib/prepare.mjs';
-import { freePortRange } from '../support/free-ports.ts';
 import { repository } from '../support/source-files.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../support/user-project.ts';
+import { expectFirstSteps } from './first-steps.ts';
 
 const packed = usePackedPackages();
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
@@ -31,48 +28,9 @@ async function gitUrl(): Promise<string> {
   return `git+${pathToFileURL(copy)}`;
 }
 
-/** Starts a program. `printed` waits for a text, and `stop` presses Ctrl-C. */
-function start([program = '', ...args]: readonly string[], cwd: string) {
-  // Ctrl-C goes to all processes of a group.
-  const child = spawn(program, args, { cwd, detached: true });
-  const signal = (name: NodeJS.Signals): void => {
-    if (child.exitCode === null && child.signalCode === null) process.kill(-Number(child.pid), name);
-  };
-  onTestFinished(() => signal('SIGKILL'));
-  const closed = once(child, 'close');
-  let [stdout, output] = ['', ''];
-  child.stdout.on('data', (bytes) => (stdout += bytes));
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (output += bytes));
-  return {
-    printed: (text: string) => until(text, 60_000, () => child.exitCode !== null || output.includes(text)),
-    async stop() {
-      signal('SIGINT');
-      await closed;
-      return { stdout, output, code: child.exitCode };
-    },
-  };
-}
-
-/** Runs `seriatim dev` and the quick start's first program, with these words for the commands. */
-async function expectFirstSteps(project: string, seriatim: string[], node: string[]): Promise<void> {
+function expectNoPartInLockFile(project: string): void {
   const [lockFile = ''] = readdirSync(project).filter((name) => name.includes('lock'));
   expect(readFileSync(join(project, lockFile), 'utf8')).not.toMatch(/(?<!dist\/node_modules\/)@seriatim/);
-
-  // The ports for nodes and for HTTP are 100 and 200 higher.
-  const port = await freePortRange(201);
-  const dev = start([...seriatim, 'dev', '--port', `${port}`], project);
-  await dev.printed('Console');
-  const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(QUICK_START) ?? [];
-  expect(code).toContain(':7101');
-  writeFileSync(join(project, 'first.mjs'), code.replace(':7101', `:${port}`));
-  const first = start([...node, 'first.mjs'], project);
-  await first.printed('paid');
-  expect(await first.stop()).toMatchObject({ stdout: 'order-17 1 created\norder-17 2 paid\n', code: 0 });
-
-  const [program = '', ...args] = [...seriatim, 'topic', 'list', '--endpoints', `127.0.0.1:${port}`];
-  expect(await run(program, args, project)).toContain('sales');
-  expect(await (await fetch(`http://127.0.0.1:${port + 200}/`)).text()).toContain('<title>Seriatim');
-  expect(await dev.stop()).toMatchObject({ output: expect.not.stringContaining('{'), code: 0 });
 }
 
 /** The newest releases, by the packages that have them. */
@@ -119,6 +77,7 @@ for (const [name, command] of Object.entries(INSTALLS)) {
   it(`installs ${name}`, SLOW, async () => {
     const project = packed.emptyProject({});
     await run(...(await command()), project);
+    expectNoPartInLockFile(project);
     await expectFirstSteps(project, [tool('seriatim', project)], [process.execPath]);
     // Only this command needs the libraries for certificates, which have peer dependencies.
     await run(tool('seriatim', project), ['certificates', 'create', '--node', '1=127.0.0.1'], project);
@@ -143,5 +102,6 @@ it(`installs the tarball with ${YARN_4}, which uses Plug'n'Play`, SLOW, async ()
   const settings = `globalFolder: ${join(packed.directory, 'yarn-4')}\nenableTelemetry: false\n`;
   writeFileSync(join(project, '.yarnrc.yml'), settings);
   await run(yarn, documented('yarn'), project);
+  expectNoPartInLockFile(project);
   await expectFirstSteps(project, [yarn, 'seriatim'], [yarn, 'node']);
 });
