@@ -1,9 +1,11 @@
 /**
- * `npm run soak -- compose`: builds the image and tries both compose files. For each, it starts
- * three nodes, kills one under load, starts it again, and reads everything back through the
- * published ports. Then it checks that a node whose process ends comes back by itself. It also runs
- * the example service, which consumes from inside the network. Starts a Docker engine of its own
- * where none runs (root on Debian), and leaves nothing behind.
+ * `npm run soak -- compose`: tries both compose files, with the commands that README.md shows. For
+ * each, `up` builds the image and starts three nodes. The test kills one under load, starts it
+ * again, and reads everything back through the published ports. Then it checks that a node whose
+ * process ends comes back by itself. It also runs the example service and `npm run image`.
+ *
+ * It replaces the image `seriatim:dev`. Where no Docker engine runs, it starts one of its own (root
+ * on Debian), and leaves nothing behind.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
@@ -11,14 +13,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { dockerEngine, needPrograms, nodeImage } from './lib/docker-engine.mjs';
-import { buildImage } from './lib/image.mjs';
+import { baseImages, dockerEngine, needPrograms } from './lib/docker-engine.mjs';
 import { clientEndpoints, documentedPorts, takenPorts } from './lib/local-cluster.mjs';
 import { pause, until } from './lib/node-process.mjs';
 import { prepare, root } from './lib/prepare.mjs';
 
 const execute = promisify(execFile);
 const project = 'seriatim-compose-test';
+const image = 'seriatim:dev';
 const topic = 'compose-orders';
 const secureFile = 'cluster/docker-compose.secure.yml';
 
@@ -68,11 +70,58 @@ async function health(compose, env, service) {
  * @param {NodeJS.ProcessEnv} env
  */
 async function allHealthy(compose, env) {
-  await until('the health of all three containers', 60_000, async () => {
+  await until('the health of all three containers', 90_000, async () => {
     const states = await Promise.all([1, 2, 3].map((node) => health(compose, env, `seriatim-${node}`)));
     if (states.every((state) => state === 'healthy')) return true;
     throw new Error(states.join(', '));
   });
+}
+
+/**
+ * Removes the image, so that the next command has to build it. Its layers stay in the cache.
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function removeImage(env) {
+  const { stdout } = await execute('docker', ['images', '--quiet', image], { env });
+  if (stdout !== '') await execute('docker', ['rmi', '--force', '--no-prune', image], { env });
+}
+
+/** @param {NodeJS.ProcessEnv} env */
+async function checkImageScript(env) {
+  await removeImage(env);
+  await execute(process.execPath, [join(root, 'scripts/image.mjs')], { env });
+  const version = ['run', '--rm', '--pull=never', image, 'seriatim', '--version'];
+  assert.match((await execute('docker', version, { env })).stdout, /^\d+\.\d+\.\d+/);
+  console.log('`npm run image` builds the image too.');
+}
+
+/**
+ * @param {Compose} compose
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function checkLogRotation(compose, env) {
+  const containers = (await compose('ps', '-q')).trim().split('\n');
+  const { stdout } = await execute('docker', ['inspect', ...containers], { env });
+  for (const { Name, HostConfig } of JSON.parse(stdout))
+    assert.ok(HostConfig.LogConfig.Config['max-size'], `${Name} must rotate its log`);
+}
+
+/**
+ * Starts one node without the others. It answers, but is not ready, so its health check must fail.
+ * @param {Compose} compose
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function checkUnready(compose, env) {
+  const container = await containerOf(compose, 'seriatim-1');
+  await compose('kill');
+  await execute('docker', ['start', container], { env });
+  const { stdout } = await execute('docker', ['inspect', container], { env });
+  const [, ...check] = /** @type {string[]} */ (JSON.parse(stdout)[0].Config.Healthcheck.Test);
+  const ask = (/** @type {string} */ path) =>
+    execute('docker', ['exec', container, ...check.map((word) => word.replace('/readyz', path))], { env });
+  await until('the start of seriatim-1', 30_000, () => ask('/livez').then(() => true));
+  await assert.rejects(ask('/readyz'), { code: 1, stderr: '' });
+  console.log('The health check fails on a node that is not ready.');
 }
 
 /**
@@ -204,9 +253,11 @@ async function testFile(file, env) {
   console.log(`Trying ${file} with compose ${(await compose('version', '--short')).trim()} ...`);
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-compose-'));
   try {
+    await removeImage(env);
     await compose('up', '-d');
     await allHealthy(compose, env);
-    console.log('Three containers are healthy.');
+    console.log('Compose built the image, and three containers are healthy.');
+    await checkLogRotation(compose, env);
     if (file !== secureFile) console.log(`In a container: ${await compose('run', '--rm', '-T', 'example')}`);
     if (file !== secureFile) await checkSqs(compose, env);
     const credentials =
@@ -216,6 +267,7 @@ async function testFile(file, env) {
     const wrong = await killUnderLoad(cluster, compose, env).finally(() => cluster.close());
     await allHealthy(compose, env);
     await restartsByItself(compose, env);
+    await checkUnready(compose, env);
     for (const problem of wrong) console.error(problem);
     return wrong.length === 0;
   } catch (error) {
@@ -234,8 +286,10 @@ async function test() {
   if (taken.length > 0) throw new Error(`port ${taken.join(', ')} of 127.0.0.1 is in use`);
   const engine = await dockerEngine();
   try {
-    buildImage(nodeImage(engine.env), engine.env);
-    return (await testFile('docker-compose.yml', engine.env)) && (await testFile(secureFile, engine.env));
+    const env = { ...engine.env, ...baseImages(engine) };
+    const held = (await testFile('docker-compose.yml', env)) && (await testFile(secureFile, env));
+    await checkImageScript(env);
+    return held;
   } finally {
     await engine.stop();
   }

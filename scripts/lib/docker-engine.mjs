@@ -2,15 +2,16 @@
  * A Docker engine to test with: the one that runs, or one of our own that leaves nothing behind.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from './node-process.mjs';
-import { run } from './prepare.mjs';
+import { root, run } from './prepare.mjs';
 
 /**
  * @typedef {object} Engine
  * @property {NodeJS.ProcessEnv} env for docker and docker-compose
+ * @property {boolean} isOffline its containers can't reach a package registry
  * @property {() => Promise<void>} stop ends what was started here
  */
 
@@ -46,8 +47,8 @@ export function needPrograms(packages) {
  * @returns {Promise<Engine>} the running engine, or a new one with its own data, socket and bridge
  */
 export async function dockerEngine() {
-  if (succeeds('docker', ['info'])) return { env: process.env, stop: async () => {} };
-  needPrograms({ docker: 'docker.io', dockerd: 'docker.io' });
+  if (succeeds('docker', ['info'])) return { env: process.env, isOffline: false, stop: async () => {} };
+  needPrograms({ docker: 'docker.io', dockerd: 'docker.io', iptables: 'iptables' });
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-docker-'));
   const socket = `unix://${directory}/docker.sock`;
   const env = { ...process.env, DOCKER_HOST: socket };
@@ -89,22 +90,60 @@ export async function dockerEngine() {
       `no Docker engine: ${error instanceof Error ? error.message : error}\n${lines.join('\n')}`,
     );
   }
-  return { env, stop };
+  return { env, isOffline: true, stop };
+}
+
+const OFFICIAL_IMAGE = 'node:24-bookworm-slim';
+const LOCAL_IMAGE = 'seriatim-local/node-npm:24';
+
+/**
+ * The variables that let this engine build cluster/Dockerfile. An engine that could not pull the
+ * official image probably reaches no packages either, so its build gets those of this clone.
+ * @param {Engine} engine
+ * @returns {NodeJS.ProcessEnv}
+ */
+export function baseImages({ env, isOffline }) {
+  const image = env['NODE_IMAGE'] || nodeImage(env);
+  if (!isOffline && image !== LOCAL_IMAGE) return { NODE_IMAGE: image };
+  return { NODE_IMAGE: image, BUILD_IMAGE: withPackages(image, env) };
 }
 
 /**
- * A base image with Node 24: the official one where it can be had, else Debian by debootstrap with
- * the binary from npm.
+ * Adds this clone's package cache to an image, at the path where the build stage looks for it.
+ * @param {string} image
  * @param {NodeJS.ProcessEnv} env
- * @returns {string | undefined} its name; undefined for the Dockerfile's default
+ * @returns {string} the name of the new image
  */
-export function nodeImage(env) {
-  const official = 'node:24-bookworm-slim';
-  const local = 'seriatim-local/node:24';
-  if (succeeds('docker', ['image', 'inspect', official], env)) return undefined;
-  if (succeeds('docker', ['image', 'inspect', local], env)) return local;
-  if (run('docker', ['pull', '--quiet', official], { env }) === 0) return undefined;
-  console.log(`${official} can't be pulled; building a base image from Debian and npm ...`);
+function withPackages(image, env) {
+  const name = 'seriatim-local/packages';
+  const cache = join(root, '.npm-cache');
+  const lines = [`FROM ${image}`, 'COPY . /build/.npm-cache', 'ENV npm_config_offline=true'];
+  writeFileSync(join(cache, 'Dockerfile'), lines.join('\n'));
+  if (run('docker', ['build', '--quiet', '--tag', name, cache], { env, quiet: true }) !== 0)
+    throw new Error(`docker could not build ${name}`);
+  return name;
+}
+
+/**
+ * A base image with Node 24: the official one where it can be had, else a local one.
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {string} its name
+ */
+function nodeImage(env) {
+  for (const image of [OFFICIAL_IMAGE, LOCAL_IMAGE]) {
+    if (succeeds('docker', ['image', 'inspect', image], env)) return image;
+  }
+  if (run('docker', ['pull', '--quiet', OFFICIAL_IMAGE], { env }) === 0) return OFFICIAL_IMAGE;
+  console.log(`${OFFICIAL_IMAGE} can't be pulled; building a base image from Debian and npm ...`);
+  return buildLocalImage(env);
+}
+
+/**
+ * Builds a base image from debootstrap's Debian, with Node 24 and npm from their npm packages.
+ * @param {NodeJS.ProcessEnv} env
+ * @returns {string} its name
+ */
+export function buildLocalImage(env) {
   needPrograms({ debootstrap: 'debootstrap' });
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-base-'));
   try {
@@ -116,10 +155,12 @@ export function nodeImage(env) {
     if (run('npm', install) !== 0) throw new Error('npm could not fetch Node 24');
     const binary = join(directory, 'node_modules', `node-linux-${cpu}`, 'bin', 'node');
     run('install', ['-m', '0755', binary, join(tree, 'usr', 'local', 'bin', 'node')]);
-    const packed = `tar -C '${tree}' -c . | docker import - ${local}`;
+    const npm = ['install', '--silent', '--global', '--prefix', join(tree, 'usr', 'local'), 'npm@11'];
+    if (run('npm', npm) !== 0) throw new Error('npm could not install npm in the base image');
+    const packed = `tar -C '${tree}' -c . | docker import - ${LOCAL_IMAGE}`;
     if (run('sh', ['-c', packed], { env }) !== 0) throw new Error('docker import failed');
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
-  return local;
+  return LOCAL_IMAGE;
 }
