@@ -1,22 +1,39 @@
-# Three nodes on one machine, good for docker-compose 1.29 and docker compose 2. `npm run image` builds the image first.
+# Three nodes on one machine, good for docker-compose 1.29 and docker compose 2. The host needs only Docker:
+#
+#   docker compose up -d              # builds the image if it is missing; --build builds it again
+#   docker compose run --rm example
+#
 # Clients on the host use 127.0.0.1:7101, :7102 and :7103. Clients in this network use seriatim-1:7101,
 # seriatim-2:7101 and seriatim-3:7101, as the service `example` does.
 
-x-node: &node
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 10m, max-file: "3" }
+
+x-image: &image
   image: seriatim:dev
+  # Nobody publishes this image. Without this line, compose 2 tries to pull it before it builds.
+  pull_policy: never
+  logging: *logging
+
+# Asks /readyz at the port $1. The image has no curl, and Node takes far more CPU to start than bash.
+x-ready: &ready |
+  exec 3<>/dev/tcp/127.0.0.1/$$1
+  printf 'GET /readyz HTTP/1.0\r\n\r\n' >&3
+  read -r -t 3 _ status _ <&3
+  test "$$status" = 200
+
+x-node: &node
+  <<: *image
   # Also after a reboot, which `on-failure` does not cover. A node that you removed from the cluster
   # comes back and waits to be added, so stop its container.
   restart: unless-stopped
   stop_grace_period: 15s
   healthcheck:
-    test:
-      - CMD
-      - node
-      - -e
-      - "fetch('http://127.0.0.1:7301/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
-    interval: 2s
+    test: [CMD, bash, -ec, *ready, ready, "7301"]
+    interval: 5s
     timeout: 3s
-    retries: 15
+    retries: 6
     start_period: 5s
 
 x-environment: &environment
@@ -34,6 +51,12 @@ x-environment: &environment
 services:
   seriatim-1:
     <<: *node
+    # Only one service builds the image: parallel builds of one tag can fail with "already exists".
+    # It comes first, because docker-compose 1.29 ignores `pull_policy` and goes by this order.
+    build:
+      context: .
+      dockerfile: cluster/Dockerfile
+      args: [NODE_IMAGE, BUILD_IMAGE, NPM_CONFIG_REGISTRY, SERIATIM_COMMIT]
     hostname: seriatim-1
     environment:
       <<: *environment
@@ -77,9 +100,9 @@ services:
       - data-3:/var/lib/seriatim
       - secret:/var/lib/seriatim-secret
 
-  # An application beside the cluster: `docker-compose run --rm example`. Any image with Node will do.
+  # An application beside the cluster: `docker compose run --rm example`.
   example:
-    image: seriatim:dev
+    <<: *image
     profiles: [example]
     depends_on:
       seriatim-1: { condition: service_healthy }
@@ -87,12 +110,10 @@ services:
       seriatim-3: { condition: service_healthy }
     environment:
       SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
-    volumes:
-      - .:/app:ro
     command: [node, /app/examples/workers.mjs]
 
-  # The SQS endpoint: `COMPOSE_PROFILES=sqs docker-compose up -d`. It draws an access key, so that
-  # no web page can use it: `docker-compose exec sqs cat keys.json`.
+  # The SQS endpoint: `COMPOSE_PROFILES=sqs docker compose up -d`. It draws an access key, so that
+  # no web page can use it: `docker compose exec sqs cat keys.json`.
   # See docs/reference/sqs-endpoint.md.
   sqs:
     <<: *node
@@ -111,11 +132,7 @@ services:
         test -s keys.json || node -p 'JSON.stringify({ local: crypto.randomUUID() })' > keys.json
         exec seriatim sqs --host 0.0.0.0 --insecure --access-keys keys.json
     healthcheck:
-      test:
-        - CMD
-        - node
-        - -e
-        - "fetch('http://127.0.0.1:9324/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
+      test: [CMD, bash, -ec, *ready, ready, "9324"]
       interval: 5s
       timeout: 5s
       start_period: 10s
@@ -124,11 +141,12 @@ services:
     volumes:
       - sqs:/var/lib/seriatim
 
-  # `COMPOSE_PROFILES=monitoring docker-compose up -d` starts these two as well: Prometheus with the
+  # `COMPOSE_PROFILES=monitoring docker compose up -d` starts these two as well: Prometheus with the
   # alerts, and Grafana with a dashboard. docs/operating/monitoring.md says more.
   prometheus:
     image: prom/prometheus:v3.5.0
     restart: unless-stopped
+    logging: *logging
     profiles: [monitoring]
     ports:
       - "127.0.0.1:9090:9090"
@@ -139,6 +157,7 @@ services:
   grafana:
     image: grafana/grafana:12.1.0
     restart: unless-stopped
+    logging: *logging
     profiles: [monitoring]
     environment:
       # Everyone on this machine may look without a password.

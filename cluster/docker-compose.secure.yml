@@ -1,39 +1,51 @@
-# Three nodes with TLS and tokens. Run `npm run image` once. Then, at the top of the repository:
+# Three nodes with TLS and tokens. At the top of the repository:
 #
 #   export COMPOSE_FILE=cluster/docker-compose.secure.yml
-#   docker-compose up -d
+#   docker compose up -d    # builds the image if it is missing; --build builds it again
 #
 # The nodes need a few seconds. Get the authority and admin token, and run a command on the host:
 #
-#   docker-compose exec -T seriatim-1 cat /etc/seriatim/authority.pem > authority.pem
+#   docker compose exec -T seriatim-1 cat /etc/seriatim/authority.pem > authority.pem
 #   export SERIATIM_TLS_AUTHORITY=$PWD/authority.pem
-#   export SERIATIM_TOKEN=$(docker-compose exec -T seriatim-1 cat /etc/seriatim/admin-token)
+#   export SERIATIM_TOKEN=$(docker compose exec -T seriatim-1 cat /etc/seriatim/admin-token)
 #   npx seriatim status
 #
 # This works with docker-compose 1.29 and docker compose 2. It uses the same ports as
 # docker-compose.yml. The credentials stay until `down --volumes`. The nodes' certificates last a
-# year; `docker-compose run --rm -e RENEW=1 certificates` renews them.
+# year; `docker compose run --rm -e RENEW=1 certificates` renews them.
+
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 10m, max-file: "3" }
+
+x-image: &image
+  image: seriatim:dev
+  # Nobody publishes this image. Without this line, compose 2 tries to pull it before it builds.
+  pull_policy: never
+  logging: *logging
 
 x-node: &node
-  image: seriatim:dev
+  <<: *image
   # After a reboot, the nodes find their credentials on their volumes without `certificates`.
   restart: unless-stopped
   stop_grace_period: 15s
   depends_on:
     certificates:
       condition: service_completed_successfully
+  # Only Node speaks TLS in the image, and it is costly to start, so this check runs rarely.
+  # Docker 25 and newer check every 5 s until the node is ready for the first time.
   healthcheck:
     test:
       - CMD
-      - env
-      - NODE_EXTRA_CA_CERTS=/etc/seriatim/authority.pem
       - node
       - -e
-      - "fetch('https://127.0.0.1:7301/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
-    interval: 2s
+      - |
+        const ca = fs.readFileSync('/etc/seriatim/authority.pem');
+        https.get('https://127.0.0.1:7301/readyz', { ca }, (r) => process.exit(r.statusCode === 200 ? 0 : 1));
+    interval: 30s
     timeout: 3s
-    retries: 15
-    start_period: 5s
+    retries: 2
+    start_period: 30s
 
 x-environment: &environment
   SERIATIM_DATA_DIRECTORY: /var/lib/seriatim
@@ -50,7 +62,12 @@ x-environment: &environment
 services:
   # Only this service mounts the authority's key. Each node gets a volume with just its own files.
   certificates:
-    image: seriatim:dev
+    <<: *image
+    # Only one service builds the image: parallel builds of one tag can fail with "already exists".
+    build:
+      context: ..
+      dockerfile: cluster/Dockerfile
+      args: [NODE_IMAGE, BUILD_IMAGE, NPM_CONFIG_REGISTRY, SERIATIM_COMMIT]
     restart: "no"
     # New volumes belong to root.
     user: "0:0"
