@@ -1,5 +1,5 @@
-# A Seriatim node, the command line and the examples. `docker compose up` and `npm run image` build
-# this from the top of the repository. It works with and without BuildKit.
+# A Seriatim node, the command line and the examples. `docker compose up` builds this from the top
+# of the repository, with or without BuildKit. `npm run image` replaces the stage `build`.
 # docs/operating/install.md#build-the-container-image describes the arguments.
 
 ARG NODE_IMAGE

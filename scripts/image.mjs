@@ -1,27 +1,18 @@
 /**
- * `npm run image`: builds the container image that the compose files run.
- * docs/operating/install.md#build-the-container-image lists the variables that it reads.
+ * `npm run image`: builds the container image that the compose files run. The host does the work of
+ * the build stage, so the engine needs no network, and the base image in NODE_IMAGE needs no npm.
  */
-import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root, run } from './lib/prepare.mjs';
+import { prepare, root, run } from './lib/prepare.mjs';
 
-/**
- * The build stage can't ask git, because it gets only the sources.
- * @returns {string | undefined}
- */
-function commitOfClone() {
-  // An unpacked archive can lie inside the repository of another project.
-  if (!existsSync(join(root, '.git'))) return undefined;
-  const git = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
-  return git.status === 0 ? git.stdout.trim() : undefined;
-}
+const BUILD_STAGE = /^FROM \S+ AS build$.*?(?=^FROM )/ms;
 
-/** @type {NodeJS.ProcessEnv} */
-const env = { ...process.env, SERIATIM_COMMIT: process.env['SERIATIM_COMMIT'] || commitOfClone() };
-const buildArguments = ['NODE_IMAGE', 'BUILD_IMAGE', 'NPM_CONFIG_REGISTRY', 'SERIATIM_COMMIT']
-  .filter((name) => env[name])
-  .flatMap((name) => ['--build-arg', name]);
-const args = ['build', '--file', 'cluster/Dockerfile', '--tag', 'seriatim:dev', ...buildArguments, '.'];
-process.exitCode = run('docker', args, { env });
+prepare();
+if (run(process.execPath, [join('scripts', 'image-files.mjs')]) !== 0) process.exit(1);
+const dockerfile = readFileSync(join(root, 'cluster', 'Dockerfile'), 'utf8');
+writeFileSync(
+  join(root, '.image', 'Dockerfile'),
+  dockerfile.replace(BUILD_STAGE, 'FROM scratch AS build\nCOPY . /build/.image\n'),
+);
+process.exitCode = run('docker', ['build', '--tag', 'seriatim:dev', '--build-arg', 'NODE_IMAGE', '.image']);

@@ -58,8 +58,12 @@ export function orderOfLongSuites(commits, turn) {
  */
 function suitesNear(paths) {
   const countOf = (/** @type {string} */ name) =>
-    paths.filter((path) => (NEAR_NOTHING.test(path) ? path.startsWith(`test/long/${name}/`) : NEAR[name]?.test(path))).length;
-  return Object.keys(NEAR).filter((name) => countOf(name) > 0).sort((a, b) => countOf(b) - countOf(a));
+    paths.filter((path) =>
+      NEAR_NOTHING.test(path) ? path.startsWith(`test/long/${name}/`) : NEAR[name]?.test(path),
+    ).length;
+  return Object.keys(NEAR)
+    .filter((name) => countOf(name) > 0)
+    .sort((a, b) => countOf(b) - countOf(a));
 }
 
 /**

@@ -52,7 +52,7 @@ it.each([
 
 it('CI runs each file outside the quick suite in some turn', () => {
   const turns = LONG_SUITES.map((_, turn) => ciSuite(turn, orderOfLongSuites([], turn)[0]));
-const reached = new Set(turns.flatMap(({ paths }) => paths));
+  const reached = new Set(turns.flatMap(({ paths }) => paths));
   const files = ['test', 'packages']
     .flatMap((folder) => sourceFiles(folder, ['.test.ts', '.proof.ts']))
     .map(({ path }) => path);
