@@ -110,7 +110,10 @@ services:
       seriatim-3: { condition: service_healthy }
     environment:
       SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
-    command: [node, /app/examples/workers.mjs]
+    # The example is in the image. The clone is for your own programs, after `npm run setup`.
+    volumes:
+      - .:/app:ro
+    command: [node, /opt/seriatim/app/examples/workers.mjs]
 
   # The SQS endpoint: `COMPOSE_PROFILES=sqs docker compose up -d`. It draws an access key, so that
   # no web page can use it: `docker compose exec sqs cat keys.json`.

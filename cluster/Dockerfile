@@ -30,12 +30,12 @@ FROM base
 RUN install -d -o 10001 -g 10001 -m 0750 /var/lib/seriatim /var/lib/seriatim-secret
 COPY --from=build /build/.image/broker /opt/seriatim/broker
 COPY --from=build /build/.image/cli /opt/seriatim/cli
-COPY --from=build /build/.image/app /app
+COPY --from=build /build/.image/app /opt/seriatim/app
 RUN ln -s /opt/seriatim/cli/bin/seriatim.js /usr/local/bin/seriatim \
  && ln -s /opt/seriatim/broker/bundles/broker/bin/seriatim-node.js /usr/local/bin/seriatim-node \
  && ln -sf /usr/local/bin/seriatim /usr/local/bin/seriatim-node /opt/seriatim/broker/node_modules/.bin/ \
  && ln -sf /usr/local/bin/seriatim /opt/seriatim/cli/node_modules/.bin/ \
- && ln -s /opt/seriatim/cli/node_modules /app/node_modules
+ && ln -s /opt/seriatim/cli/node_modules /opt/seriatim/app/node_modules
 
 ENV NODE_ENV=production
 USER 10001:10001

@@ -42,9 +42,9 @@ x-node: &node
       - |
         const ca = fs.readFileSync('/etc/seriatim/authority.pem');
         https.get('https://127.0.0.1:7301/readyz', { ca }, (r) => process.exit(r.statusCode === 200 ? 0 : 1));
-    interval: 30s
+    interval: 10s
     timeout: 3s
-    retries: 2
+    retries: 3
     start_period: 30s
 
 x-environment: &environment

@@ -11,6 +11,7 @@ const BUILD_STAGE = /^FROM \S+ AS build$.*?(?=^FROM )/ms;
 prepare();
 if (run(process.execPath, [join('scripts', 'image-files.mjs')]) !== 0) process.exit(1);
 const dockerfile = readFileSync(join(root, 'cluster', 'Dockerfile'), 'utf8');
+if (!BUILD_STAGE.test(dockerfile)) throw new Error('cluster/Dockerfile has no stage "build"');
 writeFileSync(
   join(root, '.image', 'Dockerfile'),
   dockerfile.replace(BUILD_STAGE, 'FROM scratch AS build\nCOPY . /build/.image\n'),
