@@ -28,8 +28,8 @@ const OWN_PROCESS = ['packages', 'test/quick', 'test/always/slow']
 
 /** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
 const inProcess: Settings = {
-  // Many tests cause warnings on purpose. Listeners still get them.
-  execArgv: ['--no-warnings'],
+  // Tests cause these on purpose, also by leaving files open in a crash. Listeners still get them.
+  execArgv: ['--disable-warning=SeriatimWarning', '--disable-warning=Warning'],
   maxWorkers: 2,
   testTimeout: 60_000,
   expect: { poll: { timeout: 10_000 } },

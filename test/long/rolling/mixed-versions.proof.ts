@@ -9,7 +9,7 @@ import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { restartWith } from '../upgrade/operator.ts';
 
 /** The last release whose nodes know no commit. */
-const RELEASE = '18fd2396';
+const RELEASE = '18fd23964946d83e18106c597a611bb2d01a8993';
 
 test('status shows the known versions during an upgrade and a downgrade', async () => {
   const released = buildCommit(RELEASE);

@@ -13,6 +13,7 @@ it.each([
   ['packages/broker/src/backup/shard-copier.ts', 'backup'],
   ['packages/cli/src/commands/backup-command.ts', 'backup'],
   ['packages/storage/src/journal/journal.ts', 'damage'],
+  ['packages/broker/src/node/services.ts', 'integration'],
   ['cluster/helm/values.yaml', 'kubernetes'],
   ['test/long/sqs/queues.test.ts', 'sqs'],
 ])('a change of %s runs the suite %s in each turn, before older changes', (path, suite) => {

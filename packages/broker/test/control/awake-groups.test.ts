@@ -4,6 +4,7 @@ import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-cl
 import type { AwakeCount } from '../../src/contracts/awake-count.ts';
 import type { TopicView } from '../../src/contracts/cluster.ts';
 import { AwakeGroups } from '../../src/control/awake-groups.ts';
+import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 
 const counted = (reasons: Record<string, number>, isExact = true): Promise<AwakeCount> =>
   Promise.resolve({
@@ -12,7 +13,7 @@ const counted = (reasons: Record<string, number>, isExact = true): Promise<Awake
   });
 
 /** A full topic with a partition for each answer. This node leads only the first one. */
-function fullTopic(answers: readonly (() => Promise<AwakeCount>)[], featureLevel = 9) {
+function fullTopic(answers: readonly (() => Promise<AwakeCount>)[], featureLevel = FEATURE_LEVEL) {
   const clock = new ManualClock(REAL_TURNS);
   const partitions = answers.map((_, shard) => ({ shard }));
   const topic = { id: 1, name: 't', groupsMax: 10, partitions } as unknown as TopicView;

@@ -7,11 +7,12 @@ import { servePartitionCalls } from '../../src/partition-calls/service.ts';
 import { findSleeping, placeOfGroup } from '../../src/partition-calls/sleeping-groups.ts';
 import { CALL_KINDS } from '../../src/peer/call.ts';
 import { FakeNetwork } from '../meta/fakes.ts';
+import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 
 const PARTITIONS = 16;
 
 /** Node 1 searches. The group `gN` sleeps in partition N. Nodes 2 and 3 lead in turn. */
-function cluster(nodes: readonly number[], featureLevel = 9) {
+function cluster(nodes: readonly number[], featureLevel = FEATURE_LEVEL) {
   const clock = new ManualClock(REAL_TURNS);
   const network = new FakeNetwork();
   const behind = new Set<number>();

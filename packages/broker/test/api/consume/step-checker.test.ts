@@ -2,6 +2,7 @@ import { DEFAULT_LIMITS } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { StepChecker } from '../../../src/api/consume/step-checker.ts';
 import { definition } from '../../partition/fake-definitions.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 
 /** A checker whose caller pays a millisecond for each byte. */
 function checkerAt(featureLevel: number) {
@@ -22,7 +23,7 @@ function stepOf(sequences: readonly number[], bytes: number) {
   return { firstSequence: 3, checksum: 0, listsNoTimers: true, effects };
 }
 
-const check = (sequences: readonly number[], bytes = 1, featureLevel = 9) =>
+const check = (sequences: readonly number[], bytes = 1, featureLevel = FEATURE_LEVEL) =>
   checkerAt(featureLevel).checker.check(stepOf(sequences, bytes), 42);
 
 it("charges the bytes of replies to the consumer's rate, and counts no message for them", () => {

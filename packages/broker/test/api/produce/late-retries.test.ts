@@ -9,6 +9,7 @@ import { expect, test, vi } from 'vitest';
 import { RUN_REFUSED, RUN_STORED } from '../../../src/contracts/cluster.ts';
 import { apiClient } from '../api-client.ts';
 import { FakeCluster } from '../fakes.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 
 /** A group stays for 100 s by its idle time, and for 1,000 s by its messages. */
 const SETTINGS = { groupTtlMs: 100_000, retentionMs: 1_000_000, retentionBytes: 0, idWindowMs: 4_000_000 };
@@ -16,7 +17,7 @@ const ONLY_ID = { producerId: 0, runSequences: [], runIds: ['', 'id'] };
 const PLACEHOLDER = { timers: [{ group: 'b', name: 't', cancel: true, timersOnly: true }] };
 
 /** Sends a first attempt to group a and a retry to group b. The partition has neither. */
-function sceneOf(settings: Partial<TopicSettings> = {}, featureLevel = 9) {
+function sceneOf(settings: Partial<TopicSettings> = {}, featureLevel = FEATURE_LEVEL) {
   const cluster = new FakeCluster(1, 1);
   cluster.topic = { ...cluster.topic, ...SETTINGS, ...settings };
   for (const group of ['a', 'b']) cluster.addRoute(group, 0);

@@ -49,7 +49,7 @@ it('delivers nothing of a group that ended while its message was read', async ()
   const first = await consumer(setup, 'first');
   await remove(setup, 2);
   await passLong(setup);
-  expect(partition.groupCount()).toBe(0);
+  expect([partition.groupCount(), partition.sleepingCount()]).toEqual([0, 0]);
   // This group gets the number of a.
   await store(setup, [{ group: 'b', routeEpoch: 2, values: [':1'] }], NOBODY);
   finish();
@@ -106,7 +106,7 @@ it('refuses an action on a group that ends just before it', async () => {
   await settle();
   await turn(setup);
   await refused;
-  expect(partition.groupCount()).toBe(0);
+  expect([partition.groupCount(), partition.sleepingCount()]).toEqual([0, 0]);
 });
 
 it('keeps a group that is paused, however long nobody uses it', async () => {

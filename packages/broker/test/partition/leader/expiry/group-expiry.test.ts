@@ -61,7 +61,7 @@ describe('a group that nobody uses', () => {
     await pass(setup, TTL - 1_000);
     expect(setup.partition.groupCount()).toBe(2);
     await pass(setup, 3_000);
-    expect(setup.partition.groupCount()).toBe(0);
+    expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 0]);
     expect(names(setup)).toEqual(['a@1', 'b@1']);
     expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
   });
@@ -172,7 +172,7 @@ describe('a group with a stamp from the future', () => {
     await pass(setup, TTL);
     expect(setup.partition.groupCount()).toBe(2);
     await pass(setup, 3_000);
-    expect(setup.partition.groupCount()).toBe(0);
+    expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 0]);
   });
 });
 
@@ -184,6 +184,13 @@ describe('a group stays', () => {
     await pass(setup, TTL + 3_000);
     expect(setup.partition.groupCount()).toBe(1);
     expect(setup.partition.group('kept')).toMatchObject({ lastSequence: 1 });
+  });
+
+  it('asleep while one of its messages is stored', async () => {
+    const setup = await withOldGroups();
+    await send(setup, 'kept');
+    await pass(setup, TTL + 3_000);
+    expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 1]);
   });
 
   it('while the clock is not trusted, and where the replica does not lead', async () => {

@@ -96,7 +96,7 @@ describe('a run with timers', () => {
   });
 
   test('gets an answer that older nodes can read below feature level 9', async () => {
-    const setup = await leading();
+    const setup = await leading({}, {}, {}, { featureLevel: () => 8 });
     expect(await commit(setup, [{ changes: [cancel('t')] }])).not.toHaveProperty('cancels');
   });
 
