@@ -8,20 +8,22 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { ARTEFACTS } from './lib/artefacts.mjs';
 import { root } from './lib/prepare.mjs';
-import { changesFor, VERSION } from './lib/version.mjs';
+import { changesFor, HOW_TO_SET, isVersion, VERSION } from './lib/version.mjs';
 
 /** @param {string} target gets the files only when all of them are built */
 function writeRelease(target) {
+  if (!isVersion(VERSION)) throw new Error(`A release can't have the version ${VERSION}. Run: ${HOW_TO_SET}`);
   const others = [...changesFor(VERSION).keys()];
   if (others.length > 0)
     throw new Error(`Another version is in ${others.join(', ')}. Run: npm run set-version -- ${VERSION}`);
+  if (existsSync(target) && !statSync(target).isDirectory()) throw new Error(`${target} is not a directory.`);
   if (existsSync(target) && readdirSync(target).length > 0)
     throw new Error(`${target} is not empty. Remove it, or name another directory.`);
 
@@ -57,7 +59,8 @@ function checksumsOf(release) {
 }
 
 try {
-  const [directory = join(root, 'release', VERSION)] = parseArgs({ allowPositionals: true }).positionals;
+  const [directory = join(root, 'release', VERSION), ...rest] = process.argv.slice(2);
+  if (directory.startsWith('-') || rest.length > 0) throw new Error('Usage: npm run release -- [DIRECTORY]');
   writeRelease(resolve(process.env['INIT_CWD'] ?? '', directory));
 } catch (error) {
   console.error(error instanceof Error ? error.message : error);

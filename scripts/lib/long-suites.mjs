@@ -61,11 +61,11 @@ function suitesNear(paths) {
     paths.filter((path) =>
       NEAR_NOTHING.test(path) ? path.startsWith(`test/long/${name}/`) : NEAR[name]?.test(path),
     ).length;
-const near = Object.keys(NEAR)
+  const near = Object.keys(NEAR)
     .filter((name) => countOf(name) > 0)
     .sort((a, b) => countOf(b) - countOf(a));
-const changesProduct = paths.some((path) => /^packages\/[^/]+\/src\//.test(path));
-return near.length === 0 && changesProduct ? ['integration'] : near;
+  const changesProduct = paths.some((path) => /^packages\/[^/]+\/src\//.test(path));
+  return near.length === 0 && changesProduct ? ['integration'] : near;
 }
 
 /**

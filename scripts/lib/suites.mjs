@@ -1,6 +1,6 @@
 /** Which tests run when. vitest.config.ts has the projects, which say how a file runs. */
 import { crc32 } from 'node:zlib';
-import { orderOfLongSuites, lastCommits } from './long-suites.mjs';
+import { lastCommits, orderOfLongSuites } from './long-suites.mjs';
 import { LONG_SUITES, PACKAGE_FILES, testFilesIn } from './test-files.mjs';
 import { TEST_SEED } from './test-seed.mjs';
 

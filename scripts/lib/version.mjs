@@ -12,6 +12,9 @@ export const LEGACY_VERSION = '0.1.0';
 /** npm, pip, Maven and Helm all keep a version of this form as it is. */
 const NUMBER = /(?:0|[1-9]\d*)(?:\.(?:0|[1-9]\d*)){2}/.source;
 
+/** What someone may have added to a version by hand, such as `-SNAPSHOT`. */
+const SUFFIX = /(?:(?!\.tgz)[\w.+-])*/.source;
+
 const IN_MANIFEST = /^ {2}"version": "/;
 const IN_POM = /<artifactId>seriatim-client<\/artifactId>\s*<version>/;
 
@@ -35,7 +38,9 @@ const PREFIXES = {
 };
 
 /** @param {string} text */
-export const isVersion = (text) => new RegExp(`^${NUMBER}$`).test(text);
+export const isVersion = (text) => new RegExp(`^${NUMBER}$`).test(text) && text !== LEGACY_VERSION;
+
+export const HOW_TO_SET = `npm run set-version -- MAJOR.MINOR.PATCH (${LEGACY_VERSION} is reserved)`;
 
 /**
  * The files that have another version than this one, with their new contents.
@@ -50,7 +55,7 @@ export function changesFor(version) {
   const changes = new Map();
   for (const [path, prefix] of Object.entries(prefixes)) {
     const text = readFileSync(join(root, path), 'utf8');
-    const pattern = new RegExp(`(?<=${prefix.source})${NUMBER}`, 'gm');
+    const pattern = new RegExp(`(?<=${prefix.source})${NUMBER}${SUFFIX}`, 'gm');
     if (!pattern.test(text))
       throw new Error(`${path} has no version after ${prefix}. Update scripts/lib/version.mjs.`);
     const changed = text.replace(pattern, version);

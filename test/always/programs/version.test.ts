@@ -50,9 +50,18 @@ describe('npm run set-version', () => {
     expect(read(copy, 'clients/java/pom.xml')).toContain(`<legacy.version>${LEGACY_VERSION}<`);
   });
 
+  it('replaces a suffix too', () => {
+    const copy = copyOfClone();
+    const pom = join(copy, 'clients/java/pom.xml');
+    writeFileSync(pom, read(pom).replace(VERSION, `${VERSION}-SNAPSHOT`));
+    expect(script(copy, 'release').stderr).toContain('Another version is in clients/java/pom.xml');
+    script(copy, 'set-version', VERSION);
+    expect(read(pom)).toBe(read(repository, 'clients/java/pom.xml'));
+  });
+
   it('refuses all but three numbers', () => {
     const copy = copyOfClone();
-    for (const wrong of ['', 'v1.2.3', '1.2', '1.02.3', '1.2.3-rc.1'])
+    for (const wrong of ['', 'v1.2.3', '1.2', '1.02.3', '1.2.3-rc.1', LEGACY_VERSION])
       expect(script(copy, 'set-version', wrong).status, wrong).toBe(2);
   });
 

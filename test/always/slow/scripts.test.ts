@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { orderOfLongSuites } from '../../../scripts/lib/long-suites.mjs';
 import { ciSuite } from '../../../scripts/lib/suites.mjs';
 import { LONG_SUITES, PACKAGE_FILES } from '../../../scripts/lib/test-files.mjs';
 import { TEST_SEED } from '../../../scripts/lib/test-seed.mjs';
 import { repository, sourceFiles } from '../../support/source-files.ts';
-import { orderOfLongSuites } from '../../../scripts/lib/long-suites.mjs';
 
 const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
 const node = (args: readonly string[], variables = {}) =>

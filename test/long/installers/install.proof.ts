@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import { pnpmCommand } from '../../../scripts/lib/prepare.mjs';
+import { expectFirstSteps } from '../../support/first-steps.ts';
 import { repository } from '../../support/source-files.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../../support/user-project.ts';
-import { expectFirstSteps } from '../../support/first-steps.ts';
 
 const packed = usePackedPackages();
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { VERSION } from '../../../scripts/lib/version.mjs';
+import { maven } from '../../support/java-library.ts';
 import { repository } from '../../support/source-files.ts';
 import { findProgram } from '../../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../../support/user-project.ts';
-import { maven } from '../../support/java-library.ts';
 
 const slow = { timeout: INSTALL_MILLISECONDS_MAX };
 

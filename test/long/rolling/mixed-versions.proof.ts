@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { LEGACY_VERSION, VERSION } from '../../../scripts/lib/version.mjs';
+import { CheckedLoad } from '../../support/checked-load.ts';
+import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { run } from '../../support/user-project.ts';
-import { CheckedLoad } from '../../support/checked-load.ts';
-import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { restartWith } from '../upgrade/operator.ts';
 
 /** The last release whose nodes know no commit. */

@@ -3,11 +3,11 @@ import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../src/contracts/cluster.ts';
+import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 import { servePartitionCalls } from '../../src/partition-calls/service.ts';
 import { findSleeping, placeOfGroup } from '../../src/partition-calls/sleeping-groups.ts';
 import { CALL_KINDS } from '../../src/peer/call.ts';
 import { FakeNetwork } from '../meta/fakes.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 
 const PARTITIONS = 16;
 

@@ -1,8 +1,8 @@
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { StepChecker } from '../../../src/api/consume/step-checker.ts';
-import { definition } from '../../partition/fake-definitions.ts';
 import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
+import { definition } from '../../partition/fake-definitions.ts';
 
 /** A checker whose caller pays a millisecond for each byte. */
 function checkerAt(featureLevel: number) {

@@ -7,9 +7,9 @@ import {
 } from '@seriatim/protocol';
 import { expect, test, vi } from 'vitest';
 import { RUN_REFUSED, RUN_STORED } from '../../../src/contracts/cluster.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 import { apiClient } from '../api-client.ts';
 import { FakeCluster } from '../fakes.ts';
-import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 
 /** A group stays for 100 s by its idle time, and for 1,000 s by its messages. */
 const SETTINGS = { groupTtlMs: 100_000, retentionMs: 1_000_000, retentionBytes: 0, idWindowMs: 4_000_000 };
