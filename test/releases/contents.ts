@@ -6,8 +6,16 @@ import { createHash } from 'node:crypto';
 import type { Cluster, ClusterAdmin } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { ledgerContents } from './ledger-scenario.ts';
-import { GROUPS, LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, messagesOf, TOPICS } from './scenario.ts';
+import {
+  GROUPS,
+  LEVEL_WITH_EXTRAS,
+  LEVEL_WITH_IDS,
+  LEVEL_WITH_STEPS,
+  messagesOf,
+  TOPICS,
+} from './scenario.ts';
 import { sleepContents } from './sleep-scenario.ts';
+import { walletContents } from './wallet-scenario.ts';
 
 /** One line of text for each subject. */
 export type Contents = Record<string, string>;
@@ -20,6 +28,9 @@ export async function contentsOf(cluster: Cluster, level: number): Promise<Conte
     // This comes first, so that the checksums below show an emit that a new leader stored twice.
     for (const topic of TOPICS)
       Object.assign(contents, await ledgerContents(cluster, topic), await sleepContents(cluster, topic));
+  }
+  if (level >= LEVEL_WITH_IDS) {
+    for (const topic of TOPICS) Object.assign(contents, await walletContents(cluster, topic));
   }
   for (const topic of await admin.topics.list()) {
     const { name } = topic;

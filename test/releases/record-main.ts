@@ -12,6 +12,7 @@ import { fillLedger } from './ledger-scenario.ts';
 import { ReleaseCluster } from './release-cluster.ts';
 import { addExtras, fill } from './scenario.ts';
 import { fillSleepers } from './sleep-scenario.ts';
+import { fillWallets } from './wallet-scenario.ts';
 
 const [commit] = process.argv.slice(2);
 if (commit === undefined) throw new Error('give the short hash of this commit');
@@ -29,7 +30,7 @@ const { admin } = cluster;
 async function use(topic: string): Promise<void> {
   await fill(cluster, topic);
   await addExtras(cluster, topic);
-  await Promise.all([fillLedger(cluster, topic), fillSleepers(cluster, topic)]);
+  await Promise.all([fillLedger(cluster, topic), fillSleepers(cluster, topic), fillWallets(cluster, topic)]);
   await cluster.admin.identities.create({ name: topic, allow: [`consume:${topic}`, 'produce:a-*'] });
 }
 
@@ -43,7 +44,7 @@ async function forceImages(): Promise<void> {
   for (const group of ['healthy', 'paused', 'rewound', 'parked'])
     await producer.send('imaged', { group, value });
   for (const { name, partitions } of await admin.topics.list()) {
-    if (!/^imaged-(accounts|receipts|sleepers)$/.test(name)) continue;
+    if (!/^imaged-(accounts|receipts|sleepers|wallets)$/.test(name)) continue;
     for (let partition = 0; partition < partitions; partition++)
       await new PartitionProducer({ cluster }).send(name, partition, [{ value }]);
   }

@@ -13,7 +13,7 @@ import { type Contents, contentsOf } from './contents.ts';
 import { goOn } from './going-on.ts';
 import { keepLedgerFull } from './ledger-scenario.ts';
 import { ReleaseCluster } from './release-cluster.ts';
-import { LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, THOUSAND_YEARS, TOPICS } from './scenario.ts';
+import { LEVEL_WITH_EXTRAS, LEVEL_WITH_IDS, LEVEL_WITH_STEPS, THOUSAND_YEARS, TOPICS } from './scenario.ts';
 
 /** What the nodes of a release answered. */
 interface Recorded {
@@ -23,7 +23,7 @@ interface Recorded {
   readonly afterwards: Contents;
 }
 
-const RELEASES = ['c67531c', '22d8508', 'cb7c6bed'].map((commit) => {
+const RELEASES = ['c67531c', '22d8508', 'cb7c6bed', '18fd2396'].map((commit) => {
   const file = join(import.meta.dirname, 'data', commit);
   const recorded = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Recorded;
   return { commit, data: readFileSync(`${file}.br`), ...recorded };
@@ -31,7 +31,7 @@ const RELEASES = ['c67531c', '22d8508', 'cb7c6bed'].map((commit) => {
 
 /** In the recording of cb7c6bed only a distant timer fills a topic. At level 9 its group sleeps. */
 async function keepEmitsStuck(cluster: Cluster, level: number): Promise<void> {
-  if (level >= LEVEL_WITH_STEPS) await Promise.all(TOPICS.map((topic) => keepLedgerFull(cluster, topic)));
+  if (level === LEVEL_WITH_STEPS) await Promise.all(TOPICS.map((topic) => keepLedgerFull(cluster, topic)));
 }
 
 test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', async (recorded) => {
@@ -110,6 +110,35 @@ test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_STEPS))(
         [`${topic} receipts of sleepers`]: 'two 3, three 5',
         [`${topic} deliveries of sleepers`]: 'three 5, two 3',
         [`${topic} sleeping groups`]: 'one',
+      });
+    }
+  },
+);
+
+test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_IDS))(
+  'the recording of $commit has ids, replies, sleeping states and a deleted group, which go on',
+  ({ contents, afterwards }) => {
+    const replies = 'asleep 1 (open), awake 1 (open), moved 1 (open), timed 1 (open)';
+    for (const topic of TOPICS) {
+      // The deleted group had two messages, a state and a timer.
+      expect(contents).toMatchObject({
+        [`${topic} id window`]: `${THOUSAND_YEARS}`,
+        [`${topic} messages of wallets`]: 'asleep 1, awake 1, moved 1, timed 1, unhandled 1',
+        [`${topic} states of wallets`]: 'asleep (open), awake (open), moved (open), timed (open)',
+        [`${topic} timers of wallets`]: 'timed/teller/renewal',
+        [`${topic} sleeping wallets`]: 'asleep timed',
+        [`${topic} replies`]: replies,
+      });
+      expect(afterwards).toMatchObject({
+        [`${topic} receipts of duplicates`]: contents[`${topic} receipts of wallets`],
+        [`${topic} id with another value`]: 'ID_REUSED',
+        [`${topic} repeated calls`]: `${replies}, unhandled 1 (open)`,
+        // Its id, reply and state are gone, and its sequence continues.
+        [`${topic} repeated call of the deleted group`]: 'deleted 3 (open)',
+        [`${topic} new calls`]:
+          'asleep 2 (open)(close), awake 2 (open)(close), moved 2 (open)(close), timed 2 (open)(close), unhandled 2 (open)(close), deleted 4 (open)(close)',
+        [`${topic} messages of wallets`]:
+          'asleep 1, asleep 2, awake 1, awake 2, deleted 3, deleted 4, moved 1, moved 2, timed 1, timed 2, unhandled 1, unhandled 2',
       });
     }
   },

@@ -16,6 +16,8 @@ export const TOPICS: readonly string[] = ['imaged', 'logged'];
 export const LEVEL_WITH_EXTRAS = 7;
 /** From this feature level on, the data has states, timers, unsent emits and sleeping groups. */
 export const LEVEL_WITH_STEPS = 8;
+/** From this feature level on, the data has ids, replies, sleeping states and a deleted group. */
+export const LEVEL_WITH_IDS = 9;
 
 const FAILING = ['parked', 'replaced', 'skipped', 'discarded'];
 /** Each group is named after what happens to it in the subscription `billing`. */

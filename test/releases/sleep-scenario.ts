@@ -70,7 +70,8 @@ export async function goOnWithSleepers(cluster: Cluster, prefix: string): Promis
   };
 }
 
-async function sleepersOf(cluster: Cluster, topic: string): Promise<string[]> {
+/** The names of a topic's sleeping groups, sorted. */
+export async function sleepersOf(cluster: Cluster, topic: string): Promise<string[]> {
   const groups: string[] = [];
   for await (const { group, asleep } of cluster.admin.routes.list({ topic })) if (asleep) groups.push(group);
   return groups.sort();
