@@ -40,9 +40,11 @@ subscription lag t s => "parked"
 group list t s => "parked"
 produce t --group a --value 1 --after 1d --timer n
 timer list t
+timer read t a
 group explain t s a
 timer cancel t a n
 group parked t s
+group waiting t s
 group causes t s => spoiled
 doctor => park
 METRICS
@@ -67,6 +69,12 @@ whoami
 backup create @/backup
 backup verify @/backup
 bench --messages 40 --groups 2 --partitions 1 --replicas 1 --consume
+subscription create t steps --steps
+produce t --group d --value 1 --id i
+group set-state t steps d --raw --file @/lines
+group state t steps d
+group states t steps
+group delete t d --yes
 subscription delete t s
 topic delete t`;
 const PAGES = ['/', '/runbooks', '/livez', '/readyz', '/metrics'];

@@ -1,6 +1,6 @@
 /**
- * The public API of the clients for Go, Python and Java, as lists of lines. Their generated code is
- * left out: it follows from the .proto files, which `public-api.txt` records.
+ * The public API of the clients for Go, Python and Java, as lists of lines. Their gRPC stubs are
+ * left out: they follow from the .proto files, which `public-api.txt` records.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { developmentPython, PYTHON_CLIENT } from '../../languages/python-package
 import { findProgram } from '../../support/tools.ts';
 import { run } from '../../support/user-project.ts';
 
+const GO_SUBPACKAGES = ['seriatimadmin', 'seriatimtest'];
 const LISTERS = { go: goLines, python: pythonLines, java: javaLines };
 
 export type Language = keyof typeof LISTERS;
@@ -27,7 +28,14 @@ export const offeredLinesOf = (language: Language): Promise<string[]> => LISTERS
 const linesOf = (text: string): string[] => text.split('\n').filter(Boolean);
 
 async function goLines(): Promise<string[]> {
-  const compiled = await runWithGo(['go', 'list', '-export', '-f', '{{.ImportPath}}\n{{.Export}}', '.']);
+  const lines = await goPackageLines('.');
+  for (const name of GO_SUBPACKAGES)
+    lines.push(...(await goPackageLines(`./${name}`)).map((line) => `${name} ${line}`));
+  return lines;
+}
+
+async function goPackageLines(path: string): Promise<string[]> {
+  const compiled = await runWithGo(['go', 'list', '-export', '-f', '{{.ImportPath}}\n{{.Export}}', path]);
   const lister = join(import.meta.dirname, 'list-api.go');
   return linesOf(await runWithGo(['go', 'run', lister, ...linesOf(compiled)], GO_MODULE));
 }
@@ -41,7 +49,9 @@ async function pythonLines(): Promise<string[]> {
 async function javaLines(): Promise<string[]> {
   await installJavaClient();
   const classes = join(JAVA_CLIENT, 'target', 'classes', 'seriatim', 'client');
-  const files = readdirSync(classes).filter((name) => name.endsWith('.class'));
+  const files = readdirSync(classes, { recursive: true, encoding: 'utf8' }).filter(
+    (path) => path.endsWith('.class') && !path.startsWith('internal'),
+  );
   const flags = [...JVM_FLAGS.map((flag) => `-J${flag}`), '-protected', '-constants'];
   const listing = await run(findProgram('javap'), [...flags, ...files], classes);
   const publicTypes = listing
@@ -52,6 +62,8 @@ async function javaLines(): Promise<string[]> {
     ...(parents.match(/[\w.$]+(<.*?>)?/g) ?? [])
       .filter((word) => word !== 'extends' && word !== 'implements')
       .map((parent) => `${name} is ${parent}`),
-    ...linesOf(members).map((member) => `${name}: ${member.trim()}`),
+    ...linesOf(members)
+      .filter((member) => !/\binternal\./.test(member))
+      .map((member) => `${name}: ${member.trim()}`),
   ]);
 }

@@ -1,5 +1,6 @@
 """Prints the public API of the package `seriatim`, one fact per line."""
 
+import enum
 import inspect
 import re
 import typing
@@ -7,13 +8,18 @@ from collections.abc import Callable, Iterator
 from inspect import Parameter
 
 import seriatim
+import seriatim.admin
+import seriatim.opentelemetry
+import seriatim.testing
 
 SPECIAL_METHODS = {"__enter__", "__exit__", "__aenter__", "__aexit__"}
+# A program never calls these constructors, or those of their `Async` forms.
+MADE_BY_THE_CLIENT = {"Admin", "Codec", "Delivery", "Reader", "Step", "Subscription", "Topic"}
 
 
 def describe(annotation: object) -> str:
     """Leaves out the private modules, because a class may move between them."""
-    return re.sub(r"\bseriatim\._\w+\.", "", inspect.formatannotation(annotation))
+    return re.sub(r"\bseriatim\.(admin\.)?_\w+\.", "", inspect.formatannotation(annotation))
 
 
 def call_lines(path: str, function: Callable[..., object]) -> Iterator[str]:
@@ -40,8 +46,13 @@ def call_lines(path: str, function: Callable[..., object]) -> Iterator[str]:
 
 
 def class_lines(name: str, listed: type) -> Iterator[str]:
+    if issubclass(listed, enum.Enum):
+        # Its other members come from Python, and differ between versions.
+        yield from (f"{name}.{one.name} = {one.value!r}" for one in listed)
+        return
     yield from (f"{name} is {base.__name__}" for base in (Exception, tuple) if issubclass(listed, base))
-    if listed.__init__ is not Exception.__init__:  # type: ignore[misc]
+    is_public = listed.__name__.removeprefix("Async") not in MADE_BY_THE_CLIENT
+    if is_public and listed.__init__ not in (Exception.__init__, dict.__init__):
         yield from call_lines(name, listed)
     for field, annotation in typing.get_type_hints(listed).items():
         if not field.startswith("_"):
@@ -60,6 +71,8 @@ def class_lines(name: str, listed: type) -> Iterator[str]:
             yield f"{awaited}{path}() gives {describe(inspect.signature(value).return_annotation)}"
 
 
-for exported in seriatim.__all__:
-    member = getattr(seriatim, exported)
-    print(exported, *(class_lines if inspect.isclass(member) else call_lines)(exported, member), sep="\n")
+for module in (seriatim, seriatim.admin, seriatim.opentelemetry, seriatim.testing):
+    for exported in module.__all__:
+        member = getattr(module, exported)
+        path = f"{module.__name__}.{exported}".removeprefix("seriatim.")
+        print(path, *(class_lines if inspect.isclass(member) else call_lines)(path, member), sep="\n")
