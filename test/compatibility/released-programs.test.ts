@@ -27,12 +27,18 @@ async function run(command: string, release: string, file: string): Promise<obje
   return { stdout, warnings: stderr.match(/.*warning.*/gi) };
 }
 
-describe.for(['level-2', 'level-7', 'level-8'])('what was written for the release of %s', (release) => {
-  it('runs as a program, without a warning', async () => {
-    expect(await run(process.execPath, release, 'program.mjs')).toEqual({ stdout: 'done\n', warnings: null });
-  });
+describe.for(['level-2', 'level-7', 'level-8', 'level-9'])(
+  'what was written for the release of %s',
+  (release) => {
+    it('runs as a program, without a warning', async () => {
+      expect(await run(process.execPath, release, 'program.mjs')).toEqual({
+        stdout: 'done\n',
+        warnings: null,
+      });
+    });
 
-  it('runs as a shell script, without a warning', async () => {
-    expect(await run('sh', release, 'script.sh')).toEqual({ stdout: 'done\n', warnings: null });
-  });
-});
+    it('runs as a shell script, without a warning', async () => {
+      expect(await run('sh', release, 'script.sh')).toEqual({ stdout: 'done\n', warnings: null });
+    });
+  },
+);
