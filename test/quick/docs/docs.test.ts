@@ -240,7 +240,7 @@ it('only the pages on upgrades and the internals speak of feature levels and rel
   const forUsers = ['README.md', 'docs/reference/openapi.json', ...pagesIn('docs')].filter(
     (path) => !/^docs\/(?:internals\/|decisions\/|operating\/upgrade)/.test(path),
   );
-  const words = /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|(?:earlier|older)\s+releases?/gi;
+  const words = /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|18fd2396|(?:earlier|older)\s+releases?/gi;
   const found = forUsers.flatMap((path) => (page(path).match(words) ?? []).map((word) => `${path}: ${word}`));
   expect(found).toEqual([]);
 });
