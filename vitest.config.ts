@@ -91,7 +91,6 @@ class ToolsFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     sequence: { sequencer: ToolsFirst },
-    experimental: { fsModuleCache: true },
     coverage: {
       include: ['packages/*/src/**/*.ts'],
       exclude: ['**/generated/**', '**/*.d.ts', 'packages/testkit/**'],
