@@ -183,7 +183,8 @@ describe('the pages for operators', () => {
       ...sourceFiles('packages/protocol/src', ['-settings.ts']),
     ];
     const options = sources.flatMap((file) => all(file.text, /'(?:-\w, )?(--[a-z-]+)/g));
-    const known = new Set(['--config', ...settingNames.map(({ flag }) => flag), ...options]);
+    const ofCompose = ['--build', '--rm', '--volumes'];
+    const known = new Set(['--config', ...ofCompose, ...settingNames.map(({ flag }) => flag), ...options]);
     const named = all(text, /[\s`](--[a-z][a-z-]*)/g);
     expect(named.length).toBeGreaterThan(10);
     expect(named.filter((option) => !known.has(option))).toEqual([]);
