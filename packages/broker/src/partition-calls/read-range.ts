@@ -70,18 +70,16 @@ async function readHere(
   if (mayWait && (routeEpoch === 0 || (await stayed())?.isOver !== true))
     await waitAtEnd(clock, partition, offset, waits, signal);
   const stay = await stayed();
-  const read = (from: Offset) => partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);
-  const answer = (range: RecordRange): ReadAnswer => {
-    return { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };
-  };
-  try {
-    return answer(await read(offset));
-  } catch (error) {
-    // If retention has removed the records meanwhile, try again from the new start, if there is
-    // one.
-    const later = startOf(partition, request, confirmed);
-    if (later === offset) throw error;
-    return answer(await read(later));
+  for (let from = offset; ; ) {
+    try {
+      const range = await partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);
+      return { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };
+    } catch (error) {
+      // Retention can overtake each attempt. It stops at the end of the log, and so does this loop.
+      const later = startOf(partition, request, confirmed);
+      if (later === from) throw error;
+      from = later;
+    }
   }
 }
 
@@ -96,7 +94,7 @@ function startOf(partition: Partition, request: ReadRequest, confirmed: Offset):
     case 'earliest':
       return partition.lowWatermark;
     case 'latest':
-      return confirmed;
+      return request.routeEpoch > 0 ? (Math.max(confirmed, partition.lowWatermark) as Offset) : confirmed;
   }
 }
 
