@@ -1,15 +1,21 @@
-import type { WorkKind } from '@seriatim/multiraft';
 import { type MethodName, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
 import type { WorkHost, WorkStreams } from '@seriatim/work';
-import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
-import { type CallControls, CallHandler } from './call/call-handler.ts';
-import { type Answers, callsOf, PAGE_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
+import { CallHandler } from './call/call-handler.ts';
+import { CALL_TABLE, type CallRule } from './call-table.ts';
+import {
+  type AnswerControls,
+  type Answers,
+  callsOf,
+  PAGE_MILLISECONDS,
+  type StreamName,
+  type Streams,
+} from './calls.ts';
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
@@ -18,44 +24,11 @@ import { slotsOf, type WorkerHeaders } from './consume/worker-headers.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
 import { hasFeatureLevel, learnLevel, mayMissLevel } from './feature-level.ts';
-import {
-  callerOf,
-  FORWARDED_LIST,
-  FORWARDED_PRODUCE,
-  forward,
-  forwardingTarget,
-  isList,
-} from './forwarding.ts';
+import { callerOf, FORWARDED_LIST, FORWARDED_PRODUCE, forward, forwardingTarget } from './forwarding.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
 import { type ProduceCounters, ProduceHandler } from './produce/produce.ts';
 
-/** Unary calls that a node refuses while it shuts down. It refuses to produce and to read too. */
-const REFUSED_WHILE_CLOSING: ReadonlySet<MethodName> = new Set<MethodName>([
-  'InitProducer',
-  'OpenWriter',
-  'CreateTopic',
-  'AlterTopic',
-  'DeleteTopic',
-  'DiscardEmits',
-  'MoveGroups',
-  'PinGroup',
-]);
-/** The kind of work of each call that is not administrative. */
-const WORK_OF_CALL: Readonly<Partial<Record<MethodName, WorkKind>>> = {
-  GetCapabilities: 'requests',
-  DescribeCluster: 'requests',
-  InitProducer: 'requests',
-  OpenWriter: 'requests',
-  Fetch: 'requests',
-  GetState: 'requests',
-  Call: 'requests',
-  AwaitReplies: 'requests',
-  AwaitRepliesStream: 'requests',
-  TakeCut: 'backup',
-  ReadShardLog: 'backup',
-  ReadShardImage: 'backup',
-};
 /** Fields of requests that the audit log leaves out. */
 const CONFIDENTIAL: ReadonlySet<string> = new Set(['tokenHash', 'replacement']);
 /** Characters of `who` that are kept beside the identity's name. Both fit into 256 bytes. */
@@ -141,29 +114,29 @@ export class Api {
     return hasFeatureLevel(this.#context, level, deadline);
   }
 
-  /** Answers a call that has one request and one response. Only `Call` looks at `controls`. */
+  /** Answers a call that has one request and one response. */
   async answer<Name extends keyof SmallCalls>(
     name: Name,
     caller: Caller,
     request: SmallCalls[Name][0],
     deadline: number,
-    { mayForward = true, ...controls }: CallControls & { readonly mayForward?: boolean } = {},
+    { mayForward = true, ...controls }: AnswerControls & { readonly mayForward?: boolean } = {},
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
+    const { audited, freshness, needsOpenNode } = CALL_TABLE[name];
     if (mayMissLevel(this.#context, name)) await learnLevel(this.#context, name, deadline);
-    const isBehind = isList(name) && (await catchUpIfPossible(this.#context, deadline)) !== null;
+    const isBehind = freshness === 'list' && (await catchUpIfPossible(this.#context, deadline)) !== null;
     const target = isBehind && mayForward ? forwardingTarget(this.#context) : undefined;
-    if (target !== undefined && isList(name)) {
+    if (target !== undefined) {
       const forwarded = { origin: caller.origin, name, request };
       const list = await forward(this.#context, target, FORWARDED_LIST, forwarded, deadline);
       if (list !== null) return list as SmallCalls[Name][1];
     }
-    const { audited } = CALL_RULES[name];
     const answer = async () => {
-      this.#context.clock.work?.begin(WORK_OF_CALL[name] ?? 'admin');
+      this.#context.clock.work?.begin(CALL_TABLE[name].work);
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
-      if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
+      if (needsOpenNode) this.#checkOpen();
       const call = () =>
         this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, controls);
       return this.heapGuard.admit(name, request, call);
@@ -188,7 +161,7 @@ export class Api {
     responseBytesMax: () => number,
   ): AsyncGenerator<unknown> {
     const { catchUp, clock } = this.#context;
-    clock.work?.begin(WORK_OF_CALL[name] ?? 'admin');
+    clock.work?.begin(CALL_TABLE[name].work);
     this.#check(name, caller, request);
     const isRead = name === 'Fetch';
     if (isRead) this.heapGuard.admitStream(this.#openStreams);
@@ -283,7 +256,7 @@ export class Api {
   }
 
   #check(name: MethodName, caller: Caller, request: unknown): void {
-    const { needs } = CALL_RULES[name] as CallRule<unknown>;
+    const { needs } = CALL_TABLE[name] as CallRule<unknown>;
     for (const need of needs(request, this.#context.state)) caller.require(name, need);
   }
 }

@@ -1,21 +1,10 @@
 /** Which function answers which RPC, except the RPCs whose messages stay bytes. */
 
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
+import type { Methods, SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import {
-  DELETE_GROUP_LEVEL,
-  LASTING_SLEEP_LEVEL,
-  RELAY_LEVEL,
-  REPLIES_LEVEL,
-  STEP_LIST_LEVEL,
-  STEPS_LEVEL,
-  STUCK_SENDS_LEVEL,
-  TIMER_MESSAGES_LEVEL,
-  TIMERS_LEVEL,
-  WAITING_GROUPS_LEVEL,
-} from '../meta/model.ts';
+import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
@@ -34,6 +23,8 @@ import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
 import type { CallControls, CallHandler } from './call/call-handler.ts';
+import { CALL_TABLE, requestTypesAt } from './call-table.ts';
+import { confirmingContext } from './confirming-context.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { Followers } from './fetch/followers.ts';
 import { serveFetch } from './fetch/serve-fetch.ts';
@@ -44,28 +35,14 @@ import { openWriter } from './produce/open-writer.ts';
 const EVENTS_DEFAULT = 100;
 /** First epoch of a producer id. */
 const FIRST_EPOCH = 1;
-/** Request types that a node lists only from a feature level on. */
-const REQUEST_LEVELS: Readonly<Record<number, number>> = {
-  [REQUEST_TYPES.DISCARD_EMITS]: STUCK_SENDS_LEVEL,
-  [REQUEST_TYPES.DELETE_GROUP]: DELETE_GROUP_LEVEL,
-  [REQUEST_TYPES.DISCARD_DAMAGED_GROUPS]: LASTING_SLEEP_LEVEL,
-  [REQUEST_TYPES.RELAY]: RELAY_LEVEL,
-  [REQUEST_TYPES.WORK]: RELAY_LEVEL,
-  [REQUEST_TYPES.LIST_TIMERS]: TIMERS_LEVEL,
-  [REQUEST_TYPES.CANCEL_TIMER]: TIMERS_LEVEL,
-  [REQUEST_TYPES.GET_TIMER_MESSAGES]: TIMER_MESSAGES_LEVEL,
-  [REQUEST_TYPES.GET_STATE]: STEPS_LEVEL,
-  [REQUEST_TYPES.SET_STATE]: STEPS_LEVEL,
-  [REQUEST_TYPES.CALL]: REPLIES_LEVEL,
-  [REQUEST_TYPES.AWAIT_REPLIES]: REPLIES_LEVEL,
-  [REQUEST_TYPES.AWAIT_REPLIES_STREAM]: REPLIES_LEVEL,
-  [REQUEST_TYPES.LIST_STATES]: WAITING_GROUPS_LEVEL,
-  [REQUEST_TYPES.LIST_STEPS]: STEP_LIST_LEVEL,
-  [REQUEST_TYPES.LIST_WAITING_GROUPS]: WAITING_GROUPS_LEVEL,
-  [REQUEST_TYPES.DISCARD_SENDS]: WAITING_GROUPS_LEVEL,
-};
 /** What one response of a stream may take. */
 export const PAGE_MILLISECONDS = 30_000;
+
+/** How a transport takes part in a unary call. */
+export interface AnswerControls extends CallControls {
+  /** Absent where no request can be late, as in a test broker. */
+  readonly confirmWaiting?: ConfirmWaiting | undefined;
+}
 
 /** How calls are answered by `deadline`, monotonic milliseconds. */
 export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
@@ -73,7 +50,7 @@ export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
     request: SmallCalls[Call][0],
     deadline: number,
     caller: Caller,
-    controls?: CallControls,
+    controls?: AnswerControls,
   ) => Promise<SmallCalls[Call][1]>;
 };
 
@@ -126,7 +103,14 @@ export function callsOf(
 function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Handlers<Name>): Answers<Name> {
   const answers = {} as { -readonly [Call in Name]: Answers<Name>[Call] };
   for (const name of Object.keys(handlers) as Name[]) {
-    answers[name] = (request, deadline, caller) => handlers[name](context, request, deadline, caller);
+    answers[name] = (request, deadline, caller, { confirmWaiting } = {}) => {
+      const answer = (own: ApiContext) => handlers[name](own, request, deadline, caller);
+      const { ifLate } = CALL_TABLE[name];
+      if (confirmWaiting === undefined || !ifLate.startsWith('asks-client')) return answer(context);
+      return confirmWaiting().then(() =>
+        answer(ifLate === 'asks-client' ? confirmingContext(context, confirmWaiting) : context),
+      );
+    };
   }
   return answers;
 }
@@ -146,9 +130,7 @@ const HANDLERS: Handlers<
   GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
     const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };
-    const requestTypes = Object.values(REQUEST_TYPES).filter(
-      (type) => featureLevel >= (REQUEST_LEVELS[type] ?? 0),
-    );
+    const requestTypes = requestTypesAt(featureLevel);
     return { requestTypes, version: VERSION, featureLevel, ...limits };
   },
   InitProducer: async ({ admin, state }, _request, deadline) => ({

@@ -1,5 +1,6 @@
 import type { ProduceLimits, SmallCalls } from '@seriatim/protocol';
 import type { AdmitRelayed, Caller } from '../access/caller.ts';
+import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { NodeContext } from '../contracts/context.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { MetaService } from '../control/service.ts';
@@ -18,6 +19,9 @@ export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 
   readonly subscriptions: Part<'subscriptions'>;
   readonly access: Part<'access'>;
   readonly nodes: Part<'nodes'>;
+  readonly metaActions: MetaService['actions'];
+  /** Set in the context of an action. Call it before a change that takes none of the ways above. */
+  readonly confirmWaiting?: ConfirmWaiting;
   readonly limits: ProduceLimits;
   readonly admitRelayed: AdmitRelayed;
   /** What the node reports of itself. */

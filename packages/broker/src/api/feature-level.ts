@@ -1,25 +1,15 @@
 import { type MethodName, RefusalError } from '@seriatim/protocol';
 import { FEATURE_LEVEL } from '../meta/model.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
+import { CALL_TABLE } from './call-table.ts';
 import type { ApiContext } from './context.ts';
 
-/** Calls that do less, or answer otherwise, below this program's level. */
-const DEPENDS_ON_LEVEL: ReadonlySet<MethodName> = new Set<MethodName>([
-  'GetCapabilities',
-  'CreateTopic',
-  'AlterTopic',
-  'DeleteTopic',
-  'CreateSubscription',
-  'PauseSubscription',
-  'ResolveGroup',
-  'SetState',
-]);
 /** Sends and GetCapabilities must not wait for an election. They wait at most half of this. */
 const QUICK_MILLISECONDS = 400;
 
 /** True if the call depends on an upgrade that may have been finished through another node. */
 export const mayMissLevel = ({ state }: ApiContext, name: MethodName): boolean =>
-  state.featureLevel > 0 && state.featureLevel < FEATURE_LEVEL && DEPENDS_ON_LEVEL.has(name);
+  state.featureLevel > 0 && state.featureLevel < FEATURE_LEVEL && CALL_TABLE[name].freshness === 'level';
 
 /** Catches up before such a call. Without a quorum, the call uses the level that is known. */
 export async function learnLevel(context: ApiContext, name: MethodName, deadline: number): Promise<void> {

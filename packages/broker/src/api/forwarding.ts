@@ -11,27 +11,14 @@ import { CALL_KINDS, callPeer, type PeerCall } from '../peer/call.ts';
 import { binary, bytes, type Codec, json, jsonAnswer, record, text, varint } from '../peer/codec.ts';
 import type { ApiContext } from './context.ts';
 
-/** Calls that list a part of the meta state. An old list would hide what was just created. */
-const LISTS = [
-  'ListTopics',
-  'ListSubscriptions',
-  'ListIdentities',
-  'ListOperations',
-  'ListRepairs',
-  'ListAuditEvents',
-] as const;
-
-type ListName = (typeof LISTS)[number];
-
-export const isList = (name: keyof SmallCalls): name is ListName => LISTS.some((list) => list === name);
-
+/** A call whose row has the freshness `list`. */
 interface ForwardedList {
   readonly origin: Origin;
-  readonly name: ListName;
-  readonly request: SmallCalls[ListName][0];
+  readonly name: keyof SmallCalls;
+  readonly request: SmallCalls[keyof SmallCalls][0];
 }
 
-export const FORWARDED_LIST: PeerCall<ForwardedList, SmallCalls[ListName][1]> = {
+export const FORWARDED_LIST: PeerCall<ForwardedList, SmallCalls[keyof SmallCalls][1]> = {
   kind: CALL_KINDS.forwardedList,
   request: json('forwarded list call'),
   answer: jsonAnswer(),

@@ -5,6 +5,7 @@
 import { type Fate, type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { Index, Pace, ProposeResult } from '@seriatim/raft';
+import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { NodeContext } from '../contracts/context.ts';
 import {
   type AppliedCommand,
@@ -48,9 +49,11 @@ export interface MetaClientOptions extends MetaAccess {
 /** Pause before the leader is asked again when nothing changed meanwhile. */
 export const RETRY_MILLISECONDS = 50;
 
-/** How a command is proposed. It counts only if this node leads meta. */
+/** How a command is proposed. */
 export interface Proposing {
-  /** Default: `all`. */
+  /** Called before each attempt. Its refusal must have the outcome unknown. */
+  readonly confirmWaiting?: ConfirmWaiting | undefined;
+  /** Counts only if this node leads meta. Default: `all`. */
   readonly pace?: Pace;
   /** Called in the step in which the local replica accepts the command, for each attempt. */
   readonly onAccepted?: (index: Index) => void;
@@ -103,8 +106,9 @@ export class MetaClient {
   async submitChecked<Command extends MetaCommand>(
     command: Command,
     deadline: number,
+    proposing: Proposing = {},
   ): Promise<Exclude<MetaResult<Command>, Refused>> {
-    const result = await this.submit(command, deadline);
+    const result = await this.submit(command, deadline, proposing);
     if (result.type === 'refused') throw new RefusalError(result.code, result.message);
     return result as Exclude<MetaResult<Command>, Refused>;
   }
@@ -126,11 +130,14 @@ export class MetaClient {
         `${this.#underWay} meta commands under way, the limit is ${this.#commandsMax}; try again later`,
       );
     }
+    const mayAttempt = (): boolean => clock.now() < deadline && this.#mayWait;
     let unknown = false;
     let reason = 'the meta shard has no leader';
     this.#underWay += 1;
     try {
-      while (clock.now() < deadline && this.#mayWait) {
+      while (mayAttempt()) {
+        if (proposing.confirmWaiting !== undefined) await proposing.confirmWaiting();
+        if (!mayAttempt()) break;
         const attempt = await this.#attempt(data, deadline, proposing);
         if (attempt.type === 'applied') return attempt.applied;
         unknown ||= attempt.unknown;

@@ -12,6 +12,7 @@
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
+import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { memberOf, wantedMembers } from '../meta/membership.ts';
@@ -75,6 +76,9 @@ function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState
   return configuration.outgoing.length === 0 && members.includes(replica);
 }
 
+type MetaActions = Pick<MetaService, 'admin' | 'subscriptions' | 'operations' | 'access' | 'nodes'> &
+  Pick<ControlContext, 'submitChecked'>;
+
 /** Creates the parts of `control`, and starts and stops them. */
 export class MetaService {
   readonly context: ControlContext;
@@ -86,6 +90,8 @@ export class MetaService {
   readonly operations: OperationAdmin;
   readonly access: MetaAccessAdmin;
   readonly nodes: MetaNodeAdmin;
+  /** The parts that change the meta state, for the call of one client. They keep no state. */
+  readonly actions: (confirmWaiting?: ConfirmWaiting) => MetaActions;
   readonly watcher: PlacementWatcher;
   readonly driver: OperationDriver;
   readonly #options: MetaServiceOptions;
@@ -136,14 +142,29 @@ export class MetaService {
       findSleeping: options.findSleeping,
       leadsAll: (topic) => this.#leadsAll(topic),
     });
-    this.admin = new MetaAdmin(context);
-    this.subscriptions = new MetaSubscriptionAdmin(context);
-    this.operations = new OperationAdmin({ ...context, jobs, assigner: this.assigner });
-    this.access = new MetaAccessAdmin(context);
     this.driver = new OperationDriver({ ...context, jobsOf: jobs.of.bind(jobs) });
     const traffic = new TrafficBalancer(context);
     const nodes = new NodeBalancer(context);
-    this.nodes = new MetaNodeAdmin(context, () => nodes.isSettled());
+    this.actions = (confirmWaiting) => {
+      const own: ControlContext = {
+        ...context,
+        submitChecked: (command, deadline) => client.submitChecked(command, deadline, { confirmWaiting }),
+      };
+      return {
+        submitChecked: own.submitChecked,
+        admin: new MetaAdmin(own),
+        subscriptions: new MetaSubscriptionAdmin(own),
+        operations: new OperationAdmin({ ...own, jobs, assigner: this.assigner }),
+        access: new MetaAccessAdmin(own),
+        nodes: new MetaNodeAdmin(own, () => nodes.isSettled()),
+      };
+    };
+    const actions = this.actions();
+    this.admin = actions.admin;
+    this.subscriptions = actions.subscriptions;
+    this.operations = actions.operations;
+    this.access = actions.access;
+    this.nodes = actions.nodes;
     this.#controller = new Controller({ ...context, traffic, nodes, gathering: options.gathering });
   }
 

@@ -121,6 +121,7 @@ export function openServices(foundation: Foundation): Services {
     admin,
     assigner,
     awakeGroups,
+    metaActions: meta.actions,
     nodes,
     operations,
     router,

@@ -7,6 +7,7 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { AdministrationCaller, PartitionAdministration } from '../contracts/subscription.ts';
 import { CALL_KINDS } from '../peer/call.ts';
 import { askLeader, type CallPorts, type LeaderCall, type ShardRequest, serveLeader } from './leader-call.ts';
@@ -100,9 +101,7 @@ export class LeaderAdministration implements AdministrationCaller {
   at(shard: ShardId): PartitionAdministration {
     const { node, partitions } = this.#ports;
     const own = this.leader(shard) === node ? partitions.get(shard)?.administration : undefined;
-    if (own !== undefined) return own;
-    const methods = METHODS.map((method) => [method, (...all: unknown[]) => this.#ask(shard, method, all)]);
-    return Object.fromEntries(methods);
+    return own ?? administrationBy((method, values) => this.#ask(shard, method, values));
   }
 
   async #ask(shard: ShardId, method: Method, values: unknown[]): Promise<unknown> {
@@ -113,6 +112,26 @@ export class LeaderAdministration implements AdministrationCaller {
     const deadline = values.pop() as number;
     return askLeader(this.#ports, ADMINISTRATION, { shard, method, values }, deadline);
   }
+}
+
+/** Calls `confirmWaiting` before each action of an operator. */
+export function confirmingActions(
+  leaders: AdministrationCaller,
+  confirmWaiting: ConfirmWaiting,
+): AdministrationCaller {
+  const call = async (shard: ShardId, method: Method, values: unknown[]): Promise<unknown> => {
+    if (ACTIONS.includes(method)) await confirmWaiting();
+    const leader = leaders.at(shard);
+    return Reflect.apply(leader[method], leader, values);
+  };
+  return { at: (shard) => administrationBy((method, values) => call(shard, method, values)) };
+}
+
+function administrationBy(
+  call: (method: Method, values: unknown[]) => Promise<unknown>,
+): PartitionAdministration {
+  const methods = METHODS.map((method) => [method, (...values: unknown[]) => call(method, values)]);
+  return Object.fromEntries(methods);
 }
 
 function encodeCall({ shard, method, values }: MethodCall): readonly Uint8Array[] {

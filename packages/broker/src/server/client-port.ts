@@ -24,12 +24,14 @@ import {
 } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
+import { type ConfirmWaiting, clientLeft } from '../contracts/confirm-waiting.ts';
 import { type HostPort, listenAt } from '../net/address.ts';
 import { type ConnectionLimits, ConnectionTable } from '../net/connection-table.ts';
 import { connectionKey, TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import { ArrivingRequests, type Inflow } from './arriving-requests.ts';
 import { methodAt, OTHER_METHOD, refuseCall } from './call-headers.ts';
 import { CancelBudget, FloodingAddresses, RESET_OPTIONS } from './cancel-budget.ts';
+import { ClientPresence } from './client-presence.ts';
 import { CompressedRequests } from './compressed-requests.ts';
 import { type Keepalive, Pings } from './pings.ts';
 import { SignsOfLife } from './signs-of-life.ts';
@@ -77,6 +79,7 @@ interface Connection extends Inflow {
   readonly socket: Socket;
   readonly cancels: CancelBudget;
   readonly pings: Pings;
+  readonly presence: ClientPresence;
   /** Calls whose credentials were refused. */
   unidentified: number;
 }
@@ -86,6 +89,9 @@ interface Call {
   readonly caller: Caller;
   readonly connection: Connection;
 }
+
+/** Fails if the client has left. It returns a promise only if the send has to wait. */
+export type SendCheck = (deadline: number) => Promise<void> | undefined;
 
 /** A call as the handlers of grpc-js see it. */
 interface GrpcCall {
@@ -141,6 +147,7 @@ export class ClientPort {
         socket,
         cancels: new CancelBudget(session, clock, () => this.#flooding.retired(address)),
         pings,
+        presence: new ClientPresence(session, clock),
         unidentified: 0,
         heardAt: Number.NEGATIVE_INFINITY,
       });
@@ -221,6 +228,26 @@ export class ClientPort {
   /** The pings of a call's connection. Throws as {@link callerOf} does. */
   pingsOf(call: GrpcCall): Pings {
     return this.#require(call).connection.pings;
+  }
+
+  /** For a request that has just arrived. Throws as {@link callerOf} does. */
+  confirmationOf(call: GrpcCall, deadline: number): ConfirmWaiting {
+    const { clock } = this.#options;
+    const { connection, stream } = this.#require(call);
+    const arrivedAt = clock.now();
+    return async () => {
+      if (!(await connection.presence.hear(arrivedAt, deadline - clock.now()))) throw clientLeft();
+      requireOpen(stream);
+    };
+  }
+
+  /** The check for each send of a call. Throws as {@link callerOf} does. */
+  sendCheckOf(call: GrpcCall): SendCheck {
+    const { connection, stream } = this.#require(call);
+    return (deadline) => {
+      requireOpen(stream);
+      return connection.presence.beforeSend(deadline)?.then(() => requireOpen(stream));
+    };
   }
 
   /** Inflates the requests of a call within the memory limit. `call` must be the innermost one. */
@@ -328,6 +355,10 @@ export class ClientPort {
       this.#arriving.watchEach(stream, connection, SILENT_CONSUMER_MILLISECONDS);
     else this.#arriving.watchEach(stream, connection);
   }
+}
+
+function requireOpen(stream: ServerHttp2Stream): void {
+  if (stream.destroyed || stream.closed) throw clientLeft();
 }
 
 /**

@@ -31,7 +31,7 @@ import type { HostPort } from '../net/address.ts';
 import type { ConnectionLimits } from '../net/connection-table.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
 import { methodAt } from './call-headers.ts';
-import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
+import { ClientPort, type SendCheck, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
 import type { Keepalive } from './pings.ts';
 import { type AnswerRequest, serveProduceStream } from './produce-stream.ts';
@@ -88,6 +88,11 @@ export interface GrpcServerOptions {
   readonly onFailure: FailureListener;
 }
 
+interface Sender {
+  readonly caller: Caller;
+  readonly check: SendCheck;
+}
+
 /** A client gets this long to take the final status of a stream, milliseconds. */
 const STREAM_END_MILLISECONDS = 250;
 
@@ -107,6 +112,7 @@ export class GrpcServer {
   #bytesInFlight = 0;
   #callsInFlight = 0;
   #isFinishing = false;
+  #isTestNode = false;
 
   constructor(options: GrpcServerOptions) {
     this.#options = options;
@@ -149,6 +155,7 @@ export class GrpcServer {
   /** For a test node, in place of {@link listen}. Pass each of its connections to {@link take}. */
   serveTesting(service: ServiceDefinition, handlers: UntypedServiceImplementation): void {
     this.#server.addService(service, handlers);
+    this.#isTestNode = true;
     this.#port.start();
   }
 
@@ -243,7 +250,7 @@ export class GrpcServer {
       case 'Produce':
         return unaryHandler<Buffer, Buffer>(
           async (request, call) =>
-            this.#counted(this.#produce(name, this.#port.callerOf(call), request, this.#deadline(call))),
+            this.#counted(this.#produce(name, this.#senderOf(call), request, this.#deadline(call))),
           onFailure,
         );
       case 'Call':
@@ -252,11 +259,11 @@ export class GrpcServer {
           onFailure,
         );
       default:
-        return unaryHandler<object, unknown>(
-          async (request, call) =>
-            this.#counted(api.answer(name, this.#port.callerOf(call), request, this.#deadline(call))),
-          onFailure,
-        );
+        return unaryHandler<object, unknown>(async (request, call) => {
+          const deadline = this.#deadline(call);
+          const controls = { confirmWaiting: this.#port.confirmationOf(call, deadline) };
+          return this.#counted(api.answer(name, this.#port.callerOf(call), request, deadline, controls));
+        }, onFailure);
     }
   }
 
@@ -267,14 +274,10 @@ export class GrpcServer {
     if (call.cancelled) cancel();
     call.on('cancelled', cancel);
     try {
-      const { signal } = controller;
-      return await this.#options.api.answer(
-        'Call',
-        this.#port.callerOf(call),
-        request,
-        this.#deadline(call),
-        { signal },
-      );
+      const { caller, check } = this.#senderOf(call);
+      const deadline = this.#deadline(call);
+      await check(deadline);
+      return await this.#options.api.answer('Call', caller, request, deadline, { signal: controller.signal });
     } finally {
       call.off('cancelled', cancel);
     }
@@ -314,18 +317,24 @@ export class GrpcServer {
   }
 
   async #produceStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
-    const caller = this.#port.callerOf(stream);
+    const sender = this.#senderOf(stream);
     const path = stream.getPath();
     const answer: AnswerRequest = async (request, timeout) => {
-      const release = caller.hold('OrderedProduce', 'requestsInFlight');
+      const release = sender.caller.hold('OrderedProduce', 'requestsInFlight');
       try {
-        return await this.#produce('OrderedProduceStream', caller, request, this.#deadlineIn(timeout));
+        return await this.#produce('OrderedProduceStream', sender, request, this.#deadlineIn(timeout));
       } finally {
         release();
       }
     };
     const onFailure = (error: unknown): void => this.#options.onFailure(path, error);
     return this.#stream(stream, (control) => serveProduceStream({ ...control, stream, answer, onFailure }));
+  }
+
+  #senderOf(call: { readonly metadata: Metadata }): Sender {
+    // Drain would not see a send that waits for a ping, and would overtake it.
+    const check = this.#isTestNode ? () => undefined : this.#port.sendCheckOf(call);
+    return { caller: this.#port.callerOf(call), check };
   }
 
   async #counted<Result>(work: Promise<Result>): Promise<Result> {
@@ -338,7 +347,12 @@ export class GrpcServer {
   }
 
   /** Refuses a request when those being handled hold too much memory already. */
-  async #produce(name: ProduceName, caller: Caller, request: Buffer, deadline: number): Promise<Buffer> {
+  async #produce(
+    name: ProduceName,
+    { caller, check }: Sender,
+    request: Buffer,
+    deadline: number,
+  ): Promise<Buffer> {
     const limit = this.#options.limits.requestBytesInFlightMax;
     const total = this.#bytesInFlight + request.length;
     if (total > limit) {
@@ -349,6 +363,8 @@ export class GrpcServer {
     }
     this.#bytesInFlight = total;
     try {
+      const checked = check(deadline);
+      if (checked !== undefined) await checked;
       return await this.#options.api.produce(name, caller, request, deadline);
     } finally {
       this.#bytesInFlight -= request.length;

@@ -17,6 +17,7 @@ import { discardBody, readBody, valueBytesOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
 import { produceWithKey } from './http-keyed-produce.ts';
 import { idempotencyKeyOf, serveCall, serveSend, serveState } from './http-messages.ts';
+import { HttpPresence } from './http-presence.ts';
 import { invalid, quoted } from './http-refusal.ts';
 import {
   HTTP_ROUTES,
@@ -54,6 +55,7 @@ export class HttpApi {
   readonly #lines = new WeakMap<object, Buffer>();
   /** The requests to plain routes that are under way. */
   readonly #exchanges = new Set<AbortController>();
+  readonly #presence = new HttpPresence();
   #bytesInFlight = 0;
   #isFinishing = false;
 
@@ -77,13 +79,14 @@ export class HttpApi {
     }
     await this.#holding(name, caller, jsonBytesOf(request), async (releaseBytes) => {
       if (name === 'Call') return this.#call(caller, request, response, releaseBytes);
-      const json = textOf(await readBody(request, response));
+      const json = textOf(await this.#readBody(request, response));
       const given = requestFromJson(name, json);
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
+      const confirmWaiting = this.#presence.confirmationOf(request.socket);
       const answer = await (name === 'OrderedProduce'
         ? this.#produce(caller, request, response, { json, bytes: given as Buffer }, deadline)
-        : api.answer(name, caller, given as never, deadline));
+        : api.answer(name, caller, given as never, deadline, { confirmWaiting }));
       sendAnswer(response, name, answer);
     });
   }
@@ -124,13 +127,21 @@ export class HttpApi {
   async finishCalls(milliseconds: number): Promise<void> {
     const { clock } = this.#options;
     this.#isFinishing = true;
+    this.#presence.stop();
     for (const exchange of this.#exchanges) exchange.abort(shuttingDown());
     const end = clock.now() + milliseconds;
     while (this.#exchanges.size > 0 && clock.now() < end) await pause(clock, FINISH_LOOK_MILLISECONDS);
   }
 
+  async #readBody(request: IncomingMessage, response: ServerResponse): Promise<Buffer> {
+    const confirmWaiting = this.#presence.confirmationOf(request.socket);
+    const body = await readBody(request, response);
+    await confirmWaiting();
+    return body;
+  }
+
   #route(name: HttpRouteName, exchange: HttpExchange, releaseBytes: () => void): Promise<void> {
-    const readValue = () => readBody(exchange.request, exchange.response);
+    const readValue = () => this.#readBody(exchange.request, exchange.response);
     switch (name) {
       case 'send':
         return serveSend(exchange, readValue);
@@ -178,7 +189,9 @@ export class HttpApi {
   ): Promise<void> {
     const { api, clock } = this.#options;
     // No limit counts the JSON during the wait, so no variable may keep it.
-    const given = await readBody(request, response).then((body) => requestFromJson('Call', textOf(body)));
+    const given = await this.#readBody(request, response).then((body) =>
+      requestFromJson('Call', textOf(body)),
+    );
     const controls = { signal: signalOf(response), onStored };
     const answer = await api.answer(
       'Call',

@@ -2,9 +2,9 @@ import { type IdentityLimits, NO_LIMITS } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { AuditLog } from '../../src/access/audit-log.ts';
-import { CALL_RULES } from '../../src/access/call-rules.ts';
 import { Caller } from '../../src/access/caller.ts';
 import { Quota } from '../../src/access/quota.ts';
+import { CALL_TABLE } from '../../src/api/call-table.ts';
 
 const clock = new ManualClock();
 const reached = (name: string, retryAfterMs: number) =>
@@ -22,7 +22,7 @@ function callerWith(limits: Partial<IdentityLimits>, grants: string[] = []): Cal
 }
 
 test('only a caller with admin on the topic may delete a group', () => {
-  const needs = CALL_RULES.DeleteGroup.needs({ topic: 't', group: 'g', who: '', why: '' }, {} as never);
+  const needs = CALL_TABLE.DeleteGroup.needs({ topic: 't', group: 'g', who: '', why: '' }, {} as never);
   const deleteWith = (...grants: string[]): void => {
     for (const need of needs) callerWith({}, grants).require('DeleteGroup', need);
   };

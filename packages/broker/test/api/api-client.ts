@@ -21,7 +21,8 @@ export function apiClient(context: ApiContext) {
       name: Name,
       request: SmallCalls[Name][0],
       deadline = clock.now() + 2_000,
-    ) => api.answer(name, caller, request, deadline),
+      controls = {},
+    ) => api.answer(name, caller, request, deadline, controls),
     orderedProduce: (request: Buffer, deadline: number) =>
       api.produce('OrderedProduce', caller, request, deadline),
     produce: (request: Buffer, deadline: number) => api.produce('Produce', caller, request, deadline),

@@ -291,7 +291,10 @@ export class FakeCluster {
       limits,
       token: () => 'token',
       // Only overviews, repairs, identities and nodes need these.
-      ...({ nodes: {} } as Pick<ApiContext, 'submitChecked' | 'access' | 'nodes' | 'health'>),
+      ...({ nodes: {}, metaActions: () => ({}) } as Pick<
+        ApiContext,
+        'metaActions' | 'submitChecked' | 'access' | 'nodes' | 'health'
+      >),
       subscriptions: this.subscriptions,
       administration: this.administration,
       router: {

@@ -1,6 +1,6 @@
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
 import { Fitness } from '../../src/contracts/fitness.ts';
 import { MetaClient } from '../../src/control/client.ts';
@@ -54,6 +54,16 @@ describe('meta client', () => {
     meta.lead(1);
     expect(await submit(1, anId)).toEqual({ type: 'producerIds', first: 1 });
     expect(network.calls).toBe(0);
+  });
+
+  test('proposes nothing for a client that has left during an election', async () => {
+    const left = new RefusalError('DEADLINE', 'the client has left');
+    const confirmWaiting = vi.fn().mockResolvedValueOnce(undefined).mockRejectedValue(left);
+    const submitted = client(1).submit(anId, clock.now() + 1_000, { confirmWaiting });
+    await settle();
+    meta.lead(1);
+    await expect(submitted).rejects.toBe(left);
+    expect(await submit(1, anId)).toEqual({ type: 'producerIds', first: 1 });
   });
 
   test('asks the leader from another node, once, and gives its typed answer', async () => {

@@ -49,6 +49,7 @@ export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'Cance
       );
     const only = dueMs > 0 ? { only: { dueMs, subscription } } : {};
     const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
+    await context.confirmWaiting?.();
     return place === undefined
       ? { cancelled: false }
       : askLeader(context, CANCEL_TIMER, { ...place, name, ...only }, deadline);

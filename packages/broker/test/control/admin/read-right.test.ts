@@ -1,6 +1,6 @@
 import { allows } from '@seriatim/protocol/grants';
 import { expect, it } from 'vitest';
-import { CALL_RULES } from '../../../src/access/call-rules.ts';
+import { CALL_TABLE } from '../../../src/api/call-table.ts';
 import { MetaAccessAdmin } from '../../../src/control/admin/access.ts';
 
 it.each([
@@ -21,7 +21,7 @@ it.each([
     'SetState',
   ] as const;
   const needs = (name: (typeof names)[number]) =>
-    CALL_RULES[name].needs({ topic: 't' } as never, null as never);
+    CALL_TABLE[name].needs({ topic: 't' } as never, null as never);
   expect(names.filter((name) => needs(name).every((need) => allows([grant], need)))).toEqual(allowed);
 });
 
@@ -31,7 +31,7 @@ it.each([
   [['read:t'], false],
   [['resolve:t', 'produce:t'], false],
 ])('the grants %j allow the list of steps: %s', (grants, isAllowed) => {
-  const needs = CALL_RULES.ListSteps.needs({ topic: 't' } as never, null as never);
+  const needs = CALL_TABLE.ListSteps.needs({ topic: 't' } as never, null as never);
   expect(needs.every((need) => allows(grants, need))).toBe(isAllowed);
 });
 
