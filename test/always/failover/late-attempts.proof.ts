@@ -1,4 +1,7 @@
-/** A request reaches its node after the client has given it up. */
+/**
+ * A request reaches its node after the client has given it up. This file runs alone, because a late
+ * send waits only half a second for the end of its connection.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
