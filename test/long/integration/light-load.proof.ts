@@ -1,4 +1,7 @@
-/** The leaders of a topic with light load, on three real nodes. */
+/**
+ * The leaders of a topic with light load, on three real nodes. This file runs alone, because the
+ * leaders spread only if it sends 30 MB a second.
+ */
 import { OrderedProducer } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../support/process-cluster.ts';
