@@ -10,8 +10,8 @@ const SMOKE = ['test/quick/smoke/**/*.test.ts'];
 const SLOW = ['packages/*/test/slow/**/*.test.ts', 'test/always/slow/**/*.test.ts'];
 const LONG_UNIT = ['packages/*/test/long/**/*.test.ts'];
 const MUTANTS = ['packages/*/test/**/*{mutants,mistakes}.proof.ts'];
-/** All clients play at once. Beside a compiler, they and the nodes would miss their deadlines. */
-const CONFORMANCE = ['test/long/conformance/*.proof.ts'];
+/** These need tools. Beside a compiler, their programs and nodes would miss their deadlines. */
+const TOOLS_ALONE = ['test/long/conformance/*.proof.ts', 'test/always/manual/*.proof.ts'];
 
 // What a file uses decides how it runs.
 const SHARED_CLUSTER = testsThatImport('test/support/shared-cluster.ts');
@@ -114,7 +114,7 @@ export default defineConfig({
         OWN_PROCESS.filter((path) => path.includes('/slow/')),
       ),
       project('smoke', 1, alone, SMOKE),
-      project('conformance', 1, alone, CONFORMANCE),
+      project('tools-alone', 1, alone, TOOLS_ALONE),
       project(
         'cluster',
         2,
@@ -123,7 +123,7 @@ export default defineConfig({
         [...SLOW, ...SHARED_CLUSTER, ...NEED_TOOLS],
       ),
       project('shared-cluster', 2, onSharedCluster, SHARED_CLUSTER),
-      project('tools', 2, sideBySide, NEED_TOOLS, [...CONFORMANCE, ...SHARED_CLUSTER]),
+      project('tools', 2, sideBySide, NEED_TOOLS, [...TOOLS_ALONE, ...SHARED_CLUSTER]),
       project('long-unit', 3, inProcess, LONG_UNIT),
       project('simulations', 3, inProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),
       project('mutants', 3, inProcess, MUTANTS),

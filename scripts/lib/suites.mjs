@@ -19,7 +19,7 @@ const QUICK = ['unit', 'own-process', 'smoke'];
 const SLOW = ['slow', 'slow-own-process'];
 const IN_PROCESS = ['long-unit', 'simulations', 'mutants'];
 const CLUSTER = ['shared-cluster', 'cluster'];
-const TOOLS = ['tools', 'conformance'];
+const TOOLS = ['tools', 'tools-alone'];
 const REAL_NODES = [...CLUSTER, ...TOOLS, 'cluster-proofs'];
 export const ALL_PROJECTS = [...QUICK, ...SLOW, ...IN_PROCESS, ...REAL_NODES];
 
