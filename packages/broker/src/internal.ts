@@ -27,7 +27,7 @@ export {
 } from './partition/index.ts';
 export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts';
 export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
-export type { TermPorts } from './partition/leader/term/term.ts';
+export type { Term, TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
@@ -36,4 +36,6 @@ export { callPeer } from './peer/call.ts';
 export { FRAME_BEACON, FRAME_DETOUR } from './peer/path-frames.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';
 export { openLog } from './runtime/log.ts';
+export { shrinkSizes } from './runtime/sizes.ts';
 export { StopList } from './runtime/stop-list.ts';
+export { type Interruptions, interruptWalks, type WalkKind } from './runtime/time-slices.ts';

@@ -55,7 +55,8 @@ export interface DiskSpace {
 }
 
 /** What a machine or a simulation can give to all partitions. */
-export interface PartitionPorts extends Pick<PartitionOptions, 'subscriptionLimits' | 'watchTerm'> {
+export interface PartitionPorts
+  extends Pick<PartitionOptions, 'subscriptionLimits' | 'watchState' | 'watchTerm'> {
   /** Where the index of sleeping groups is kept. Default: in memory. */
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
@@ -172,6 +173,7 @@ export class NodePartitions implements LocalPartitions {
       deadLetters,
       emits,
       subscriptionLimits: this.#context.subscriptionLimits,
+      watchState: this.#context.watchState,
       watchTerm: this.#context.watchTerm,
       sessionSilence: services.sessionSilence,
       forwardedPosition: (...question) => this.#forwardedPosition(services, ...question),

@@ -62,6 +62,8 @@ export interface PartitionOptions extends NodeServices {
   readonly subscriptionLimits?: SubscriptionLimits | undefined;
   /** For simulations: it gets the ports of each new term, and returns those that the term uses. */
   readonly watchTerm?: ((ports: TermPorts) => TermPorts) | undefined;
+  /** For simulations: returns the view through which a new term's leader reads the state. */
+  readonly watchState?: ((state: PartitionState, term: Term) => PartitionState) | undefined;
 }
 
 /** An open partition. The node that opened it closes it. */
@@ -190,7 +192,7 @@ class LocalPartition implements OpenPartition {
       ...options,
       term,
       acrossTerms: this.#acrossTerms,
-      state: this.state,
+      state: options.watchState?.(this.state, term) ?? this.state,
       shardId: options.shard,
       log: this.#log,
       sleeping: this.#sleeping,

@@ -4,18 +4,23 @@
  */
 import type { Clock } from '@seriatim/multiraft';
 import type { BackgroundPace } from './background-pace.ts';
+import { SIZES } from './sizes.ts';
 import type { Time } from './time.ts';
 
 /** Time that all walks of one kind together may use in one turn of the event loop. */
 const SLICE_MILLISECONDS = 5;
 /** The same for walks that rest between their slices. */
 const PACED_SLICE_MILLISECONDS = 1;
-/** Rows that {@link TimeSlices.each} handles between two looks at the clock. */
-const ROWS_AT_ONCE = 1_024;
-/** The same for the steps of {@link TimeSlices.run}. A step takes some microseconds. */
-const STEPS_AT_ONCE = 32;
 /** Waiting walks that can share the slice of one turn. */
 const WALKS_PER_TURN_MAX = 64;
+
+/** Lets a simulation decide when walks yield and rest. Its clock stands still while code runs. */
+export interface Interruptions {
+  /** Answers {@link TimeSlices.over}. */
+  isOver(): boolean;
+  /** Calls `resume` in a later turn. Each walk rests alone, so walks can overtake each other. */
+  rest(resume: () => void): void;
+}
 
 /**
  * Shares time between walks. A walk calls `if (slices.over) await slices.next();` for each row.
@@ -24,6 +29,8 @@ const WALKS_PER_TURN_MAX = 64;
 export class TimeSlices {
   /** Null: the walks never rest. See {@link paceBackground}. */
   pace: Pick<BackgroundPace, 'isNeeded' | 'note' | 'rest'> | null = null;
+  /** Null on a real node. See {@link interruptWalks}. */
+  interruptions: Interruptions | null = null;
   readonly #clock: Time;
   readonly #waiting: (() => void)[] = [];
   /** When this turn's slice ends; null if no walk has begun in this turn. */
@@ -44,6 +51,7 @@ export class TimeSlices {
 
   /** True when the walk has to wait for its next turn. */
   get over(): boolean {
+    if (this.interruptions !== null) return this.interruptions.isOver();
     const now = this.#clock.now();
     this.#end ??= this.#begin(now);
     this.#askedAt = now;
@@ -58,6 +66,8 @@ export class TimeSlices {
 
   /** Resolves in a later turn. Walks that wait take turns, and keep their kind of work. */
   next(): Promise<void> {
+    const { interruptions } = this;
+    if (interruptions !== null) return new Promise((resolve) => interruptions.rest(resolve));
     this.#end ??= this.#begin(this.#clock.now());
     const { work } = this.#clock;
     const kind = work?.current ?? 'other';
@@ -76,7 +86,7 @@ export class TimeSlices {
    */
   async each(count: () => number, take: (row: number) => void): Promise<void> {
     for (let row = count() - 1; row >= 0; row--) {
-      if (row % ROWS_AT_ONCE === 0 && this.over) await this.next();
+      if (row % SIZES.walkRows === 0 && this.over) await this.next();
       if (row < count()) take(row);
     }
   }
@@ -86,7 +96,7 @@ export class TimeSlices {
     for (let count = 1; ; count++) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      if (count % STEPS_AT_ONCE === 0 && this.over) await this.next();
+      if (count % SIZES.walkSteps === 0 && this.over) await this.next();
     }
   }
 
@@ -121,12 +131,21 @@ export class TimeSlices {
  * Walks of one kind do not wait for those of another: a thousand long lists must not stop readers
  * and producers. `upkeep` is a node's regular walks over all topics or shards.
  */
-type WalkKind = 'lists' | 'records' | 'metrics' | 'upkeep' | 'background' | 'images';
+export type WalkKind = 'lists' | 'records' | 'metrics' | 'upkeep' | 'background' | 'images';
 
 const ofClock = new WeakMap<Time, Readonly<Record<WalkKind, TimeSlices>>>();
 
 /** The slices of the node that has this clock. */
 export function timeSlices(clock: Time, kind: WalkKind = 'lists'): TimeSlices {
+  return slicesOf(clock)[kind];
+}
+
+/** For simulations: hands the decisions of all walks of a node to `of(kind)`. */
+export function interruptWalks(clock: Time, of: (kind: WalkKind) => Interruptions): void {
+  for (const [kind, slices] of Object.entries(slicesOf(clock))) slices.interruptions = of(kind as WalkKind);
+}
+
+function slicesOf(clock: Time): Readonly<Record<WalkKind, TimeSlices>> {
   let slices = ofClock.get(clock);
   if (slices === undefined) {
     slices = {
@@ -139,7 +158,7 @@ export function timeSlices(clock: Time, kind: WalkKind = 'lists'): TimeSlices {
     };
     ofClock.set(clock, slices);
   }
-  return slices[kind];
+  return slices;
 }
 
 /**

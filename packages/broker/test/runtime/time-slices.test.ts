@@ -1,7 +1,8 @@
 import type { Clock } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { BackgroundPace } from '../../src/runtime/background-pace.ts';
-import { paceBackground, timeSlices } from '../../src/runtime/time-slices.ts';
+import { shrinkSizes } from '../../src/runtime/sizes.ts';
+import { interruptWalks, paceBackground, timeSlices } from '../../src/runtime/time-slices.ts';
 
 /** An event loop by hand, and walks over rows of which each takes a millisecond. */
 class Loop implements Clock {
@@ -105,4 +106,20 @@ test('a short walk is not interrupted', async () => {
   const loop = new Loop();
   await loop.walk('a', 3);
   expect(loop.turns).toEqual([['a', 'a', 'a']]);
+});
+
+test('a simulation chooses where a walk yields, and when it goes on', async () => {
+  const loop = new Loop();
+  interruptWalks(loop, () => ({ isOver: () => true, rest: (resume) => void loop.after(3_000, resume) }));
+  const walk = async (): Promise<string[]> => {
+    void timeSlices(loop).each(
+      () => 4,
+      (row) => loop.turns.at(-1)?.push(`${row}`),
+    );
+    await loop.run(3);
+    return loop.turns.slice(-4).map((rows) => rows.join(''));
+  };
+  const restore = shrinkSizes(() => 2);
+  expect(await walk().finally(restore)).toEqual(['3', '21', '0', '']);
+  expect(await walk()).toEqual(['321', '0', '', '']);
 });

@@ -2,11 +2,10 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplyQuestion, ReplySink } from '../../contracts/replies.ts';
 import { ASK_REPLIES, type RemoteQuestion, TELL_REPLIES } from '../../partition-calls/replies.ts';
 import { callPeer, servePeer } from '../../peer/call.ts';
+import { SIZES } from '../../runtime/sizes.ts';
 import type { ApiContext } from '../context.ts';
 
 const CALL_MILLISECONDS = 2_000;
-/** A call takes no further question at this many receipts. */
-const RECEIPTS_AT_ONCE = 4_096;
 
 type Context = Pick<ApiContext, 'calls' | 'clock' | 'token'>;
 
@@ -70,7 +69,7 @@ export class LeaderQuestions {
       const questions: RemoteQuestion[] = [];
       let receipts = 0;
       for (const [id, question] of unsent.questions) {
-        if (receipts >= RECEIPTS_AT_ONCE) break;
+        if (receipts >= SIZES.askedReceipts) break;
         unsent.questions.delete(id);
         questions.push(question);
         receipts += question.messages.length;

@@ -13,6 +13,7 @@ import { hasVotersOfMeta } from '../../meta/membership.ts';
 import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import type { NextRoute } from '../../meta/next-route.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
+import { SIZES } from '../../runtime/sizes.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
@@ -33,9 +34,6 @@ import { ProduceAnswer, withRetryable } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
 import { runOfGroup, timersOfRuns } from './request-timers.ts';
 import { firstRunWithId } from './run-ids.ts';
-
-/** Runs that are copied into batches without a break: a few milliseconds of work. */
-const RUNS_AT_ONCE = 4_096;
 
 /** Counters for the metrics page. */
 export interface ProduceCounters {
@@ -252,9 +250,10 @@ export class ProduceHandler {
     const runs = probes === undefined ? sending.runs : withProbes(sending.runs, probes);
     const slices = timeSlices(this.#context.clock, 'records');
     const appends: Promise<void>[] = [];
-    for (let from = 0; from < routed.length; from += RUNS_AT_ONCE) {
+    for (let from = 0; from < routed.length; from += SIZES.producedRuns) {
       if (from > 0 && slices.over) await slices.next();
-      const part = routed.length <= RUNS_AT_ONCE ? routed : routed.slice(from, from + RUNS_AT_ONCE);
+      const part =
+        routed.length <= SIZES.producedRuns ? routed : routed.slice(from, from + SIZES.producedRuns);
       const batches = planBatches(walked, runs, part, topic.partitions, walked);
       for (const planned of batches) appends.push(this.#append(sending, planned, probes));
     }

@@ -2,6 +2,7 @@ import { crc32, DecodeError } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
 import { type IndexChange, StorageError } from '@seriatim/storage';
 import { pause, Waiters } from '../../runtime/deadline.ts';
+import { SIZES } from '../../runtime/sizes.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import type { SleepCommand } from '../state/sleep-record.ts';
@@ -20,7 +21,6 @@ const SURPLUS_FACTOR = 1.25;
 const BUILD_WAIT_MILLISECONDS = 250;
 /** Pause before a sleep command that can't be read is tried again. */
 const RETRY_MILLISECONDS = 500;
-const BUCKETS_AT_ONCE = 8;
 /** A build waits while this many tables can't be stored, as on a full disk. */
 const UNSTORED_TABLES_MAX = 16;
 const NO_BYTES = new Uint8Array(0);
@@ -118,7 +118,7 @@ export class SleepIndex {
     const slices = timeSlices(clock, 'records');
     for (const left = [...wanted]; left.length > 0; ) {
       if (slices.over) await slices.next();
-      await this.#search(left.splice(-BUCKETS_AT_ONCE)).catch((error: unknown) => {
+      await this.#search(left.splice(-SIZES.sleepIndexBuckets)).catch((error: unknown) => {
         this.#failed(error);
         throw this.#notReady();
       });

@@ -1,4 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
+import { SIZES } from '../../runtime/sizes.ts';
 import type { RecordSource } from '../read/record-source.ts';
 import { groupNumbers, nameKey } from '../state/former-groups.ts';
 import type { GroupNumber } from '../state/group-key.ts';
@@ -13,8 +14,6 @@ import { RecentRecords } from './recent-records.ts';
 import { keysOf, RecordSearch } from './record-search.ts';
 import { SleepIndex, type SleepIndexOptions } from './sleep-index.ts';
 
-/** Sleep commands that one look-up reads at the same time. */
-const READS_AT_ONCE = 8;
 /** Searches for at least this many names take turns. */
 const LARGE_SEARCH_NAMES = 16;
 /** Large searches that run or wait for their turn. A further one is refused. */
@@ -292,7 +291,7 @@ export class SleepingGroups {
         left.length > 0;
         left = search.missing(pointers, read, hasFormer)
       ) {
-        while (left.length > 0) await Promise.all(left.splice(-READS_AT_ONCE).map(take));
+        while (left.length > 0) await Promise.all(left.splice(-SIZES.sleepCommandReads).map(take));
       }
       if (!this.#searches.has(search)) throw changed();
       return finish(search.keys.map((_, at) => search.recordsAt(at)));

@@ -1,3 +1,4 @@
+import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
 import { askRemainders } from '../moves/ask-remainders.ts';
@@ -7,8 +8,6 @@ import type { GroupQueues } from './group-queues.ts';
 /** The pause between questions to a partition. It doubles while no stay is reported as settled. */
 const ASK_MILLISECONDS_MIN = 5;
 const ASK_MILLISECONDS_MAX = 500;
-/** One question asks about roughly this many stays. */
-const STAYS_AT_ONCE = 1_000;
 
 export interface EarlierPartitionsOptions
   extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state' | 'term'> {
@@ -88,12 +87,12 @@ export class EarlierPartitions {
   async #ask(partition: number, queue: Queue): Promise<void> {
     const asked: { readonly key: GroupKey; readonly stay: Stay }[] = [];
     for (const key of queue.keys) {
-      if (asked.length >= STAYS_AT_ONCE) break;
+      if (asked.length >= SIZES.earlierStays) break;
       queue.keys.delete(key);
       const left = this.#waiting.get(key) ?? [];
       if (left[0]?.partition !== partition) continue;
       const here = left.filter((stay) => stay.partition === partition);
-      asked.push(...here.slice(0, STAYS_AT_ONCE).map((stay) => ({ key, stay })));
+      asked.push(...here.slice(0, SIZES.earlierStays).map((stay) => ({ key, stay })));
     }
     queue.isAsking = true;
     const { applied, state } = this.#options;

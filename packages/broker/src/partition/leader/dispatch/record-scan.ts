@@ -1,4 +1,5 @@
 import type { Entry } from '@seriatim/raft';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { ONE_ENTRY } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
@@ -31,8 +32,6 @@ const TURNS_PART = 2;
  * missing from a resumed lease.
  */
 const NEAR_MESSAGES = 8;
-/** The scan wakes about this many groups together. */
-const WOKEN_AT_ONCE = 2_048;
 /** Pauses between two attempts while too many groups are behind. */
 const LIMIT_PAUSES = 20;
 
@@ -239,7 +238,7 @@ export class RecordScan {
     const run = this.#runs;
     const sleepers = new Set<GroupNumber>();
     for (const entry of entries) {
-      if (sleepers.size >= WOKEN_AT_ONCE) break;
+      if (sleepers.size >= SIZES.scanWokenGroups) break;
       for (run.open(entry); run.next(); ) {
         const isAhead = run.key > UNGROUPED_KEY && run.offset + run.count > window.end;
         if (isAhead && !sleep.isAwake(groupOfKey(run.key))) sleepers.add(groupOfKey(run.key));

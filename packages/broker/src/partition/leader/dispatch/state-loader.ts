@@ -1,4 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
@@ -11,10 +12,6 @@ import type { GroupQueues } from './group-queues.ts';
 import type { Settlements } from './settlements.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
-/** Entries that are read together, and stay in memory until their groups are delivered. */
-const READS_AT_ONCE = 16;
-/** Moved groups whose states are fetched at the same time. Other groups wait in a queue. */
-const FETCHES_AT_ONCE = 32;
 const RETRY_MILLISECONDS = 200;
 
 export interface StateLoaderOptions
@@ -70,7 +67,7 @@ export class StateLoader {
 
   /** Starts the next reads and fetches. Call it after each round of deliveries. */
   load(): void {
-    for (const key of this.#toFetch.splice(0, FETCHES_AT_ONCE - this.#fetches)) void this.#fetch(key);
+    for (const key of this.#toFetch.splice(0, SIZES.stateFetches - this.#fetches)) void this.#fetch(key);
     const isReady = (key: GroupKey): boolean => {
       const group = this.#options.groups.active.get(key);
       return group?.queued === true && group.returned;
@@ -79,7 +76,7 @@ export class StateLoader {
     this.#read.clear();
     this.#readFor = [];
     for (const [index, keys] of this.#toRead) {
-      if (this.#reads === READS_AT_ONCE) return;
+      if (this.#reads === SIZES.stateReads) return;
       void this.#readEntry(index, keys);
     }
   }

@@ -7,6 +7,7 @@
 import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN } from '@seriatim/protocol';
 import type { OldRoute } from '../../../contracts/cluster.ts';
 import type { GroupRoute } from '../../../contracts/move.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import {
   COMMAND_DROP_TIMERS,
@@ -25,8 +26,6 @@ import { type LeaderKeepReasonsOptions, leaderKeepReasons } from '../sleep/leade
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 
-/** Groups that one command ends. Applying it takes about 1 ms. */
-const GROUPS_AT_ONCE = 512;
 /** Longest time until changed settings take effect, milliseconds. */
 const LOOK_MILLISECONDS_MAX = 10_000;
 
@@ -129,7 +128,7 @@ export class GroupExpiry {
   async #endAll(unused: GroupNumber[], idleMilliseconds: number): Promise<void> {
     const { state, term } = this.#options;
     while (unused.length > 0 && !term.ended) {
-      const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
+      const groups = await this.#storedNowhere(unused.splice(-SIZES.endedGroups));
       if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) return;
       if (!(await this.#end(groups, idleMilliseconds))) return;
     }
@@ -140,7 +139,9 @@ export class GroupExpiry {
     const { term, state } = this.#options;
     const left = state.former.numbers().filter((group) => state.timers.has(group));
     while (left.length > 0) {
-      const ends = left.splice(-GROUPS_AT_ONCE).map((group) => ({ group, ...state.records.status(group) }));
+      const ends = left
+        .splice(-SIZES.endedGroups)
+        .map((group) => ({ group, ...state.records.status(group) }));
       if (!(await this.#knowsRoutes(ends.map(({ group }) => group)))) return;
       const moved = ends.filter(({ group }) => state.former.has(group) && this.#hasMoved(group));
       if (moved.length > 0) term.propose(encodeForget(moved, COMMAND_DROP_TIMERS));

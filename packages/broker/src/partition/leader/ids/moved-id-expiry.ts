@@ -1,4 +1,5 @@
 import type { MovedIdsQuestion } from '../../../contracts/move.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { EXPIRED, encodeReviewMovedIds, type MovedIdsChange } from '../../state/ids/id-commands.ts';
@@ -10,9 +11,6 @@ import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds, unlessRefused } from '../term/refusals.ts';
 import { type LeaderTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
-
-/** Groups that one command, and one question to a partition, covers. */
-const GROUPS_AT_ONCE = 512;
 
 export interface MovedIdExpiryOptions
   extends ReviewOptions,
@@ -58,7 +56,7 @@ export class MovedIdExpiry {
     while (groups.length > 0 && !term.ended) {
       // The window, the subscriptions and the routes must be current.
       if (!(await succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS)))) break;
-      const some = groups.splice(-GROUPS_AT_ONCE);
+      const some = groups.splice(-SIZES.movedIdGroups);
       await this.#reviewPresent(some.filter((group) => !state.former.has(group)));
       await this.#reviewFormer(some.filter((group) => state.former.has(group)));
     }

@@ -10,6 +10,7 @@ import {
 } from '../../../contracts/repair.ts';
 import type { Resolution } from '../../../contracts/subscription.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -19,8 +20,6 @@ import { eachParked } from './parked-groups.ts';
 
 /** The next messages often fail like the first. So a group succeeds only after this many. */
 const GOAL_MESSAGES = 10;
-/** Each resolution reads a whole entry of the log, which may have megabytes. */
-const GROUPS_AT_ONCE = 8;
 /** Groups that a call does not reach in this time stay pending. */
 const CALL_MILLISECONDS = 500;
 
@@ -76,7 +75,7 @@ export async function repairGroups(
   const end = clock.now() + CALL_MILLISECONDS;
   const results: GroupResult[] = [];
   while (results.length < groups.length && clock.now() < end) {
-    const some = groups.slice(results.length, results.length + GROUPS_AT_ONCE);
+    const some = groups.slice(results.length, results.length + SIZES.repairedGroups);
     results.push(
       ...(await Promise.all(some.map((one) => repairGroup(operator, dispatcher, one, resolution)))),
     );

@@ -1,12 +1,10 @@
 import { causeOf } from '../../../contracts/causes.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { waiting } from './group-outcome.ts';
-
-/** Groups between two looks at the clock. */
-const GROUPS_AT_ONCE = 64;
 
 export interface Parking {
   readonly key: GroupKey;
@@ -32,7 +30,7 @@ export async function eachParked(
   const slices = timeSlices(clock);
   let seen = 0;
   for (const [key] of rows.details.entries()) {
-    if (seen++ % GROUPS_AT_ONCE === 0 && slices.over) await slices.next();
+    if (seen++ % SIZES.walkParkedGroups === 0 && slices.over) await slices.next();
     const detail = rows.details.get(key);
     if (detail === undefined || (rows.flagsOf(key) & FLAG_PARKED) === 0) continue;
     let parking = parkings.get(detail);

@@ -1,4 +1,5 @@
 import type { GroupRoute } from '../../../contracts/move.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { Stay } from '../../state/group-records.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -6,8 +7,6 @@ import { unlessRefused } from '../term/refusals.ts';
 
 /** A partition gets the next question about a subscription this long after its answer. */
 const PAUSE_MILLISECONDS = 200;
-/** One question has up to this many stays. */
-const STAYS_AT_ONCE = 1_000;
 
 /** A caller whose group has moved here, and may still wait in its earlier stays. */
 export interface MovedCaller {
@@ -53,7 +52,7 @@ export class EarlierBlockages {
     this.#busy.add(pair);
     for (let first = asked[0]; first !== undefined && !term.ended; first = asked[0]) {
       const { caller, stay } = first;
-      const some = asked.splice(0, STAYS_AT_ONCE);
+      const some = asked.splice(0, SIZES.blockageStays);
       const routes = some.map(
         (one): GroupRoute => ({ group: one.caller.group, routeEpoch: one.stay.routeEpoch }),
       );

@@ -1,12 +1,11 @@
 import { idWindowOf } from '@seriatim/protocol';
 import { isFuture, timeAgo, timerStart } from '../../../contracts/node-time.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { encodeReplyExpiry } from '../../state/replies/reply-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, succeeds } from '../term/refusals.ts';
 import { IdOffsets } from './id-offsets.ts';
 
-/** Rows that one command removes. That takes about a millisecond. */
-const ROWS_AT_ONCE = 8_192;
 /** A window has up to this many stamps. So a reply stays longer by that part of it. */
 const STAMPS_PER_WINDOW = 32;
 /** At a limit, replies leave until this part of both limits is free. */
@@ -128,7 +127,7 @@ export class ReplyExpirer {
   #slice(first: number, wantedEnd: number, spares: Spares, wanted: Amount): Slice {
     const { state } = this.#options;
     const { rows } = state.replies;
-    const endMax = Math.min(wantedEnd, first + ROWS_AT_ONCE);
+    const endMax = Math.min(wantedEnd, first + SIZES.expiredReplies);
     const left = { ...wanted };
     const renewed: number[] = [];
     let row = first;

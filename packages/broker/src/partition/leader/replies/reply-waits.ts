@@ -7,6 +7,7 @@ import {
   unreplied,
 } from '../../../contracts/replies.ts';
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { NO_KEY } from '../../state/group-key.ts';
 import { replyIn, type StoredReply } from '../../state/replies/reply-command.ts';
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
@@ -28,8 +29,6 @@ import { blocked, overdue, verdictOf } from './reply-verdict.ts';
 /** The pause between two reviews. It grows with the callers, so that reviews cost little. */
 const REVIEW_MILLISECONDS_MIN = 20;
 const CALLERS_PER_MILLISECOND = 100;
-/** Callers for whom the leader reads a message or a reply at the same time. */
-const READS_AT_ONCE = 8;
 
 const WRONG_RECEIPT = unreplied(
   'INVALID_REQUEST',
@@ -147,7 +146,7 @@ export class ReplyWaits {
     if (waiter.isReading) return;
     waiter.isReading = true;
     this.#toRead.add(waiter);
-    if (this.#reads < READS_AT_ONCE) void this.#readQueued();
+    if (this.#reads < SIZES.replyReads) void this.#readQueued();
   }
 
   async #readQueued(): Promise<void> {

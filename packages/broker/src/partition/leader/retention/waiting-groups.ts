@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { FirstItems } from '../../../runtime/first-items.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_WAITING, type SubscriptionRows } from '../../state/subscription-rows.ts';
@@ -8,11 +9,8 @@ import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import { hasContinued, isSettled } from '../moves/remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
-/** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
-const HEADS_AT_ONCE = 16;
 /** Heads that a preview reads before it gives up. */
 const PREVIEW_HEADS_MAX = 1_000;
-const STAYS_AT_ONCE = 1_000;
 
 /** What the search needs of its partition. */
 export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
@@ -83,7 +81,7 @@ export class WaitingGroups {
   }
 
   /** Asks the earlier partitions of moved groups, and reads where the oldest heads are. */
-  async refresh(since: number, headsMax: number = HEADS_AT_ONCE): Promise<FirstWaiting> {
+  async refresh(since: number, headsMax: number = SIZES.retentionHeads): Promise<FirstWaiting> {
     const { log, state } = this.#options;
     const allAnswered = await this.#askEarlier(since);
     const keepsAll = this.#keepsAll(since);
@@ -189,7 +187,7 @@ export class WaitingGroups {
     for (const [partition, list] of stays) {
       try {
         while (list.length > 0) {
-          const asked = list.slice(-STAYS_AT_ONCE);
+          const asked = list.slice(-SIZES.retentionStays);
           const routes = asked.map(({ group, routeEpoch }) => ({ group, routeEpoch }));
           const answers = await movesOf(partition).remainders(subscription, routes, deadline);
           for (const [at, { key }] of asked.entries()) if (answers[at] === 'unsettled') free.delete(key);

@@ -1,9 +1,8 @@
 import type { OldRoute } from '../../../contracts/cluster.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { Lifetime } from '../term/lifetime.ts';
 
-/** Routes that one command removes. Applying it takes about 2 ms. */
-const ROUTES_AT_ONCE = 4_096;
 /** Most old routes that wait to be removed. More are dropped: the next round finds them again. */
 const ROUTES_WAITING_MAX = 100_000;
 /** Pause before the next attempt to remove routes, milliseconds. */
@@ -47,7 +46,7 @@ export class RouteRemover {
 
   async #removeFirst(): Promise<void> {
     const { removeRoutes, state } = this.#options;
-    const routes = this.#waiting.slice(0, ROUTES_AT_ONCE);
+    const routes = this.#waiting.slice(0, SIZES.removedRoutes);
     await removeRoutes(routes, state.sleep.hasBegun ? state.appliedIndex : 0);
     this.#waiting.splice(0, routes.length);
   }

@@ -1,4 +1,5 @@
 import type { OldRoute } from '../../../contracts/cluster.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt, nameKey } from '../../state/former-groups.ts';
 import { encodeSeal } from '../../state/group-move.ts';
@@ -6,9 +7,6 @@ import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import type { RouteRemover } from './route-remover.ts';
-
-/** Routes that one command closes. */
-const ROUTES_AT_ONCE = 4_096;
 
 /** What the search for unused routes needs of its partition. */
 export interface UnusedRoutesOptions
@@ -47,7 +45,7 @@ export class UnusedRoutes {
         acrossTerms.unusedRouteEpoch = Math.max(acrossTerms.unusedRouteEpoch, epoch);
         if (epoch <= epochMax) unused.push(route);
       }
-      if (unused.length === ROUTES_AT_ONCE && !(await this.close(unused.splice(0)))) return;
+      if (unused.length === SIZES.closedRoutes && !(await this.close(unused.splice(0)))) return;
     }
     if (unused.length > 0) await this.close(unused);
   }

@@ -1,4 +1,5 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { type TimeSlices, timeSlices } from '../../../runtime/time-slices.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
@@ -20,10 +21,6 @@ const SAMPLES = 2_048;
 /** The shortest pause between two early rounds. It doubles while they find nothing. */
 const PAUSE_MILLISECONDS_MIN = 50;
 const PAUSE_MILLISECONDS_MAX = 800;
-/** Shared by a topic's partitions; each gets at least one. More would block event loops. */
-const COMMANDS_AT_ONCE = 24;
-/** Groups in a command while the work is paced. No other topic waits much longer than it takes. */
-const PACED_GROUPS_MAX = 256;
 /** Committing a command and removing its routes cost a replica this many times its making. */
 const APPLY_FACTOR = 3;
 /** A node usually has the replicas of up to this many nodes' leaders. */
@@ -204,12 +201,12 @@ export class IdleGroups {
     while (groups.length > 0 && this.#isActive) {
       clock.work?.begin('sleep');
       const commands: Promise<number>[] = [];
-      while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE / this.#options.partitionCount()) {
+      while (groups.length > 0 && commands.length < SIZES.sleepCommands / this.#options.partitionCount()) {
         const { slices } = this;
         if (slices.over) await slices.next();
         if (!this.#isActive) break;
         const begun = clock.now();
-        const some = groups.splice(slices.isPaced ? -PACED_GROUPS_MAX : -COMMAND_GROUPS_MAX);
+        const some = groups.splice(slices.isPaced ? -SIZES.pacedSleepGroups : -COMMAND_GROUPS_MAX);
         commands.push(this.#propose(some.filter(isDue).filter(this.#freeTest())));
         slices.charge(APPLY_FACTOR * this.#leadingNodes * (clock.now() - begun));
       }

@@ -1,4 +1,5 @@
 import { agreedTime, isFuture } from '../../../contracts/node-time.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { REVIEW_PAUSE_MILLISECONDS, type RecordBounds } from '../../state/record-bounds.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
@@ -24,8 +25,6 @@ const BACKLOG_PAUSE_MILLISECONDS = 50;
 const COMMAND_RECORDS_MIN = 64;
 /** A command with this many bytes to copy is not small. Merging full commands would never end. */
 const SMALL_COMMAND_BYTES = 32 * 1024;
-/** Commands that one round merges. A partition with no more small ones than these merges none. */
-const MERGED_AT_ONCE = 256;
 
 export interface ScheduledWakesOptions
   extends Pick<
@@ -158,8 +157,8 @@ export class ScheduledWakes {
     const small = [...commands.values()].filter(
       ({ copyBytes, records }) => records < COMMAND_RECORDS_MIN && copyBytes < SMALL_COMMAND_BYTES,
     );
-    if (small.length <= MERGED_AT_ONCE) return;
-    const smallest = small.sort((a, b) => a.records - b.records).slice(0, MERGED_AT_ONCE);
+    if (small.length <= SIZES.mergedSleepCommands) return;
+    const smallest = small.sort((a, b) => a.records - b.records).slice(0, SIZES.mergedSleepCommands);
     for (const { index } of smallest) await this.#wake(index, () => true);
   }
 

@@ -2,6 +2,7 @@ import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { encodeForwarded, encodeStuck } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -25,8 +26,6 @@ const RETRY_MILLISECONDS_MAX = 1_000;
 const RETRIED_QUEUES_MAX = 1_024;
 /** Retries read about this much a second, if the open sends don't fit into memory. */
 const REREAD_BYTES_PER_SECOND = 8 * 1024 * 1024;
-/** Queues that read their bytes from the log at the same time. Others wait in line. */
-const READS_AT_ONCE = 16;
 /** A target that is silent for this long is slow. Confirmed sends stay behind it about as long. */
 const SLOW_MILLISECONDS = 1_000;
 /** Longer than an election and one attempt to send. */
@@ -260,7 +259,7 @@ export class Forwarder implements EmitSender {
 
   #startReads(): void {
     for (const queue of this.#unread) {
-      if (this.#reads === READS_AT_ONCE) return;
+      if (this.#reads === SIZES.outboxReads) return;
       this.#unread.delete(queue);
       const [head] = queue.sends;
       // The read of another queue may have brought its entry.

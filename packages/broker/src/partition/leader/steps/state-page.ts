@@ -1,6 +1,7 @@
 /** A page of a subscription's states, of groups in memory or asleep. It wakes none. */
 import { RefusalError } from '@seriatim/protocol';
 import type { StatePage, StatePageQuestion } from '../../../contracts/steps.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { RecordSource } from '../../read/record-source.ts';
 import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
@@ -12,12 +13,9 @@ import type { LeaderContext } from '../term/leader-context.ts';
 import { isOpenToOthers, type MovedStatesOptions, stateOfStay } from './moved-states.ts';
 import { stateIn } from './step-entries.ts';
 
-/** Group numbers that a page looks at. */
-const NUMBERS_MAX = 1_000;
 /** A page begins no further read when it has read this much of the log, or for this long. */
 const READ_BYTES_MAX = 16 * 1024 * 1024;
 const READ_MILLISECONDS_MAX = 250;
-const READS_AT_ONCE = 8;
 
 export interface StatePageOptions
   extends MovedStatesOptions,
@@ -47,7 +45,7 @@ export async function statePage(
   const { from, limit, bytesMax } = question;
   const { names, sleep } = options.state;
   const numbersEnd = Math.max(names.numbersEnd, sleep.numbersEnd);
-  const end = Math.min(from + NUMBERS_MAX, numbersEnd);
+  const end = Math.min(from + SIZES.statePageNumbers, numbersEnd);
   const candidates = await withRoutes(options, await candidatesIn(options, question, end), deadline);
   const reader = new StateReader(options, candidates, deadline);
   const states: StatePage['states'][number][] = [];
@@ -144,7 +142,7 @@ class StateReader {
 
   async #readFrom(first: number): Promise<void> {
     const reads = new Map<number | Candidate, Promise<unknown>>();
-    for (let at = first; at < this.#candidates.length && reads.size < READS_AT_ONCE; at++) {
+    for (let at = first; at < this.#candidates.length && reads.size < SIZES.statePageReads; at++) {
       const candidate = this.#candidates[at] as Candidate;
       const key = typeof candidate.place === 'function' ? candidate : candidate.place.index;
       if (!this.#has(candidate) && !reads.has(key)) reads.set(key, this.#load(candidate));

@@ -1,5 +1,6 @@
 import type { ShardId } from '@seriatim/multiraft';
 import type { ForwardedPosition } from '../../../contracts/steps.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
@@ -13,9 +14,6 @@ import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, succeeds } from '../term/refusals.ts';
 import { askStays, byVersion, type MovedStatesOptions, namedStay } from './moved-states.ts';
-
-/** Stays that one round asks other partitions about. */
-const STAYS_AT_ONCE = 64;
 
 export interface StepCleanerOptions
   extends MovedStatesOptions,
@@ -83,7 +81,7 @@ export class StepCleaner {
     // Stays that have gone to sleep since don't count for this round.
     const stays: GroupNumber[] = [];
     for (let stay = this.#stays.pop(); stay !== undefined; stay = this.#stays.pop())
-      if (this.#mayEnd(stay) && stays.push(stay) === STAYS_AT_ONCE) break;
+      if (this.#mayEnd(stay) && stays.push(stay) === SIZES.cleanedStays) break;
     await this.dropStatesOf(stays);
   }
 

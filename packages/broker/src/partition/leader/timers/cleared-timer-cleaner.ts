@@ -1,4 +1,5 @@
 import type { Timer } from '../../../contracts/timers.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
@@ -7,8 +8,6 @@ import { succeeds } from '../term/refusals.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 import type { TimerClearings } from './timer-clearings.ts';
 
-/** An entry takes no further group when their lists have this weight. */
-const SLICE_WEIGHT = 256;
 const RETRY_MILLISECONDS = 1_000;
 const ANSWER_MILLISECONDS = 5_000;
 
@@ -104,7 +103,7 @@ export class ClearedTimerCleaner {
         const cleared = appender.timers.of(group).filter((timer) => clearings.covers(timer));
         if (cleared.length > 0) slice.set(group, cleared);
         weight += state.timers.weightOf(group);
-        if (weight >= SLICE_WEIGHT) break;
+        if (weight >= SIZES.timerEntryWeight) break;
       }
     }
     if (slice.size === 0) return this.#groups.size === 0;

@@ -1,5 +1,6 @@
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { hasFired, isCleared, ownerOf, type Timer } from '../../../contracts/timers.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { Appender } from '../append/appender.ts';
@@ -10,8 +11,6 @@ import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 
 /** Groups that one round looks at. */
 const ROUND_GROUPS = 8_192;
-/** An entry takes no further group when their lists have this weight. */
-const SLICE_WEIGHT = 256;
 /** Groups that one round asks their earlier partitions about. */
 const ASKED_GROUPS_MAX = 64;
 
@@ -54,7 +53,7 @@ export class FiredTimerCleaner {
     let weight = 0;
     const isFull = (group: GroupNumber): boolean => {
       weight += timers.weightOf(group);
-      return weight >= SLICE_WEIGHT;
+      return weight >= SIZES.timerEntryWeight;
     };
     return groups.splice(Math.max(0, groups.findLastIndex(isFull)));
   }

@@ -2,6 +2,7 @@ import { agreedTime } from '../../../contracts/node-time.ts';
 import type { Timer } from '../../../contracts/timers.ts';
 import { Waiters } from '../../../runtime/deadline.ts';
 import { invariant } from '../../../runtime/invariant.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { isPending } from '../../state/timers/timer-list.ts';
 import type { Appender } from '../append/appender.ts';
@@ -10,8 +11,6 @@ import { succeeds } from '../term/refusals.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 import type { TimerClearings } from './timer-clearings.ts';
 
-/** An entry takes no further group when it has lists of this weight. */
-const SLICE_WEIGHT = 256;
 /** The pause after an entry that was not full. Timers that become due meanwhile share one entry. */
 const GATHER_MILLISECONDS = 10;
 const RETRY_MILLISECONDS = 100;
@@ -121,7 +120,7 @@ export class TimerFiring {
       late = Math.max(late, time - (due[0]?.due ?? time));
       count += due.length;
       weight += state.timers.weightOf(group);
-      isFull = count >= sliceTimers || weight >= SLICE_WEIGHT;
+      isFull = count >= sliceTimers || weight >= SIZES.timerEntryWeight;
       if (isFull) break;
     }
     if (count === 0) return GATHER_MILLISECONDS;

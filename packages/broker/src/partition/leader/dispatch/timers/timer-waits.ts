@@ -1,3 +1,4 @@
+import { SIZES } from '../../../../runtime/sizes.ts';
 import { type GroupKey, keyOfGroup } from '../../../state/group-key.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { GroupQueues } from '../group-queues.ts';
@@ -6,8 +7,7 @@ import type { HandlerTimers } from './handler-timers.ts';
 
 /** All waiting groups are offered again this often, because some causes end without an event. */
 const RETRY_MILLISECONDS = 250;
-/** Questions to other partitions at the same time, and the pause before one is repeated. */
-const FETCHES_AT_ONCE = 32;
+/** The pause before a question to another partition is repeated. */
 const FETCH_PAUSE_MILLISECONDS = 10;
 
 export interface TimerWaitsOptions extends Pick<DispatchContext, 'applied' | 'outboxes' | 'term'> {
@@ -59,7 +59,7 @@ export class TimerWaits {
     if (timers.isRemote(key) && !this.#fetching.has(key)) {
       this.#fetching.add(key);
       this.#toFetch.push(key);
-      if (this.#fetching.size - this.#toFetch.length < FETCHES_AT_ONCE) void this.#fetchNext();
+      if (this.#fetching.size - this.#toFetch.length < SIZES.timerFetches) void this.#fetchNext();
     }
     if (this.#isRetryPlanned) return;
     this.#isRetryPlanned = true;
