@@ -112,3 +112,18 @@ it(`no circle of imports has more than ${CIRCLE_FILES_MAX} files`, () => {
     [...(reached.get(path) ?? [])].filter((other) => reached.get(other)?.has(path));
   expect(paths.filter((path) => circleOf(path).length > CIRCLE_FILES_MAX)).toEqual([]);
 });
+
+describe("a partition's leader", () => {
+  const parts = sourceFiles('packages/broker/src/partition/leader', ['.ts']).filter(
+    ({ path }) => !path.includes('/leader/term/'),
+  );
+
+  it.each([
+    ['starts tasks with term.spawn, so that their end is no unhandled rejection', /\bvoid this\.#?\w+\(/],
+    ['swallows failures with orElse, which passes the end of the term on', /\.catch\(\(\) => \w|catch \{/],
+    ['yields through a Walk, which ends with the term', /\btimeSlices\(/],
+  ])('%s', (_name, otherWay) => {
+    expect(parts).not.toEqual([]);
+    expect(parts.filter(({ text }) => otherWay.test(text)).map(({ path }) => path)).toEqual([]);
+  });
+});

@@ -25,6 +25,7 @@ import type { ReplyQuestion, ReplySink } from '../contracts/replies.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SleepDamage } from '../contracts/sleep-damage.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
+import { Scope } from '../runtime/tasks/scope.ts';
 import { type TimeSlices, timeSlices } from '../runtime/time-slices.ts';
 import { refusalWithoutLeader } from './leader/append/appender.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './leader/dispatch/limits.ts';
@@ -32,8 +33,7 @@ import { Leader } from './leader/leader.ts';
 import { RouteRemover } from './leader/routes/route-remover.ts';
 import { AcrossTerms } from './leader/term/across-terms.ts';
 import { confirmBy } from './leader/term/confirm-by.ts';
-import { Lifetime } from './leader/term/lifetime.ts';
-import { notLeading } from './leader/term/refusals.ts';
+import { forCaller, notLeading } from './leader/term/refusals.ts';
 import { Term, type TermPorts } from './leader/term/term.ts';
 import { ChangeLog } from './read/change-log.ts';
 import { LogReader } from './read/log-reader.ts';
@@ -110,7 +110,7 @@ class LocalPartition implements OpenPartition {
   readonly dispatch: ReplicaDispatch;
   readonly #options: PartitionOptions;
   /** Ends when the partition closes. */
-  readonly #lifetime: Lifetime;
+  readonly #lifetime: Scope;
   readonly #waiters: WatermarkWaiters;
   readonly #changes: ChangeLog;
   readonly #log: LogReader;
@@ -134,7 +134,7 @@ class LocalPartition implements OpenPartition {
     this.partition = options.partition;
     this.state = state;
     this.#options = options;
-    this.#lifetime = new Lifetime(clock);
+    this.#lifetime = new Scope(clock);
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
@@ -194,7 +194,6 @@ class LocalPartition implements OpenPartition {
       acrossTerms: this.#acrossTerms,
       state: options.watchState?.(this.state, term) ?? this.state,
       shardId: options.shard,
-      log: this.#log,
       sleeping: this.#sleeping,
       damagedCommands: this.#damaged,
       remover: this.#remover,
@@ -342,7 +341,7 @@ class LocalPartition implements OpenPartition {
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
-    return this.#leader?.retention.preview(change) ?? Promise.reject(notLeading());
+    return forCaller(this.#leader?.retention.preview(change) ?? refuse());
   }
 
   close(): void {
@@ -357,6 +356,6 @@ class LocalPartition implements OpenPartition {
   }
 
   #confirm(): Promise<void> {
-    return this.#leader?.term.confirm() ?? Promise.reject(notLeading());
+    return forCaller(this.#leader?.term.confirm() ?? refuse());
   }
 }

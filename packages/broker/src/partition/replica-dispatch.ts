@@ -6,7 +6,7 @@ import { Listeners } from '../runtime/listeners.ts';
 import type { SubscriptionDispatcher } from './leader/dispatch/subscription-dispatcher.ts';
 import type { Leader } from './leader/leader.ts';
 import type { AcrossTerms } from './leader/term/across-terms.ts';
-import { notLeading } from './leader/term/refusals.ts';
+import { forCaller, notLeading, unlessRefused } from './leader/term/refusals.ts';
 
 /** What consumers' streams see of a replica. They stay open across its terms. */
 export class ReplicaDispatch implements PartitionDispatch {
@@ -36,7 +36,7 @@ export class ReplicaDispatch implements PartitionDispatch {
   }
 
   attach(...values: Parameters<PartitionDispatch['attach']>): Promise<Attachment> {
-    return this.#leader?.subscriptions.attach(...values) ?? Promise.reject(notLeading());
+    return forCaller(this.#leader?.subscriptions.attach(...values) ?? Promise.reject(notLeading()));
   }
 
   standings(): Iterable<SubscriptionStanding> {
@@ -44,7 +44,8 @@ export class ReplicaDispatch implements PartitionDispatch {
   }
 
   async figures(): Promise<readonly SubscriptionFigures[]> {
-    return this.#leader?.reports.figures() ?? [];
+    const leader = this.#leader;
+    return leader === null ? [] : unlessRefused(() => forCaller(leader.reports.figures()), []);
   }
 
   outboxFigures(): readonly OutboxFigures[] {

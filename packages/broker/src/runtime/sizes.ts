@@ -13,16 +13,14 @@ const DEFAULTS = {
   askedReceipts: 4_096,
   /** Callers for whom the leader reads a message or a reply at the same time. */
   replyReads: 8,
-  /** Stays in one question about what blocks a caller in an earlier partition. */
-  blockageStays: 1_000,
   /** Replies that one command removes. That takes about a millisecond. */
   expiredReplies: 8_192,
   /** Groups that a repair resolves together. Each reads an entry, which may have megabytes. */
   repairedGroups: 8,
   /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
   retentionHeads: 16,
-  /** Stays in one question of retention to another partition. */
-  retentionStays: 1_000,
+  /** Stays in one question to another partition. */
+  askedStays: 1_000,
   /** Groups that one command ends. Applying it takes about 1 ms. */
   endedGroups: 512,
   /** Moved groups whose timers are fetched at the same time. Other groups wait in a queue. */
@@ -31,8 +29,6 @@ const DEFAULTS = {
   stateFetches: 32,
   /** Entries with states that are read together, and stay in memory until the delivery. */
   stateReads: 16,
-  /** A dispatcher asks an earlier partition about roughly this many stays at once. */
-  earlierStays: 1_000,
   /** A dispatcher's scan wakes about this many groups together. */
   scanWokenGroups: 2_048,
   /** Small sleep commands that one round merges. A partition with no more merges none. */

@@ -84,9 +84,13 @@ export class TimeSlices {
    * row to the first. If rows are removed meanwhile, later ones move down. So a row may be visited
    * twice, but none is missed.
    */
-  async each(count: () => number, take: (row: number) => void): Promise<void> {
+  async each(
+    count: () => number,
+    take: (row: number) => void,
+    next = (): Promise<void> => this.next(),
+  ): Promise<void> {
     for (let row = count() - 1; row >= 0; row--) {
-      if (row % SIZES.walkRows === 0 && this.over) await this.next();
+      if (row % SIZES.walkRows === 0 && this.over) await next();
       if (row < count()) take(row);
     }
   }

@@ -23,7 +23,7 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       expect([caller.text, setup.source.commandReads]).toEqual(['yes', 0]);
     },
     mutants: [
-      { file: PROGRESS, find: 'if (this.#isUrgent) this.#flushSoon();\n    else this', replace: 'this' },
+      { file: PROGRESS, find: 'if (this.#isUrgent) this.#nextFlush.soon();\n    else this', replace: 'this' },
     ],
   },
   {
@@ -42,7 +42,7 @@ export const replyMistakes: readonly Mistake<Library>[] = [
     },
     mutants: [
       { file: PROGRESS, find: 'isAwaited && this.#flights.length === 0', replace: 'isAwaited' },
-      { file: PROGRESS, find: 'else if (this.#isUrgent) this.#flushSoon();', replace: '' },
+      { file: PROGRESS, find: 'else if (this.#isUrgent) this.#nextFlush.soon();', replace: '' },
     ],
   },
   {

@@ -142,7 +142,7 @@ export function receipt(answer: AppendAnswer): AppendReceipt {
 
 /** Lets promises that can settle do so. */
 export async function settle(): Promise<void> {
-  for (let turn = 0; turn < 5; turn++) await Promise.resolve();
+  for (let turn = 0; turn < 10; turn++) await Promise.resolve();
 }
 
 /** What a promise has come to by now; undefined: nothing. */

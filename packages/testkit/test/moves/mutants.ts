@@ -94,8 +94,8 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/leader/expiry/group-expiry.ts',
-        find: "if (answers[at] !== 'nothing') stored.add(group)",
-        replace: 'if (false) stored.add(group)',
+        find: 'answers.every(isGone)',
+        replace: 'true',
       },
     ],
   },

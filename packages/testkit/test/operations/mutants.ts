@@ -556,7 +556,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/sleep/scheduled-wakes.ts',
-      'void repeat(LOOK_MILLISECONDS, () => this.wakeForTimers());',
+      'repeat(LOOK_MILLISECONDS, () => this.wakeForTimers()),',
       '',
     ),
   },

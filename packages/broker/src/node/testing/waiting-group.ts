@@ -29,8 +29,8 @@ export async function waitingGroup(
 ): Promise<string | undefined> {
   const rests = (state: number): boolean => RESTING.includes(state) || ignored.includes(state);
   const groups: { readonly name: string; readonly state: number }[] = [];
-  for (const dispatcher of dispatchers) {
-    if (dispatcher.totals.unsettled === 0) continue;
+  const addGroupsOf = async (dispatcher: SubscriptionDispatcher): Promise<void> => {
+    if (dispatcher.totals.unsettled === 0) return;
     const stopped = stoppedIn(dispatcher);
     const stoppedMax = stopped === 'all' ? dispatcher.totals.unsettled : stopped.length;
     // Each parked or paused group has a row. Ask for one group more than there are rows and stopped
@@ -45,7 +45,8 @@ export async function waitingGroup(
         name: groupName(dispatcher, group),
         state: stopped === 'all' || leftOut.has(group) ? GROUP_STATE_PAUSED : state,
       });
-  }
+  };
+  for (const dispatcher of dispatchers) await dispatcher.term.run(() => addGroupsOf(dispatcher));
   // A group that has moved waits for its earlier partition, so that one decides.
   const resting = new Set(groups.filter(({ state }) => rests(state)).map(({ name }) => name));
   const waits = ({ name, state }: (typeof groups)[number]): boolean =>

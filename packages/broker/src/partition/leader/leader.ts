@@ -7,10 +7,6 @@ import type {
   WriterPosition,
 } from '../../contracts/cluster.ts';
 import { delayTime } from '../../contracts/node-time.ts';
-import type { LogReader } from '../read/log-reader.ts';
-import type { RecordSource } from '../read/record-source.ts';
-import type { DamagedCommands } from '../sleep/damaged-commands.ts';
-import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import { Appender } from './append/appender.ts';
 import { WriterOpener } from './append/writer-opener.ts';
@@ -33,7 +29,9 @@ import { ScheduledWakes } from './sleep/scheduled-wakes.ts';
 import { Outboxes } from './steps/outboxes.ts';
 import { StepCleaner } from './steps/step-cleaner.ts';
 import { StepEntries } from './steps/step-entries.ts';
+import { boundPorts, type WaitedPorts } from './term/bound-ports.ts';
 import type { LeaderContext } from './term/leader-context.ts';
+import { forCaller } from './term/refusals.ts';
 import type { Term } from './term/term.ts';
 import { ClearedTimerCleaner } from './timers/cleared-timer-cleaner.ts';
 import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
@@ -42,12 +40,8 @@ import { TimerClearings } from './timers/timer-clearings.ts';
 import { TimerFiring } from './timers/timer-firing.ts';
 
 /** What a leader gets from its replica. */
-export interface LeaderOptions extends LeaderContext {
+export interface LeaderOptions extends LeaderContext, WaitedPorts {
   readonly shardId: ShardId;
-  readonly source: RecordSource;
-  readonly log: LogReader;
-  readonly sleeping: SleepingGroups;
-  readonly damagedCommands: DamagedCommands;
   readonly remover: RouteRemover;
   readonly limits: SubscriptionLimits;
 }
@@ -83,7 +77,8 @@ export class Leader {
   constructor(options: LeaderOptions) {
     const { remover, term } = options;
     const keepsHandlerTimers = withLevelOfLog(options);
-    const base = { ...options, keepsHandlerTimers, entries: new StepEntries(options.source) };
+    const ports = boundPorts(options);
+    const base = { ...options, ...ports, keepsHandlerTimers, entries: new StepEntries(ports.source) };
     const outboxes = new Outboxes(base);
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
@@ -92,7 +87,7 @@ export class Leader {
 
     const unusedRoutes = new UnusedRoutes(context);
     // A first message by such a route may be in the log behind the producer's fence.
-    const closeRoutes = (routes: readonly OldRoute[]): void => void unusedRoutes.close(routes);
+    const closeRoutes = (routes: readonly OldRoute[]): void => term.spawn(() => unusedRoutes.close(routes));
     this.#opener = new WriterOpener({ ...context, onOldRoutes: closeRoutes, onMovedRoutes: removeRoutes });
 
     const subscriptions = new PartitionSubscriptions(context);
@@ -157,7 +152,7 @@ export class Leader {
   /** See Partition.openWriter. */
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
     const names = opening.groups.map(({ name }) => name);
-    return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline), 'present');
+    return forCaller(this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline), 'present'));
   }
 
   /** For a test node. See IdExpiry.nextTime. */
@@ -166,29 +161,33 @@ export class Leader {
   }
 
   /** For a test node whose clock has jumped: begins what has become due. */
-  async followJump(): Promise<void> {
+  followJump(): Promise<void> {
     const { clock, state } = this.#options;
-    for (const { id } of state.subscriptions.all())
-      this.subscriptions.dispatcher(id)?.endDelays(delayTime(clock));
-    this.#firing.wake();
-    await Promise.all([this.#wakes.wakeForTimers(), this.#idExpiry.review()]);
+    return this.term.run(() => {
+      for (const { id } of state.subscriptions.all())
+        this.subscriptions.dispatcher(id)?.endDelays(delayTime(clock));
+      this.#firing.wake();
+      return Promise.all([this.#wakes.wakeForTimers(), this.#idExpiry.review()]);
+    });
   }
 
   /** For a test node: ends unused groups now, and lets idle ones sleep. */
-  async expireGroups(): Promise<void> {
-    await this.#wakes.reviewMoved();
-    await this.#expiry.runRound();
-    await this.#options.remover.remove([]);
+  expireGroups(): Promise<void> {
+    return this.term.run(async () => {
+      await this.#wakes.reviewMoved();
+      await this.#expiry.runRound();
+      await this.#options.remover.remove([]);
+    });
   }
 
   /** Removes what is no longer needed. It runs regularly, and when a test's clock has jumped. */
   keepUp(): Promise<unknown> {
     const rounds = [
       this.retention.run(),
-      this.#cleaner.round(),
-      this.#replyExpirer.round(),
-      this.#timerCleaner.round(),
-      this.#movedIds.round(),
+      this.#cleaner.round.runIfIdle(),
+      this.#replyExpirer.round.runIfIdle(),
+      this.#timerCleaner.round.runIfIdle(),
+      this.#movedIds.round.runIfIdle(),
     ];
     // The disk might have space again.
     this.subscriptions.wakeSteps();
@@ -200,7 +199,7 @@ export class Leader {
     const { acrossTerms, clock, config } = this.#options;
     const interval = config.retentionIntervalMilliseconds;
     const first = interval - ((clock.now() - acrossTerms.openedAt) % interval);
-    this.term.every(interval, () => void this.keepUp(), first);
+    this.term.every(interval, () => this.term.spawn(() => this.keepUp()), first);
   }
 }
 

@@ -1,6 +1,6 @@
-import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import { timeSlices } from '../../runtime/time-slices.ts';
+import type { Time } from '../../runtime/time.ts';
+import { type TimeSlices, timeSlices } from '../../runtime/time-slices.ts';
 import { messageEnd } from '../state/field-walk.ts';
 import {
   EVERY_GROUP,
@@ -22,6 +22,9 @@ export const ONE_ENTRY = 1;
 
 const DELETED = new Uint8Array(0);
 
+type Source = Pick<RecordSource, 'offsetAtTime' | 'read'>;
+type Slices = Pick<TimeSlices, 'next' | 'over'>;
+
 /** Reads the entries for a search, like {@link LogReader.read}. */
 type ReadEntries = (offset: number) => Promise<EntriesFound>;
 
@@ -41,13 +44,13 @@ export interface Head {
  */
 export class LogReader {
   readonly state: PartitionState;
-  readonly #source: RecordSource;
-  readonly #clock: Clock;
+  readonly #source: Source;
+  readonly #slices: Slices;
 
-  constructor(state: PartitionState, source: RecordSource, clock: Clock) {
+  constructor(state: PartitionState, source: Source, clock: Time, slices: Slices = timeSlices(clock)) {
     this.state = state;
     this.#source = source;
-    this.#clock = clock;
+    this.#slices = slices;
   }
 
   /** Like {@link read}, but synchronous. Returns null if the records are not in memory. */
@@ -88,7 +91,7 @@ export class LogReader {
     read: ReadEntries = (offset) => this.read(offset, FIND_BYTES, key),
     run: RunCursor = new RunCursor(),
   ): Promise<T | null> {
-    const slices = timeSlices(this.#clock);
+    const slices = this.#slices;
     const end = Math.min(to, this.state.nextOffset);
     for (let next = Math.max(from, this.state.lowWatermark); next < end; ) {
       const { entries, nextOffset } = await read(next);

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult } from '../../../contracts/consume.ts';
-import type { Head } from '../../read/log-reader.ts';
+import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import {
   FLAG_DEAD_LETTERING,
@@ -8,6 +8,7 @@ import {
   FLAG_TIMER_AHEAD,
   type Row,
 } from '../../state/subscription-rows.ts';
+import { orElse } from '../term/refusals.ts';
 import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { KeptRuns } from './kept-runs.ts';
@@ -67,13 +68,14 @@ export interface DeadLetterSenderOptions
  */
 export class DeadLetterSender {
   readonly #options: DeadLetterSenderOptions;
-  readonly #queue = new NumberQueue<GroupKey>();
-  /** The group of each letter that is being read or written. */
-  readonly #writing: GroupKey[] = [];
+  /** The groups whose flagged rows may not be applied yet. */
+  readonly #unapplied = new NumberQueue<GroupKey>();
+  readonly #letters: TaskQueue<GroupKey>;
   #hindrance: ErrorCode | null = null;
 
   constructor(options: DeadLetterSenderOptions) {
     this.#options = options;
+    this.#letters = new TaskQueue(options.term, LETTERS_MAX, (key) => this.#write(key));
     options.progress.commandApplied.add(() => this.#writeNext());
     // Continue the letters that the previous leader did not finish.
     const { rows } = options.progress;
@@ -89,24 +91,29 @@ export class DeadLetterSender {
 
   /** True from the read of the group's head until that attempt has its answer, or has timed out. */
   isWriting(key: GroupKey): boolean {
-    return this.#writing.includes(key);
+    return this.#letters.isRunning(key);
   }
 
   /** Queues the letter for a group's head. It waits there until the flagged row is applied. */
   add(key: GroupKey): void {
-    this.#queue.push(key);
+    this.#unapplied.push(key);
     this.#options.term.soon(() => this.#writeNext());
   }
 
   /** Starts the letters whose rows are applied. */
   #writeNext(): void {
-    for (let left = this.#queue.length; left > 0 && this.#writing.length < LETTERS_MAX; left--) {
-      if (this.#options.term.ended) return;
-      const key = this.#queue.shift();
-      // Wait until the flagged row is applied, so that a new leader would repeat the same letter.
-      if (this.#isApplied(key)) void this.#write(key);
-      else if (this.#isWanted(key)) this.#queue.push(key);
+    for (let left = this.#unapplied.length; left > 0; left--) {
+      const key = this.#unapplied.shift();
+      if (this.#admit(key)) this.#letters.add(key);
     }
+    this.#letters.start();
+  }
+
+  /** Queues a letter again until its row is applied, so that a new leader would repeat it. */
+  #admit(key: GroupKey): boolean {
+    if (this.#isApplied(key)) return true;
+    if (this.#isWanted(key)) this.#unapplied.push(key);
+    return false;
   }
 
   #isWanted(key: GroupKey): boolean {
@@ -125,21 +132,18 @@ export class DeadLetterSender {
 
   async #write(key: GroupKey): Promise<void> {
     const { term } = this.#options;
-    this.#writing.push(key);
+    if (!this.#admit(key)) return;
     const { rows } = this.#options.applied;
     const row = rows.row(rows.find(key));
     const letter = await this.#letter(key, row);
     const isLetter = letter !== null && typeof letter !== 'symbol';
     const written = isLetter ? await this.#attempt(letter) : NOT_WRITTEN;
-    this.#writing.splice(this.#writing.indexOf(key), 1);
-    if (this.#options.term.ended) return;
     if (isLetter) this.#hindrance = written.result.type === 'retry' ? (written.result.code ?? null) : null;
     if (letter === HEAD_GONE) this.#dropHead(key, row);
     else if (letter === POLICY_GONE) this.#park(key, row, rows.details.get(key)?.reason ?? '');
     else if (written.result.type === 'recount') this.#recount(key, row, written.sequence);
     else if (isLetter && written.result.type !== 'retry') this.#finish(key, row, letter, written);
     else term.after(RETRY_MILLISECONDS, () => this.add(key));
-    this.#writeNext();
   }
 
   /** Writes the letter. If the topic expects another sequence, searches for that sequence. */
@@ -180,15 +184,15 @@ export class DeadLetterSender {
     return NOT_WRITTEN;
   }
 
-  async #send(letter: DeadLetter): Promise<DeadLetterResult> {
-    const { clock, deadLetters } = this.#options;
-    if (this.#options.term.ended) return { type: 'retry' };
-    return deadLetters.write(letter, clock.now() + ATTEMPT_MILLISECONDS);
+  #send(letter: DeadLetter): Promise<DeadLetterResult> {
+    const { clock, deadLetters, term } = this.#options;
+    term.check();
+    return term.wait(deadLetters.write(letter, clock.now() + ATTEMPT_MILLISECONDS));
   }
 
   #leads(): Promise<boolean> {
     const { term } = this.#options;
-    return new Promise((resolve) => term.askQuorum(resolve));
+    return term.wait(new Promise((resolve) => term.askQuorum(resolve)));
   }
 
   /** Corrects the count of letters in the row, and queues the letter again. */
@@ -209,12 +213,9 @@ export class DeadLetterSender {
     const replacement = rows.replacements.get(key);
     const group = state.nameOf(key);
     const isTimer = timers !== null && (row.flags & FLAG_TIMER_AHEAD) !== 0;
-    let head: Head | null;
-    try {
-      head = isTimer ? await timers.headAhead(key, row.settled) : await kept.head(key, row.next);
-    } catch {
-      return null;
-    }
+    const read = isTimer ? timers.headAhead(key, row.settled) : kept.head(key, row.next);
+    const head = await this.#options.term.wait(read).catch(orElse(undefined));
+    if (head === undefined) return null;
     // Retention removed the message that failed. A later message is the head now.
     if (head === null || (!isTimer && head.sequence !== row.settled + 1)) return HEAD_GONE;
     if (view.deadLetterTopic === null) return POLICY_GONE;

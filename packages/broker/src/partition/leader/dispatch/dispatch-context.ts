@@ -1,12 +1,12 @@
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
 import type { LogReader } from '../../read/log-reader.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
 import type { OffsetWindow } from './collections/offset-window.ts';
 import type { RunPool } from './collections/run-pool.ts';
 import type { SubscriptionLimits } from './limits.ts';
@@ -24,7 +24,7 @@ export interface SubscriptionsContext
   readonly entries: StepEntries;
   readonly outboxes: Outboxes;
   readonly limits: SubscriptionLimits;
-  readonly sleeping: Pick<SleepingGroups, 'byNumbers'>;
+  readonly sleeping: Pick<TermSleepers, 'byNumbers'>;
   readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;
 }
 

@@ -1,7 +1,9 @@
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
+import type { Scope } from '../../../runtime/tasks/scope.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
-import { askRemainders } from '../moves/ask-remainders.ts';
+import { askRemainders, isPassed } from '../moves/ask-partitions.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 
@@ -19,9 +21,13 @@ export interface EarlierPartitionsOptions
 /** The groups that wait for one earlier partition, in the order in which they are asked about. */
 class Queue {
   readonly keys: Set<GroupKey> = new Set();
+  readonly question: Round;
   pause: number = ASK_MILLISECONDS_MIN;
-  isAsking = false;
   cancel: () => void = () => {};
+
+  constructor(term: Scope, ask: (queue: Queue) => Promise<void>) {
+    this.question = new Round(term, () => ask(this));
+  }
 }
 
 /**
@@ -71,43 +77,41 @@ export class EarlierPartitions {
   #wait(key: GroupKey, left: readonly Stay[]): void {
     this.#waiting.set(key, left);
     const partition = left[0]?.partition ?? -1;
-    const queue = this.#queues.get(partition) ?? new Queue();
+    const queue =
+      this.#queues.get(partition) ?? new Queue(this.#options.term, (one) => this.#ask(partition, one));
     this.#queues.set(partition, queue);
     queue.keys.add(key);
     queue.pause = ASK_MILLISECONDS_MIN;
-    this.#askLater(partition, queue);
+    this.#askLater(queue);
   }
 
-  #askLater(partition: number, queue: Queue): void {
-    if (queue.isAsking) return;
+  #askLater(queue: Queue): void {
     queue.cancel();
-    queue.cancel = this.#options.term.after(queue.pause, () => void this.#ask(partition, queue));
+    queue.cancel = this.#options.term.after(queue.pause, () => void queue.question.runIfIdle());
   }
 
   async #ask(partition: number, queue: Queue): Promise<void> {
     const asked: { readonly key: GroupKey; readonly stay: Stay }[] = [];
     for (const key of queue.keys) {
-      if (asked.length >= SIZES.earlierStays) break;
+      if (asked.length >= SIZES.askedStays) break;
       queue.keys.delete(key);
       const left = this.#waiting.get(key) ?? [];
       if (left[0]?.partition !== partition) continue;
       const here = left.filter((stay) => stay.partition === partition);
-      asked.push(...here.slice(0, SIZES.earlierStays).map((stay) => ({ key, stay })));
+      asked.push(...here.slice(0, SIZES.askedStays).map((stay) => ({ key, stay })));
     }
-    queue.isAsking = true;
-    const { applied, state } = this.#options;
-    const routes = asked.map(({ key, stay }) => ({ group: state.nameOf(key), routeEpoch: stay.routeEpoch }));
+    const { applied, state, term } = this.#options;
+    const questions = asked.map(({ key, stay: { routeEpoch } }) => ({
+      partition,
+      about: { group: state.nameOf(key), routeEpoch },
+    }));
     const subscription = { id: applied.id, generation: applied.generation };
-    const answers = await askRemainders(this.#options, partition, subscription, routes);
-    queue.isAsking = false;
-    if (this.#options.term.ended) return;
-    const settled = new Set(
-      asked.filter((_, at) => (answers[at] ?? 'unsettled') !== 'unsettled').map(({ stay }) => stay),
-    );
+    const answers = await term.wait(askRemainders(this.#options, subscription, questions));
+    const settled = new Set(asked.filter((_, at) => isPassed(answers[at])).map(({ stay }) => stay));
     queue.pause = settled.size > 0 ? ASK_MILLISECONDS_MIN : Math.min(queue.pause * 2, ASK_MILLISECONDS_MAX);
     for (const key of new Set(asked.map(({ key }) => key))) this.#answered(key, queue, settled);
     if (settled.size > 0) this.#options.onPassed();
-    if (queue.keys.size > 0) this.#askLater(partition, queue);
+    if (queue.keys.size > 0) this.#askLater(queue);
   }
 
   #answered(key: GroupKey, queue: Queue, settled: ReadonlySet<Stay>): void {

@@ -96,9 +96,9 @@ export class KeptRuns {
         if (run.sequence === settled + 1) return log.headOf(run);
       }
       const other = this.#reading ?? this.#scanTurn;
-      // After the end, no timer would limit the wait.
-      if (other === null || this.#options.term.ended) break;
-      await other;
+      if (other === null) break;
+      // Operators read heads too, and their calls outlast a generation.
+      await this.#options.term.whole.wait(other);
     }
     return log.head(key, from, 0, (offset) => this.#read('head', key, offset, ONE_ENTRY));
   }
@@ -130,7 +130,7 @@ export class KeptRuns {
       // long list of heads would keep every group that is behind waiting.
       if (purpose === 'head') this.#scanTurn ??= this.#passTurn();
     };
-    const cancel = term.after(WAIT_MILLISECONDS, release);
+    const cancel = term.whole.after(WAIT_MILLISECONDS, release);
     this.#reading = reading;
     return release;
   }

@@ -1,11 +1,12 @@
 import type { Entry } from '@seriatim/raft';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import { ONE_ENTRY } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
-import { succeeds } from '../term/refusals.ts';
+import { orElse, succeeds } from '../term/refusals.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
@@ -67,12 +68,17 @@ export class RecordScan {
   #roundEnd = 0;
   /** The low watermark at the last `serve`. The read-ahead has no messages below it. */
   #droppedTo = 0;
-  #scanReading = false;
+  /** A step of the scan that has to wait. */
+  readonly #slowStep: Round;
   #groupsReading = 0;
 
   constructor(options: RecordScanOptions) {
     this.#options = options;
     this.#runs = new RunCursor(options.settings().steps);
+    const { onRead, state, term, window } = options;
+    const slowStep = (): Promise<void> =>
+      window.end < state.lowWatermark ? this.#passRemoved() : this.#scanLater(window.end);
+    this.#slowStep = new Round(term, slowStep, onRead);
   }
 
   /**
@@ -92,23 +98,16 @@ export class RecordScan {
   /** Makes one step of the scan. Returns true if the scan advanced and can continue at once. */
   step(): boolean {
     const { log, state, window } = this.#options;
-    if (this.#scanReading || (this.#isFull && !this.#searches)) return false;
-    if (window.end < state.lowWatermark) {
-      this.#scanReading = true;
-      void this.#passRemoved();
-      return false;
-    }
+    if (this.#slowStep.isRunning || (this.#isFull && !this.#searches)) return false;
     if (window.end >= state.nextOffset) return false;
-    const found = log.readMemory(window.end, STEP_BYTES);
+    const found = window.end < state.lowWatermark ? null : log.readMemory(window.end, STEP_BYTES);
     if (found === null) {
-      this.#scanReading = true;
-      void this.#scanLater(window.end);
+      this.#slowStep.request();
       return false;
     }
     for (const entry of found.entries) {
       if (!this.#scanEntry(entry)) {
-        this.#scanReading = true;
-        void this.#scanLater(window.end);
+        this.#slowStep.request();
         return false;
       }
       if (this.#isFull && !this.#searches) return false;
@@ -177,7 +176,7 @@ export class RecordScan {
       const found = log.readMemory(group.readFrom, limits.deliveryBytesMax, group.key);
       if (found !== null) this.#take(group, found);
       if (found !== null || this.#takeKept(group)) gave = true;
-      else void this.#readSegments(group);
+      else this.#options.term.spawn(() => this.#readSegments(group));
     }
     return gave;
   }
@@ -187,13 +186,11 @@ export class RecordScan {
    * messages. Groups that have messages in memory are first marked as behind.
    */
   async #passRemoved(): Promise<void> {
-    const { groups, positions, onLost, onRead, state, window, progress } = this.#options;
+    const { groups, positions, onLost, state, window, progress } = this.#options;
     const { lowWatermark } = state;
     for (const group of groups.active.values()) if (!group.empty) positions.markBehind(group);
-    const lost = await countRemoved(this.#options).catch(() => null);
+    const lost = await this.#attempt(countRemoved(this.#options));
     if (lost === null) await this.#pause();
-    this.#scanReading = false;
-    if (this.#options.term.ended) return;
     // If retention has removed more meanwhile, the next step counts again.
     if (lost !== null && lowWatermark === state.lowWatermark) {
       if (lost > 0) onLost(window.end, lowWatermark);
@@ -201,27 +198,22 @@ export class RecordScan {
       progress.lose(lost);
       for (const group of groups.active.values()) groups.retire(group);
     }
-    onRead();
   }
 
   /** Makes a step of the scan that has to wait: for the disk, or for groups that sleep. */
   async #scanLater(offset: number): Promise<void> {
     const { limits, log } = this.#options;
-    const found = await log
-      .read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax)
-      .catch(() => null);
+    const found = await this.#attempt(log.read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax));
     const left = [...(found?.entries ?? [])];
     let canGoOn = found !== null;
     // If retention has removed these records meanwhile, their groups might have ended, and new
     // groups might have the same keys. So ignore the records: the next step counts them as lost.
     const isStored = (): boolean => offset >= this.#options.state.lowWatermark;
-    while (canGoOn && left[0] !== undefined && !this.#options.term.ended && isStored()) {
+    while (canGoOn && left[0] !== undefined && isStored()) {
       if (this.#scanEntry(left[0])) left.shift();
       else canGoOn = await this.#wake(left);
     }
     if (!canGoOn) await this.#pause();
-    this.#scanReading = false;
-    if (!this.#options.term.ended) this.#options.onRead();
   }
 
   /** Wakes the next sleeping groups in these entries. Returns false if the first still sleeps. */
@@ -245,7 +237,7 @@ export class RecordScan {
       }
     }
     const groups = [...sleepers];
-    await succeeds(sleep.wake(groups));
+    await succeeds(this.#options.term.wait(sleep.wake(groups)));
     return sleep.isAwake(groups[0] as GroupNumber);
   }
 
@@ -262,6 +254,11 @@ export class RecordScan {
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
     return true;
+  }
+
+  /** Null: the read has failed. */
+  #attempt<Result>(read: Promise<Result>): Promise<Result | null> {
+    return this.#options.term.wait(read).catch(orElse(null));
   }
 
   #pause(): Promise<void> {
@@ -299,12 +296,10 @@ export class RecordScan {
     const isNear = ahead !== undefined && intake.unreadBefore(group, ahead) <= NEAR_MESSAGES;
     // Settlements wait for the messages of a resumed lease. The backlog must not delay them.
     const isAwaited = group.missingMessages > 0 && group.missingMessages <= NEAR_MESSAGES;
-    const found = await kept
-      .read(group.key, from, isNear || isAwaited ? ONE_ENTRY : limits.deliveryBytesMax)
-      .catch(() => null);
+    const bytesMax = isNear || isAwaited ? ONE_ENTRY : limits.deliveryBytesMax;
+    const found = await this.#attempt(kept.read(group.key, from, bytesMax));
     this.#groupsReading--;
     if (found === null) await this.#pause();
-    if (this.#options.term.ended) return;
     if (groups.active.get(group.key) === group) {
       if (found !== null && group.readRestarts === readRestarts) {
         this.#take(group, found);

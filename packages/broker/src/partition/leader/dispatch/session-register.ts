@@ -76,8 +76,8 @@ export class SessionRegister {
   }
 
   /**
-   * Proposes the commands in order, so that a returning session is added after its removal. It does
-   * not use `term.retry`, because the callers need their answers also at the end of the term.
+   * Proposes the commands in order, so that a returning session is added after its removal. It is
+   * no task of the term, because the callers need their answers also at its end.
    */
   #propose(): void {
     const { term } = this.#options;

@@ -1,8 +1,9 @@
 import { RefusalError } from '@seriatim/protocol';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-partitions.ts';
 import { committedState, type MovedStatesOptions, mayBeElsewhere } from '../steps/moved-states.ts';
 import { stateIn } from '../steps/step-entries.ts';
 import { asRefusal } from '../term/refusals.ts';
@@ -34,13 +35,13 @@ export class StateLoader {
   readonly #read = new Map<number, Uint8Array>();
   #readFor: GroupKey[] = [];
   #reads = 0;
-  readonly #toFetch: GroupKey[] = [];
-  #fetches = 0;
+  readonly #fetches: TaskQueue<GroupKey>;
   /** Keys that wait for another partition or for a retry, which can take long. */
   readonly #delayed = new Set<GroupKey>();
 
   constructor(options: StateLoaderOptions) {
     this.#options = options;
+    this.#fetches = new TaskQueue(options.term, SIZES.stateFetches, (key) => this.#fetch(key));
   }
 
   /** Undefined: the state is not in memory. The group is then offered again after {@link load}. */
@@ -50,7 +51,7 @@ export class StateLoader {
     if (uncommitted !== undefined || this.#delayed.has(key)) return uncommitted;
     if (mayBeElsewhere(state, applied.id, groupOfKey(key))) {
       this.#delayed.add(key);
-      this.#toFetch.push(key);
+      this.#fetches.add(key);
       return undefined;
     }
     const pointer = state.steps.pointer(applied.id, groupOfKey(key));
@@ -67,7 +68,7 @@ export class StateLoader {
 
   /** Starts the next reads and fetches. Call it after each round of deliveries. */
   load(): void {
-    for (const key of this.#toFetch.splice(0, SIZES.stateFetches - this.#fetches)) void this.#fetch(key);
+    this.#fetches.start();
     const isReady = (key: GroupKey): boolean => {
       const group = this.#options.groups.active.get(key);
       return group?.queued === true && group.returned;
@@ -77,27 +78,27 @@ export class StateLoader {
     this.#readFor = [];
     for (const [index, keys] of this.#toRead) {
       if (this.#reads === SIZES.stateReads) return;
-      void this.#readEntry(index, keys);
+      this.#options.term.spawn(() => this.#readEntry(index, keys));
     }
   }
 
   async #readEntry(index: number, keys: ReadonlySet<GroupKey>): Promise<void> {
-    const { applied, entries, state } = this.#options;
+    const { applied, entries, state, term } = this.#options;
     this.#reads++;
-    const entry = await entries.read(index).catch(asRefusal);
+    const entry = await term.wait(entries.read(index)).catch(asRefusal);
     this.#reads--;
     this.#toRead.delete(index);
     if (!(entry instanceof RefusalError)) this.#read.set(index, entry);
     for (const key of keys) {
       this.#readFor.push(key);
       const isThere = state.steps.pointer(applied.id, groupOfKey(key))?.index === index;
-      void this.#finish(key, entry instanceof RefusalError && isThere ? entry : null);
+      term.spawn(() => this.#finish(key, entry instanceof RefusalError && isThere ? entry : null));
     }
   }
 
   /** Makes the state of another stay the group's own. Its next command stores that value here. */
   async #fetch(key: GroupKey): Promise<void> {
-    const { applied, clock, groups, positions, progress } = this.#options;
+    const { applied, clock, groups, positions, progress, term } = this.#options;
     const group = groups.active.get(key);
     const deadline = clock.now() + ANSWER_MILLISECONDS;
     // EarlierPartitions has waited for the sends of earlier stays, but not of later ones.
@@ -105,17 +106,17 @@ export class StateLoader {
       subscription: applied.id,
       afterSends: this.#options.state.former.has(groupOfKey(key)),
     };
-    this.#fetches++;
     const stored =
-      group && (await committedState(this.#options, groupOfKey(key), question, deadline).catch(asRefusal));
-    this.#fetches--;
+      group &&
+      (await term.wait(committedState(this.#options, groupOfKey(key), question, deadline)).catch(asRefusal));
     const isWanted =
       group !== undefined && groups.active.get(key) === group && progress.effects.checksumOf(key) < 0;
     if (isWanted && stored !== undefined && !(stored instanceof RefusalError)) {
       progress.effects.add(key, stored, []);
       positions.writeRow(group, false);
     }
-    await this.#finish(key, isWanted && stored instanceof RefusalError ? stored : null);
+    // The pause after a failure must not hold up the other fetches.
+    term.spawn(() => this.#finish(key, isWanted && stored instanceof RefusalError ? stored : null));
   }
 
   async #finish(key: GroupKey, failure: RefusalError | null): Promise<void> {
@@ -127,7 +128,6 @@ export class StateLoader {
       await term.pause(RETRY_MILLISECONDS);
     }
     this.#delayed.delete(key);
-    if (term.ended) return;
     const group = groups.active.get(key);
     // The group's turn had come, so it goes ahead of the others.
     if (group?.lease === null) group.returned = true;

@@ -8,6 +8,7 @@ import type {
 } from '../../../contracts/consume.ts';
 import { isTestClock, monotonicOf } from '../../../contracts/node-time.ts';
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import { Trigger } from '../../../runtime/tasks/trigger.ts';
 import type { Time } from '../../../runtime/time.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { GroupKey } from '../../state/group-key.ts';
@@ -87,6 +88,8 @@ export interface OperatorCommand {
  */
 export class SubscriptionDispatcher {
   readonly clock: Time;
+  /** The leader's whole term. Operators' calls wait through it, and so outlast a generation. */
+  readonly term: Term;
   readonly state: PartitionState;
   readonly log: LogReader;
   readonly sleeping: DispatchContext['sleeping'];
@@ -107,7 +110,8 @@ export class SubscriptionDispatcher {
   /** Null for a subscription without steps. */
   readonly timers: TimerTurns | null;
   readonly #context: DispatchContext;
-  readonly #term: Term;
+  /** Ends with the generation. */
+  readonly #portion: Term;
   readonly #positions: GroupPositions;
   readonly #scan: RecordScan;
   readonly #turns: Turns;
@@ -117,13 +121,15 @@ export class SubscriptionDispatcher {
   #consumers: ConsumerAttachment[] = [];
   /** Consumers that left and wait until their settlements are durable. */
   readonly #leaving = new Set<ConsumerAttachment>();
-  #pumpScheduled = false;
+  readonly #nextPump: Trigger;
   #confirming = false;
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: () => void = () => {};
 
   constructor(options: Omit<DispatchContext, 'pool' | 'window'>) {
     this.clock = options.clock;
+    this.term = options.term.whole;
+    this.#nextPump = new Trigger(options.term, () => this.#pump());
     this.state = options.state;
     this.log = options.log;
     this.sleeping = options.sleeping;
@@ -137,7 +143,7 @@ export class SubscriptionDispatcher {
     const progress = new UncommittedProgress(context);
     const positions = new GroupPositions({ ...context, progress });
     const groups = new GroupQueues({ ...context, progress, positions });
-    this.#term = options.term;
+    this.#portion = options.term;
     this.#context = context;
     this.progress = progress;
     this.#positions = positions;
@@ -180,7 +186,7 @@ export class SubscriptionDispatcher {
       abandon: (lease) => this.settlements.abandon(lease, 'the consumer did not resume its lease'),
       isAttached: (session) => this.#isAttached(session),
       onGone: (session) => {
-        if (!this.#isAttached(session)) void this.#sessions.gone(session);
+        if (!this.#isAttached(session)) options.term.spawn(() => this.#sessions.gone(session));
       },
       onFreed: wake,
     });
@@ -192,7 +198,7 @@ export class SubscriptionDispatcher {
 
   /** True after leadership has ended, or a new generation has begun. */
   get ended(): boolean {
-    return this.#term.ended;
+    return this.#portion.ended;
   }
 
   /**
@@ -241,9 +247,9 @@ export class SubscriptionDispatcher {
     if (resumed !== null && !isPartial) this.recovery.settled(session);
     await this.#register(consumer);
     // Leadership might have ended right after the session's entry was applied.
-    if (this.#term.ended) throw attachingLost();
+    if (this.ended) throw attachingLost();
     consumer.becomeAttached();
-    this.#term.soon(() => this.#begin(consumer, named, events));
+    this.#portion.soon(() => this.#begin(consumer, named, events));
     return consumer;
   }
 
@@ -257,7 +263,7 @@ export class SubscriptionDispatcher {
   async detach(consumer: ConsumerAttachment, how: Departure): Promise<boolean> {
     const { session } = consumer.identity;
     this.#consumers = this.#consumers.filter((other) => other !== consumer);
-    if (this.#term.ended) return false;
+    if (this.#portion.ended) return false;
     if (how !== 'clean') {
       this.recovery.await(consumer, how === 'broken');
       this.wake();
@@ -273,13 +279,7 @@ export class SubscriptionDispatcher {
 
   /** Schedules a pump, which starts after the pending events have been handled. */
   wake(): void {
-    if (this.#pumpScheduled) return;
-    this.#pumpScheduled = true;
-    this.#term.soon(() => {
-      this.#pumpScheduled = false;
-      this.clock.work?.begin('requests');
-      this.#pump();
-    });
+    this.#nextPump.soon();
   }
 
   /** Ends the delays up to this time of `delayTime`, and sets the timer for the next one. */
@@ -292,7 +292,7 @@ export class SubscriptionDispatcher {
 
   /** Call it when the term or generation ends. The caller must inform the returned consumers. */
   end(): readonly ConsumerAttachment[] {
-    this.#term.end();
+    this.#portion.end();
     for (const consumer of this.#leaving) consumer.forsake();
     return this.#consumers;
   }
@@ -347,6 +347,7 @@ export class SubscriptionDispatcher {
   }
 
   #pump(): void {
+    this.clock.work?.begin('requests');
     const { term, delivers } = this.#context;
     if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
       if (!term.leadsForSure()) this.#confirm();
@@ -363,12 +364,13 @@ export class SubscriptionDispatcher {
   #confirm(): void {
     if (this.#confirming) return;
     this.#confirming = true;
-    this.#term.askQuorum((confirmed) => {
+    const answered = (confirmed: boolean): void => {
       this.#confirming = false;
-      if (!confirmed || this.#term.ended) return;
+      if (!confirmed) return;
       if (this.#context.delivers()) this.#work();
       this.#arm();
-    });
+    };
+    this.#portion.askQuorum(this.#portion.guard(answered));
   }
 
   #work(): void {
@@ -430,7 +432,7 @@ export class SubscriptionDispatcher {
     consumer.activate();
     const wait = admitLater(consumer, this.#context.partition, this.clock.now());
     // When the timer fires, the consumer might belong to the dispatcher of a later generation.
-    if (wait > 0) this.#term.whole.after(wait, () => consumer.dispatcher.wake());
+    if (wait > 0) this.term.after(wait, () => consumer.dispatcher.wake());
     this.wake();
   }
 
@@ -468,7 +470,7 @@ export class SubscriptionDispatcher {
     if (next >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = next;
-    this.#cancelTimer = this.#term.after(Math.max(0, next - this.clock.now()), () => {
+    this.#cancelTimer = this.#portion.after(Math.max(0, next - this.clock.now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
       this.#due();
     });

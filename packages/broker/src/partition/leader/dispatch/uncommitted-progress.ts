@@ -1,6 +1,7 @@
 import type { Fate } from '@seriatim/multiraft';
 import { invariant } from '../../../runtime/invariant.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
+import { Trigger } from '../../../runtime/tasks/trigger.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { encodeProgress, type Totals } from '../../state/subscription-command.ts';
 import { FLAG_DEAD_LETTERING, type Row, type SubscriptionRows } from '../../state/subscription-rows.ts';
@@ -62,12 +63,14 @@ export class UncommittedProgress {
   #totalsTold: Totals;
   /** The timer either collects more `rows`, or waits to `retry` a command that Raft refused. */
   #wait: 'rows' | 'retry' | null = null;
-  #soon = false;
+  /** Flushes after the current synchronous code, which might change the same rows again. */
+  readonly #nextFlush: Trigger;
   #cancelTimer: () => void = () => {};
 
   constructor(options: UncommittedProgressOptions) {
     this.#options = options;
     const { applied } = options;
+    this.#nextFlush = new Trigger(options.term, () => this.flush());
     this.effects = new UncommittedEffects(options);
     this.rows = applied.rows.copy();
     this.rows.sweep(applied.floor);
@@ -122,7 +125,7 @@ export class UncommittedProgress {
   /** Notes that a row or the totals changed, so that a command follows. */
   change(): void {
     this.#changed = true;
-    if (this.#dirty.size >= this.#options.limits.progressRowsMax) this.#flushSoon();
+    if (this.#dirty.size >= this.#options.limits.progressRowsMax) this.#nextFlush.soon();
     else this.#schedule();
   }
 
@@ -137,7 +140,7 @@ export class UncommittedProgress {
    */
   answerLater(consumer: Settler): void {
     this.#unanswered.add(consumer);
-    if (this.#isUrgent) this.#flushSoon();
+    if (this.#isUrgent) this.#nextFlush.soon();
     else this.#schedule();
   }
 
@@ -242,7 +245,9 @@ export class UncommittedProgress {
     const header = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const flight: Answer[] = [];
     const data = encodeProgress(header, totals, this.rows, keys);
-    const result = this.effects.propose(data, keys, (fate) => this.#settled(flight, fate));
+    // A command that is not applied ends the term. Its outcome is unknown, so nobody is answered.
+    const settle = this.#options.term.guard((fate: Fate) => this.#settled(flight, fate));
+    const result = this.effects.propose(data, keys, settle);
     if (result.type === 'refused') {
       if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'retry');
       return false;
@@ -299,16 +304,6 @@ export class UncommittedProgress {
     });
   }
 
-  /** Flushes after the current synchronous code, which might change the same rows again. */
-  #flushSoon(): void {
-    if (this.#soon) return;
-    this.#soon = true;
-    this.#options.term.soon(() => {
-      this.#soon = false;
-      this.flush();
-    });
-  }
-
   #answerWithoutCommand(): void {
     const last = this.#flights.at(-1);
     const answers: Answer[] = last ?? [];
@@ -325,14 +320,12 @@ export class UncommittedProgress {
   }
 
   #settled(flight: Answer[], fate: Fate): void {
-    // A command that is not applied ends the term. Its outcome is unknown, so nobody is answered.
-    if (this.#options.term.ended) return;
     invariant(fate.type === 'applied', 'only an applied command answers consumers');
     this.#flights.splice(this.#flights.indexOf(flight), 1);
     for (const { consumer, number, count } of flight) consumer.answered(number, count);
     this.commandApplied.notify();
     // Changes without a timer have waited because too many commands were in flight.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
-    else if (this.#isUrgent) this.#flushSoon();
+    else if (this.#isUrgent) this.#nextFlush.soon();
   }
 }

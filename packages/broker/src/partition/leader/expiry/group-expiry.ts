@@ -6,9 +6,9 @@
 
 import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN } from '@seriatim/protocol';
 import type { OldRoute } from '../../../contracts/cluster.ts';
-import type { GroupRoute } from '../../../contracts/move.ts';
+import type { Remainder } from '../../../contracts/move.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import {
   COMMAND_DROP_TIMERS,
   COMMAND_END,
@@ -16,15 +16,17 @@ import {
   encodeForget,
   type GroupEnd,
 } from '../../state/command.ts';
-import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { type GroupNumber, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
-import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS, askEarlierStays } from '../moves/ask-partitions.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { UnusedRoutes } from '../routes/unused-routes.ts';
 import { type IdleGroups, NEARLY_FULL } from '../sleep/idle-groups.ts';
 import { type LeaderKeepReasonsOptions, leaderKeepReasons } from '../sleep/leader-keep-reasons.ts';
+import { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 
 /** Longest time until changed settings take effect, milliseconds. */
 const LOOK_MILLISECONDS_MAX = 10_000;
@@ -59,11 +61,11 @@ export interface GroupExpiryOptions extends Pick<LeaderContext, Shared | Routing
  */
 export class GroupExpiry {
   readonly #options: GroupExpiryOptions;
-  /** The round that is under way. */
-  #running: Promise<void> | null = null;
+  readonly #rounds: Round;
 
   constructor(options: GroupExpiryOptions) {
     this.#options = options;
+    this.#rounds = new Round(options.term, () => this.#round());
   }
 
   /** Call it when the term is confirmed. */
@@ -72,28 +74,23 @@ export class GroupExpiry {
     // The rounds keep their rhythm, so that short terms do not put them off.
     const now = clock.now();
     acrossTerms.expiryRoundAt = now - ((now - acrossTerms.expiryRoundAt) % settings().cleanupIntervalMs);
-    this.#runLater();
+    this.#options.term.spawn(() => this.#watch());
   }
 
-  #runLater(): void {
+  async #watch(): Promise<void> {
     const { acrossTerms, clock, idleGroups, settings, term } = this.#options;
     const left = (): number => acrossTerms.expiryRoundAt + settings().cleanupIntervalMs - clock.now();
-    term.after(Math.min(Math.max(left(), 1), LOOK_MILLISECONDS_MAX), () => {
+    for (;;) {
+      await term.pause(Math.min(Math.max(left(), 1), LOOK_MILLISECONDS_MAX));
       idleGroups.check();
-      const isDue = this.#excess > 0 || left() <= 0;
-      void (isDue ? this.runRound() : Promise.resolve()).then(() => this.#runLater());
-    });
+      if (this.#excess > 0 || left() <= 0) await this.runRound();
+    }
   }
 
   /** Runs a round now, after the one that is under way. */
-  async runRound(): Promise<void> {
-    while (this.#running !== null) await this.#running;
-    this.#running = this.#round();
-    try {
-      await this.#running;
-    } finally {
-      this.#running = null;
-    }
+  runRound(): Promise<void> {
+    this.#rounds.request();
+    return this.#options.term.wait(this.#rounds.finished);
   }
 
   async #round(): Promise<void> {
@@ -127,10 +124,10 @@ export class GroupExpiry {
 
   async #endAll(unused: GroupNumber[], idleMilliseconds: number): Promise<void> {
     const { state, term } = this.#options;
-    while (unused.length > 0 && !term.ended) {
+    while (unused.length > 0) {
       const groups = await this.#storedNowhere(unused.splice(-SIZES.endedGroups));
-      if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) return;
-      if (!(await this.#end(groups, idleMilliseconds))) return;
+      if (state.sleep.hasBegun && !(await this.#knowsRoutes(inMemory(groups)))) return;
+      if (!(await term.wait(this.#end(inMemory(groups), idleMilliseconds)))) return;
     }
   }
 
@@ -164,7 +161,7 @@ export class GroupExpiry {
     const isUnused = this.#unused(GROUP_IDLE_MILLISECONDS_MIN);
     // The buckets of a very long time to live would be too wide to tell the groups apart.
     let longest = DEFAULT_TOPIC_SETTINGS.groupTtlMs;
-    await timeSlices(clock).each(
+    await new Walk(this.#options).each(
       () => (groupTtlMs > longest ? state.records.end : 0),
       (row) => {
         const group = state.names.groupIn(row);
@@ -174,7 +171,7 @@ export class GroupExpiry {
     const width = (Math.min(groupTtlMs, longest) - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_BUCKETS;
     /** How many groups are unused for each time. */
     const counts = new Array<number>(IDLE_BUCKETS + 1).fill(0);
-    await timeSlices(clock).each(
+    await new Walk(this.#options).each(
       () => state.records.end,
       (row) => {
         const group = state.names.groupIn(row);
@@ -223,28 +220,18 @@ export class GroupExpiry {
    * Leaves out groups that moved here, while an earlier partition has data of them. Otherwise a
    * deletion would miss that data, and sequences would begin at 1 while others can still be read.
    */
-  async #storedNowhere(groups: readonly GroupNumber[]): Promise<readonly GroupNumber[]> {
+  async #storedNowhere(groups: readonly GroupNumber[]): Promise<readonly GroupRef[]> {
     const { state } = this.#options;
-    const stored = new Set<GroupNumber>();
-    const earlier = new Map<number, { readonly groups: GroupNumber[]; readonly routes: GroupRoute[] }>();
-    for (const group of groups) {
-      if (state.former.has(group) || !state.names.has(group)) continue;
-      const name = state.nameOf(keyOfGroup(group));
-      for (const { partition, routeEpoch } of state.records.stays(group)) {
-        const asked = earlier.get(partition) ?? { groups: [], routes: [] };
-        earlier.set(partition, asked);
-        asked.groups.push(group);
-        asked.routes.push({ group: name, routeEpoch });
-      }
-    }
-    for (const [partition, asked] of earlier) {
-      const answers = await askRemainders(this.#options, partition, null, asked.routes);
-      for (const [at, group] of asked.groups.entries()) if (answers[at] !== 'nothing') stored.add(group);
-    }
-    return groups.filter((group) => !stored.has(group));
+    const keys = groups.filter((group) => state.names.has(group)).map((group) => keyOfGroup(group));
+    const all = keys.map((key) => new GroupRef(state, key));
+    const present = keys.filter((key) => !state.former.has(groupOfKey(key)));
+    const asked = await askEarlierStays(this.#options, null, present);
+    const isGone = (answer: Remainder | undefined): boolean => answer === 'nothing';
+    const stored = new Set(asked.flatMap(({ group, answers }) => (answers.every(isGone) ? [] : group.key)));
+    return all.filter(({ key }) => key !== null && !stored.has(key));
   }
 
-  /** Returns false if this replica may not lead any more. */
+  /** Returns false if this replica may not lead any more. The routes go even after the term. */
   async #end(groups: readonly GroupNumber[], idleMilliseconds: number): Promise<boolean> {
     const { hasSafeguards, appender, state } = this.#options;
     const { names, records } = state;
@@ -264,3 +251,6 @@ export class GroupExpiry {
     return isApplied;
   }
 }
+
+const inMemory = (groups: readonly GroupRef[]): GroupNumber[] =>
+  groups.flatMap(({ key }) => (key === null ? [] : groupOfKey(key)));

@@ -1,15 +1,15 @@
 /** Searches the log for the steps of one stay. See docs/internals/step-history.md. */
 import { RefusalError } from '@seriatim/protocol';
 import type { FoundRecord, StepPage, StepPageQuestion } from '../../../contracts/step-list.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { RecordSource } from '../../read/record-source.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { type GroupKey, keyOfGroup } from '../../state/group-key.ts';
 import type { StayView } from '../../state/stay-view.ts';
 import { ACTIONS_KEPT, type KeptAction } from '../../state/subscription-progress.ts';
 import { unknown } from '../dispatch/partition-subscriptions.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
+import { Walk } from '../term/walk.ts';
 import { GroupTrace } from './group-trace.ts';
 import { firstReadable, indexBefore, type WatchedMessage, watchedMessages } from './watched-messages.ts';
 
@@ -24,10 +24,10 @@ const CLOCK_MILLISECONDS = 2_000;
 /** The broker notes these actions itself. They have no command, and change no position. */
 const NOTES: readonly string[] = ['park', 'dead-letter'];
 
-export interface StepPageOptions extends Pick<LeaderContext, 'clock' | 'state'> {
+export interface StepPageOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
   readonly log: LogReader;
   readonly source: Pick<RecordSource, 'entries'>;
-  readonly sleeping: SleepingGroups;
+  readonly sleeping: TermSleepers;
 }
 
 /** See PartitionSteps.stepPage. */
@@ -85,7 +85,7 @@ class StepSearch {
 
   async page(): Promise<StepPage> {
     const { clock, source, state } = this.#options;
-    const slices = timeSlices(clock);
+    const slices = new Walk(this.#options);
     const until = clock.now() + READ_MILLISECONDS_MAX;
     const records: FoundRecord[] = [];
     let index = Math.max(this.#question.from?.index ?? (await this.#nextOfInterest(0)), state.firstIndex, 1);

@@ -1,7 +1,8 @@
 import { idWindowOf } from '@seriatim/protocol';
+import { Round } from '../../../runtime/tasks/round.ts';
 import { encodeCheckIds, encodeExpireIds } from '../../state/ids/id-commands.ts';
 import { type CheckTimes, isDue, isHalfOver, type ReviewTimes } from '../../state/ids/id-table.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-partitions.ts';
 import { succeeds } from '../term/refusals.ts';
 import { checkTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
 
@@ -16,31 +17,26 @@ const LOOK_MILLISECONDS_MAX = 10_000;
  */
 export class IdExpiry {
   readonly #options: ReviewOptions;
-  #isWatching = false;
+  readonly #watch: Round;
 
   constructor(options: ReviewOptions) {
     this.#options = options;
+    this.#watch = new Round(options.term, () => this.#expireAll());
   }
 
   /** Call it when the term is confirmed. */
   start(): void {
-    this.#options.term.listen({ idsAdded: () => this.#watch() });
-    this.#watch();
-  }
-
-  #watch(): void {
-    if (this.#isWatching) return;
-    this.#isWatching = true;
-    this.#options.term.soon(() => void this.#expireAll());
+    this.#options.term.listen({ idsAdded: () => this.#watch.request() });
+    this.#watch.request();
   }
 
   async #expireAll(): Promise<void> {
     const { state, term } = this.#options;
+    await term.afterEntry();
     while (state.ids.firstStamps().length > 0) {
       if (this.#halfTimes() === null && this.#dueTimes() === null) await term.pause(this.#idleTime());
       else if (!(await this.#commitDue())) await term.pause(RETRY_MILLISECONDS);
     }
-    this.#isWatching = false;
   }
 
   /** Commits what is due now, without waiting for the next look. */

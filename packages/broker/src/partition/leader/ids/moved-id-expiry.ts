@@ -1,5 +1,6 @@
 import type { MovedIdsQuestion } from '../../../contracts/move.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { EXPIRED, encodeReviewMovedIds, type MovedIdsChange } from '../../state/ids/id-commands.ts';
@@ -7,8 +8,8 @@ import { isAhead, isDue } from '../../state/ids/id-table.ts';
 import type { MovedIds } from '../../state/ids/moved-ids.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { Appender } from '../append/appender.ts';
-import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
-import type { LeaderContext } from '../term/leader-context.ts';
+import { ANSWER_MILLISECONDS, askPartitions } from '../moves/ask-partitions.ts';
+import type { LeaderContext, OtherPartition } from '../term/leader-context.ts';
 import { succeeds, unlessRefused } from '../term/refusals.ts';
 import { type LeaderTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
 
@@ -23,7 +24,7 @@ interface Question {
   readonly group: GroupNumber;
   readonly ids: MovedIds;
   readonly partition: number;
-  readonly route: MovedIdsQuestion;
+  readonly about: MovedIdsQuestion;
 }
 
 /**
@@ -33,17 +34,17 @@ interface Question {
  * - A former stay keeps its copy, and with it the replies, until a later stay has given its own up.
  */
 export class MovedIdExpiry {
+  /** Run it regularly. A later round repeats what fails. */
+  readonly round: Round;
   readonly #options: MovedIdExpiryOptions;
-  #isRunning = false;
 
   constructor(options: MovedIdExpiryOptions) {
     this.#options = options;
+    this.round = new Round(options.term, () => this.#run());
   }
 
-  /** Call it regularly. A later round repeats what fails. */
-  async round(): Promise<void> {
-    const { catchUp, clock, state, term } = this.#options;
-    if (this.#isRunning) return;
+  async #run(): Promise<void> {
+    const { catchUp, clock, state } = this.#options;
     const times = reviewTimes(this.#options);
     if (times === null) return;
     const groups = state.ids.movedGroups().filter((group) => {
@@ -52,15 +53,13 @@ export class MovedIdExpiry {
         .movedOf(group)
         .some((ids) => (isFormer ? isDue(ids.stamp, times) : needsReview(ids, times)));
     });
-    this.#isRunning = true;
-    while (groups.length > 0 && !term.ended) {
+    while (groups.length > 0) {
       // The window, the subscriptions and the routes must be current.
       if (!(await succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS)))) break;
       const some = groups.splice(-SIZES.movedIdGroups);
       await this.#reviewPresent(some.filter((group) => !state.former.has(group)));
       await this.#reviewFormer(some.filter((group) => state.former.has(group)));
     }
-    this.#isRunning = false;
   }
 
   async #reviewPresent(groups: readonly GroupNumber[]): Promise<void> {
@@ -76,8 +75,8 @@ export class MovedIdExpiry {
     });
     const outstanding = new Set<Question>();
     for (const { id, generation } of withSteps(this.#options)) {
-      const found = await affirmed(questions, async (partition, routes) => {
-        const answers = await askRemainders(this.#options, partition, { id, generation }, routes);
+      const found = await this.#affirmed(questions, async (other, routes, deadline) => {
+        const answers = await other.remainders({ id, generation }, routes, deadline);
         return answers.map((answer) => answer === 'unsettled');
       });
       for (const question of found) outstanding.add(question);
@@ -88,7 +87,7 @@ export class MovedIdExpiry {
   }
 
   async #reviewFormer(groups: readonly GroupNumber[]): Promise<void> {
-    const { clock, movesOf, partitionOf, routeEpochOf, state } = this.#options;
+    const { partitionOf, routeEpochOf, state } = this.#options;
     const questions: Question[] = [];
     for (const group of groups) {
       const stays = state.ids.movedOf(group);
@@ -100,18 +99,32 @@ export class MovedIdExpiry {
       if (partition === null || state.ids.movedOf(group) !== stays) continue;
       for (const ids of stays) questions.push(this.#question(group, ids, partition));
     }
-    const kept = await affirmed(questions, (partition, routes) =>
-      unlessRefused(() => movesOf(partition).keepsMovedIds(routes, clock.now() + ANSWER_MILLISECONDS), []),
+    const kept = await this.#affirmed(questions, (other, routes, deadline) =>
+      other.keepsMovedIds(routes, deadline),
     );
     const givenUp = questions.filter((question) => !kept.has(question));
     await this.#commit(givenUp, () => ({ stamp: EXPIRED, isHeld: false, isChecked: true }));
   }
 
+  /** The questions whose answer is true, or is missing. */
+  async #affirmed(
+    questions: readonly Question[],
+    ask: (
+      other: OtherPartition,
+      routes: readonly MovedIdsQuestion[],
+      deadline: number,
+    ) => Promise<readonly boolean[]>,
+  ): Promise<ReadonlySet<Question>> {
+    const asked = questions.filter(({ partition }) => partition >= 0);
+    const answers = await askPartitions(this.#options, asked, ask);
+    return new Set(asked.filter((_, at) => answers[at] ?? true));
+  }
+
   #question(group: GroupNumber, ids: MovedIds, partition: number): Question {
     const { state } = this.#options;
     const name = state.nameOf(keyOfGroup(group));
-    const route = { group: name, routeEpoch: ids.routeEpoch, after: state.records.routeEpoch(group) };
-    return { group, ids, partition, route };
+    const about = { group: name, routeEpoch: ids.routeEpoch, after: state.records.routeEpoch(group) };
+    return { group, ids, partition, about };
   }
 
   /** Leaves out the ids that have changed while other partitions were asked. */
@@ -144,21 +157,6 @@ function nextWindow(
     isHeld: false,
     isChecked: isChecked || lastStamp < times.halfBefore,
   };
-}
-
-/** Asks each partition once. Returns the questions whose answer is true, or is missing. */
-async function affirmed(
-  questions: readonly Question[],
-  ask: (partition: number, routes: readonly MovedIdsQuestion[]) => Promise<readonly boolean[]>,
-): Promise<ReadonlySet<Question>> {
-  const partitions = new Set(questions.flatMap(({ partition }) => (partition < 0 ? [] : partition)));
-  const found = [...partitions].map(async (partition) => {
-    const asked = questions.filter((question) => question.partition === partition);
-    const routes = asked.map(({ route }) => route);
-    const answers = await ask(partition, routes);
-    return asked.filter((_, at) => answers[at] ?? true);
-  });
-  return new Set((await Promise.all(found)).flat());
 }
 
 /** See PartitionMoves.keepsMovedIds. A stay with moved ids never sleeps. */

@@ -3,14 +3,15 @@ import type { StaySize, SubscriptionGeneration } from '../../../contracts/move.t
 import type { Actor } from '../../../contracts/subscription.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import type { StayView } from '../../state/stay-view.ts';
+import { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { unlessRefused } from '../term/refusals.ts';
-import { ANSWER_MILLISECONDS } from './ask-remainders.ts';
+import { ANSWER_MILLISECONDS, askPartitions } from './ask-partitions.ts';
 
 /** What a partition needs to reach the later stays of its former groups. */
 export type LaterStaysOptions = Pick<
   LeaderContext,
-  'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state'
+  'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state' | 'term'
 >;
 
 /**
@@ -32,21 +33,22 @@ export class LaterStays {
 
   /** Counts the later messages of each group. Leaves out a partition that can't be asked. */
   async messages(keys: readonly GroupKey[]): Promise<ReadonlyMap<GroupKey, number>> {
-    const asked = new Map<number, GroupKey[]>();
-    for (const key of keys.filter((one) => this.has(one))) {
-      const partition = await unlessRefused(() => this.#partitionOf(key), -1);
-      if (partition >= 0) asked.set(partition, [...(asked.get(partition) ?? []), key]);
-    }
+    const { partitionOf, state } = this.#options;
+    const moved = keys
+      .filter((key) => this.has(key))
+      .map((key) => ({ group: new GroupRef(state, key), about: state.nameOf(key), partition: -1 }));
+    for (const one of moved) one.partition = await unlessRefused(() => partitionOf(one.about), -1);
+    const asked = moved.filter(({ group, partition }) => partition >= 0 && group.key !== null);
+    const answers = await askPartitions(this.#options, asked, (other, names, deadline) =>
+      other.stays(names, deadline),
+    );
     const counts = new Map<GroupKey, number>();
-    const count = async ([partition, some]: readonly [number, readonly GroupKey[]]): Promise<void> => {
-      // A group may have left memory during the look-up of another.
-      const awake = some.filter((key) => this.has(key));
-      if (awake.length === 0) return;
-      for (const [key, stays] of await unlessRefused(() => this.#ask(partition, awake), [])) {
-        for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
-      }
-    };
-    await Promise.all([...asked].map(count));
+    for (const [at, { group }] of asked.entries()) {
+      const { key } = group;
+      if (key === null) continue;
+      for (const { messages } of laterThan(group, answers[at]))
+        counts.set(key, (counts.get(key) ?? 0) + messages);
+    }
     return counts;
   }
 
@@ -60,11 +62,12 @@ export class LaterStays {
     { who, why }: Actor,
     onDiscarded: (messages: number) => void,
   ): Promise<void> {
-    const { clock, movesOf, state } = this.#options;
-    const present = await this.#partitionOf(key);
-    if (present < 0) return;
-    const group = state.nameOf(key);
-    const stays = (await this.#ask(present, [key])).get(key) ?? [];
+    const { clock, movesOf, partitionOf, state, term } = this.#options;
+    const [here, group] = [new GroupRef(state, key), state.nameOf(key)];
+    const present = await partitionOf(group);
+    if (present < 0 || here.key === null) return;
+    const [all] = await movesOf(present).stays([group], clock.now() + ANSWER_MILLISECONDS);
+    const stays = laterThan(here, all);
     if (stays.length === 0) throw new RefusalError('STALE_ROUTE', 'the group is being moved; try again');
     const subscription = { id: id, generation };
     for (const { partition, routeEpoch, messages } of stays) {
@@ -73,29 +76,14 @@ export class LaterStays {
       onDiscarded(
         await movesOf(partition).discardStay(subscription, { group, routeEpoch }, { who, why }, deadline),
       );
+      term.check();
     }
   }
-
-  async #partitionOf(key: GroupKey): Promise<number> {
-    const { partitionOf, state } = this.#options;
-    const partition = this.has(key) ? await partitionOf(state.nameOf(key)) : -1;
-    return this.has(key) ? partition : -1;
-  }
-
-  /** The stays after the one here, by key. None: the group is not in that partition now. */
-  async #ask(
-    partition: number,
-    keys: readonly GroupKey[],
-  ): Promise<ReadonlyMap<GroupKey, readonly StaySize[]>> {
-    const { clock, movesOf, state } = this.#options;
-    const names = keys.map((key) => state.nameOf(key));
-    const epochs = keys.map((key) => state.records.routeEpoch(groupOfKey(key)));
-    const answers = await movesOf(partition).stays(names, clock.now() + ANSWER_MILLISECONDS);
-    const later = (at: number): readonly StaySize[] =>
-      (answers[at] ?? []).filter(({ routeEpoch }) => routeEpoch > (epochs[at] ?? 0));
-    return new Map(keys.map((key, at) => [key, later(at)]));
-  }
 }
+
+/** None: the group is not in the partition that has answered. */
+const laterThan = (here: GroupRef, stays: readonly StaySize[] = []): readonly StaySize[] =>
+  stays.filter(({ routeEpoch }) => routeEpoch > here.routeEpoch);
 
 /** See {@link PartitionMoves.stays}. */
 export function staySizes(here: readonly StayView[], partition: number): readonly StaySize[] {

@@ -32,7 +32,9 @@ export async function discardDamaged(
     if (index < entry && (await damagedCommands.isDamaged(index))) damaged.push(index);
   await requireEarlierMessagesGone(options, damaged, lostPartitions, deadline);
   const lift = (index: number): Promise<void> =>
-    term.commit(encodeLastingWake({ bounds: { ...NO_BOUNDS, index, checkedAt: index }, records: [] }));
+    term.commitForCaller(
+      encodeLastingWake({ bounds: { ...NO_BOUNDS, index, checkedAt: index }, records: [] }),
+    );
   // Retention can drop a command as soon as it is discarded.
   const commands = [...state.sleep.lasting.commands.values()].filter(
     ({ index }) => damaged.includes(index) || (index < entry && state.sleep.lasting.isDiscarded(index)),

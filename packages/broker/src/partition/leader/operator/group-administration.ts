@@ -50,9 +50,7 @@ import {
 } from '../../../contracts/subscription.ts';
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../../contracts/traffic.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { LogReader } from '../../read/log-reader.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { groupAt, groupNumbers, nameKey } from '../../state/former-groups.ts';
 import {
   type GroupKey,
@@ -88,7 +86,11 @@ import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-
 import type { Outboxes } from '../steps/outboxes.ts';
 import { type StatePageOptions, statePage } from '../steps/state-page.ts';
 import { committed } from '../term/committed.ts';
+import { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { forCaller, orElse } from '../term/refusals.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
+import { Walk } from '../term/walk.ts';
 import { type DamageDiscardOptions, discardDamaged } from './damage-discard.ts';
 import { GroupDeletion, type GroupDeletionOptions } from './group-deletion.ts';
 import { explain } from './group-explanation.ts';
@@ -118,7 +120,7 @@ export interface GroupAdministrationOptions
     MovedStatesOptions {
   readonly outboxes: Outboxes;
   readonly source: StatePageOptions['source'] & StepPageOptions['source'];
-  readonly sleeping: SleepingGroups;
+  readonly sleeping: TermSleepers;
   readonly subscriptions: PartitionSubscriptions;
   readonly appender: Pick<Appender, 'changeGroups' | 'timers'> & GroupDeletionOptions['appender'];
 }
@@ -169,7 +171,7 @@ export class GroupAdministration implements PartitionAdministration {
       // What lies before the start counts as done.
       const position = { type, time, subscription, generation, operation, floor, done: floor };
       const command = encodePosition({ ...position, clearsState: change.start.clearsState });
-      await this.#options.term.commit(command);
+      await this.#options.term.commitForCaller(command);
       const after = state.subscriptions.get(subscription);
       return pinned(after?.generation ?? generation, after?.start ?? floor);
     });
@@ -213,7 +215,7 @@ export class GroupAdministration implements PartitionAdministration {
       return this.#parkedPage(subscription, async (dispatcher) => {
         const { rows } = dispatcher.applied;
         const keys = new FirstItems<GroupKey>(PARKED_PAGE_MAX, (a, b) => a - b);
-        await timeSlices(this.#options.clock).each(
+        await new Walk(this.#options).each(
           () => rows.count,
           (row) => {
             if ((rows.flags(row) & FLAG_PARKED) !== 0 && rows.key(row) > from) keys.add(rows.key(row));
@@ -559,10 +561,12 @@ export class GroupAdministration implements PartitionAdministration {
     const dispatcher = this.#dispatcher(subscription);
     const found: ParkedGroupStatus[] = [];
     const parked = [...new Set(await find(dispatcher))];
+    const groups = parked.map((key) => new GroupRef(dispatcher.state, key));
     const later = await this.#later.messages(parked);
-    for (const key of parked) {
-      const status = await this.#parkedStatus(dispatcher, key);
-      if (status !== null) found.push({ ...status, waiting: status.waiting + (later.get(key) ?? 0) });
+    for (const group of groups) {
+      const status = group.key === null ? null : await this.#parkedStatus(dispatcher, group.key);
+      if (status === null || group.key === null) continue;
+      found.push({ ...status, waiting: status.waiting + (later.get(group.key) ?? 0) });
     }
     // A page without a name would end the list, although more groups might follow.
     const isEmptied = found.length < parked.length && found.every(({ group }) => group === '');
@@ -579,8 +583,8 @@ export class GroupAdministration implements PartitionAdministration {
     const last =
       key === UNGROUPED_KEY ? row.settled + 1 : this.#options.state.records.lastSequence(groupOfKey(key));
     // List the group even if its head can't be read now.
-    const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
-    const timer = await headAhead(dispatcher, key, row).catch(() => null);
+    const head = await dispatcher.kept.head(key, row.next).catch(orElse(undefined));
+    const timer = await headAhead(dispatcher, key, row).catch(orElse(null));
     if (!isStillParked(dispatcher, key)) return null;
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
     return {
@@ -649,7 +653,7 @@ export class GroupAdministration implements PartitionAdministration {
     const { acrossTerms, term } = this.#options;
     const message = 'the partition did not answer before the deadline; the request may still take effect';
     const late = (): Error => new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-    return acrossTerms.answers.by(deadline, term.confirm().then(run), late);
+    return acrossTerms.answers.by(deadline, forCaller(term.confirm().then(run)), late);
   }
 }
 

@@ -9,9 +9,7 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { notLeading } from '../term/refusals.ts';
 import { DeletedStanding } from './deleted-standing.ts';
-import { waitUntil } from './wait-until.ts';
 
 /** How long a deletion keeps sends away from its group while it waits for other work. */
 const WAIT_MILLISECONDS_MAX = 2_000;
@@ -95,7 +93,6 @@ export class GroupDeletion {
     };
     const end = clock.now() + WAIT_MILLISECONDS_MAX;
     for (let reads = 0; reads < READS_MAX && clock.now() < deadline; ) {
-      if (term.ended) throw notLeading();
       if (this.#find(stay) !== group) throw moves();
       const dispatchers = this.#dispatchers();
       const isReady = dispatchers !== null && this.#isQuiet(group, dispatchers);
@@ -107,7 +104,7 @@ export class GroupDeletion {
       if (sources !== null) {
         reads++;
         await Promise.all(unknown.map((standing) => standing.read()));
-      } else if (clock.now() < end) await waitUntil(this.#options, PAUSE_MILLISECONDS, () => false);
+      } else if (clock.now() < end) await term.pause(PAUSE_MILLISECONDS);
       else break;
     }
     throw new RefusalError('NOT_READY', 'the group or a subscription of its topic is busy; try again');

@@ -17,6 +17,7 @@ import type { GroupExplanation } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { orElse } from '../term/refusals.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
 import { headAhead, headSequenceOf } from './timer-ahead.ts';
 
@@ -81,10 +82,10 @@ export async function explain(
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */
 async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): Promise<ShownHead> {
   const { applied, log, state } = dispatcher;
-  const timer = await headAhead(dispatcher, key, row).catch(() => undefined);
+  const timer = await headAhead(dispatcher, key, row).catch(orElse(undefined));
   if (timer !== null)
     return { ...NO_HEAD, message: applied.rows.replacements.get(key) ?? timer?.message ?? NO_HEAD.message };
-  const first = await log.head(key, row.next).catch(() => undefined);
+  const first = await log.head(key, row.next).catch(orElse(undefined));
   if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
     return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };
   }

@@ -19,6 +19,8 @@ import type { LaterStays } from '../moves/later-stays.ts';
 import type { MovedStatesOptions } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
+import { GroupRef } from '../term/group-ref.ts';
+import { forCaller, unlessRefused } from '../term/refusals.ts';
 import {
   discarded,
   isResolution,
@@ -131,7 +133,9 @@ export class GroupOperator {
     if (action.type === 'discard-sends')
       return { ...result, settled: await outboxes.discard(dispatcher.applied.id, key) };
     if (action.type === 'discard' || !isResolution(action) || !later.has(key)) return result;
-    return { ...result, waiting: result.waiting + ((await later.messages([key])).get(key) ?? 0) };
+    // The action is applied, so the end of the term must not refuse it.
+    const counts = await unlessRefused(() => forCaller(later.messages([key])), null);
+    return { ...result, waiting: result.waiting + (counts?.get(key) ?? 0) };
   }
 
   #operation(given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>): Operation {
@@ -156,11 +160,12 @@ export class GroupOperator {
     // This throws if the group does not wait as the operator saw it.
     outcomeOf(operation, parked);
     let settled = 0;
+    const count = (messages: number): void => {
+      settled += messages;
+    };
     try {
-      await this.#options.later.discard(dispatcher.applied, key, action, (messages) => {
-        settled += messages;
-      });
-      const here = await this.#whenSeen(operation, (before) => this.#decide(operation, before));
+      await forCaller(this.#options.later.discard(dispatcher.applied, key, action, count));
+      const here = await forCaller(this.#whenSeen(operation, (before) => this.#decide(operation, before)));
       return { ...here, settled: settled + here.settled };
     } catch (error) {
       if (settled === 0 || !(error instanceof RefusalError)) throw error;
@@ -225,10 +230,10 @@ export class GroupOperator {
     checkReplacements(operation, this.#options.limits.replacementBytesMax);
     if (isDone(operation, before)) return { settled: 0, waiting: waiting(dispatcher, key, before) };
     const outcome = outcomeOf(operation, before);
-    const routeEpoch = dispatcher.state.routeEpochOf(key);
+    const group = new GroupRef(dispatcher.state, key);
     await this.#propose(operation, before, outcome);
     // The group's end was in the log before this action, which then had no effect.
-    if (dispatcher.state.routeEpochOf(key) !== routeEpoch) {
+    if (group.key === null) {
       const message = 'the group was not used for long and has ended; its next message begins it anew';
       throw new RefusalError('UNKNOWN_GROUP', message);
     }

@@ -14,6 +14,7 @@ import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { forCaller } from '../term/refusals.ts';
 import type { GroupOperator } from './group-operator.ts';
 import { keyOf, standingOf, stateOf } from './group-standing.ts';
 import { eachParked } from './parked-groups.ts';
@@ -74,11 +75,10 @@ export async function repairGroups(
   const { clock } = dispatcher;
   const end = clock.now() + CALL_MILLISECONDS;
   const results: GroupResult[] = [];
-  while (results.length < groups.length && clock.now() < end) {
+  while (results.length < groups.length && clock.now() < end && !dispatcher.ended) {
     const some = groups.slice(results.length, results.length + SIZES.repairedGroups);
-    results.push(
-      ...(await Promise.all(some.map((one) => repairGroup(operator, dispatcher, one, resolution)))),
-    );
+    const repairs = some.map((one) => repairGroup(operator, dispatcher, one, resolution));
+    results.push(...(await Promise.all(repairs)));
   }
   return groups.map((_, at) => results[at] ?? PENDING);
 }
@@ -99,9 +99,9 @@ async function repairGroup(
   const isUntouched =
     (rows.flagsOf(key) & FLAG_PARKED) !== 0 && rows.details.get(key)?.time === planned.parkedAt;
   try {
-    if (!isUntouched) return await resultOf(dispatcher, key, planned);
+    if (!isUntouched) return await forCaller(resultOf(dispatcher, key, planned));
     if (resolution !== null)
-      await operator.act(dispatcher, key, { ...forGroup(resolution, group), headSequence });
+      await forCaller(operator.act(dispatcher, key, { ...forGroup(resolution, group), headSequence }));
     return PENDING;
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;

@@ -1,9 +1,9 @@
 import { causeOf } from '../../../contracts/causes.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { Walk } from '../term/walk.ts';
 import { waiting } from './group-outcome.ts';
 
 export interface Parking {
@@ -14,7 +14,7 @@ export interface Parking {
 }
 
 /** A subscription's replicated progress in a partition. It needs no definition. */
-export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state'>;
+export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state' | 'term'>;
 
 /** By the detail of a row, which is replaced when it changes. */
 const parkings = new WeakMap<object, Parking>();
@@ -24,10 +24,10 @@ export async function eachParked(
   subscription: AppliedSubscription,
   take: (parking: Parking, row: Row, waiting: number) => void,
 ): Promise<void> {
-  const { applied, clock, state } = subscription;
+  const { applied, state } = subscription;
   const { rows } = applied;
   if (rows.details.size === 0) return;
-  const slices = timeSlices(clock);
+  const slices = new Walk(subscription);
   let seen = 0;
   for (const [key] of rows.details.entries()) {
     if (seen++ % SIZES.walkParkedGroups === 0 && slices.over) await slices.next();

@@ -1,9 +1,9 @@
 /** What a reset would do, counted without changing anything. */
 import type { PositionPreview } from '../../../contracts/subscription.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import { EVERY_GROUP } from '../../state/group-key.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { Walk } from '../term/walk.ts';
 
 /**
  * Counts the unsettled messages before `to`. The number of settled messages after it follows from
@@ -13,11 +13,11 @@ export async function positionPreview(
   dispatcher: SubscriptionDispatcher,
   to: number,
 ): Promise<PositionPreview> {
-  const { state, clock, log } = dispatcher;
+  const { state, log } = dispatcher;
   const { rows } = dispatcher.progress;
   const { floor } = dispatcher.window;
   let [from, ahead] = [floor, floor];
-  await timeSlices(clock).each(
+  await new Walk(dispatcher).each(
     () => rows.count,
     (row) => {
       if ((rows.flags(row) & FLAG_BEHIND) !== 0) from = Math.min(from, rows.next(row));

@@ -2,7 +2,7 @@ import { decodeStoredState, encodeStoredState, RefusalError } from '@seriatim/pr
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-partitions.ts';
 import { committedState, type MovedStatesOptions } from '../steps/moved-states.ts';
 
 /**

@@ -3,12 +3,13 @@
 import { GROUP_STATE_PAUSED, GROUP_STATE_READY } from '@seriatim/protocol';
 import type { PartitionLagStatus } from '../../../contracts/subscription.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { Sleepers } from '../../sleep/sleeping-groups.ts';
 import { EVERY_GROUP, type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { nameIn } from '../../state/sleep-record.ts';
 import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { orElse } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import { knownRow, stateOf } from './group-standing.ts';
 
 /** Records after the scan position that are read to find the groups with the largest lag. */
@@ -52,7 +53,7 @@ async function countGroups(dispatcher: SubscriptionDispatcher): Promise<GroupCou
   const { rows } = dispatcher.progress;
   const { records, lowWatermark } = dispatcher.state;
   const counts: GroupCounts = { groupsBehind: 0, groupsParked: 0, firstBehind: null };
-  await timeSlices(dispatcher.clock).each(
+  await new Walk(dispatcher).each(
     () => rows.count,
     (row) => {
       if ((rows.flags(row) & FLAG_PARKED) !== 0) counts.groupsParked++;
@@ -83,7 +84,7 @@ async function oldestTimestamp(
     return run.offset + run.count > settledTo ? run.timestamp : undefined;
   });
   const behind =
-    firstBehind === null ? null : await log.head(firstBehind.key, firstBehind.next).catch(() => null);
+    firstBehind === null ? null : await log.head(firstBehind.key, firstBehind.next).catch(orElse(null));
   if (open === null || behind === null) return open ?? behind?.timestamp ?? null;
   return Math.min(open, behind.timestamp);
 }
@@ -121,7 +122,7 @@ async function topOf(
   unseen: Unseen,
 ): Promise<PartitionLagStatus['top']> {
   const { rows } = dispatcher.progress;
-  const slices = timeSlices(dispatcher.clock);
+  const slices = new Walk(dispatcher);
   const { asleep, settled } = unseen;
   for (const [key, group] of dispatcher.groups.active)
     if (key !== UNGROUPED_KEY && group.settled >= 0) settled.set(key, group.settled);

@@ -1,8 +1,11 @@
 import { addCause, largestCauses } from '../../../contracts/causes.ts';
 import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../../contracts/repair.ts';
+import type { Scope } from '../../../runtime/tasks/scope.ts';
+import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
 import { backlogOf } from '../dispatch/backlog.ts';
 import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { orElse } from '../term/refusals.ts';
 import { type AppliedSubscription, eachParked } from './parked-groups.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 
@@ -25,7 +28,11 @@ export class SubscriptionMeter {
   readonly #last = new WeakMap<SubscriptionDispatcher, Reading & { readonly stored: number }>();
   readonly #ages = new WeakMap<SubscriptionDispatcher, Reading & { readonly age: number }>();
   /** Subscriptions whose oldest message is looked for, one after the other. */
-  readonly #due = new Set<SubscriptionDispatcher>();
+  readonly #due: TaskQueue<SubscriptionDispatcher>;
+
+  constructor(term: Scope) {
+    this.#due = new TaskQueue(term, 1, (dispatcher) => this.#measureAge(dispatcher));
+  }
 
   async figures(dispatcher: SubscriptionDispatcher): Promise<SubscriptionFigures> {
     const parked = await parkedFigures(dispatcher);
@@ -58,22 +65,16 @@ export class SubscriptionMeter {
     const elapsed = now.at - (known?.at ?? Number.NEGATIVE_INFINITY);
     // Nothing was settled, so the oldest message is still the same.
     if (known?.done === now.done && known.age > 0) return Math.round(known.age + elapsed);
-    if (elapsed > AGE_MILLISECONDS) {
-      const isIdle = this.#due.size === 0;
-      this.#due.add(dispatcher);
-      if (isIdle) void this.#measureAges();
-    }
+    if (elapsed > AGE_MILLISECONDS && !this.#due.has(dispatcher)) this.#due.add(dispatcher);
+    this.#due.start();
     return elapsed < RATE_MILLISECONDS_MAX ? (known?.age ?? 0) : 0;
   }
 
-  async #measureAges(): Promise<void> {
-    for (const dispatcher of this.#due) {
-      const { done } = dispatcher.progress;
-      // The records may be unreadable now. The next measurement tries again.
-      const lag = dispatcher.ended ? null : await subscriptionLag(dispatcher, 0).catch(() => null);
-      this.#ages.set(dispatcher, { at: dispatcher.clock.now(), done, age: lag?.oldestUnsettledMs ?? 0 });
-      this.#due.delete(dispatcher);
-    }
+  async #measureAge(dispatcher: SubscriptionDispatcher): Promise<void> {
+    const { done } = dispatcher.progress;
+    // The records may be unreadable now. The next measurement tries again.
+    const lag = dispatcher.ended ? null : await subscriptionLag(dispatcher, 0).catch(orElse(null));
+    this.#ages.set(dispatcher, { at: dispatcher.clock.now(), done, age: lag?.oldestUnsettledMs ?? 0 });
   }
 }
 

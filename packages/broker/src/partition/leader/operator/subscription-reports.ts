@@ -15,10 +15,11 @@ export interface SubscriptionReportsOptions extends Pick<LeaderContext, 'clock' 
 /** Collects what the leader's parts know of each subscription, for metrics and the overview. */
 export class SubscriptionReports {
   readonly #options: SubscriptionReportsOptions;
-  readonly #meter = new SubscriptionMeter();
+  readonly #meter: SubscriptionMeter;
 
   constructor(options: SubscriptionReportsOptions) {
     this.#options = options;
+    this.#meter = new SubscriptionMeter(options.term);
   }
 
   /** See PartitionDispatch.standings. */
@@ -39,10 +40,11 @@ export class SubscriptionReports {
       const { id } = applied;
       // A subscription has no dispatcher while this node lacks its definition.
       const dispatcher = subscriptions.dispatchers.get(id);
-      const measured = await (dispatcher === undefined
-        ? appliedFigures({ applied, clock, state })
-        : this.#meter.figures(dispatcher));
-      if (term.ended) return [];
+      const measured = await term.wait(
+        dispatcher === undefined
+          ? appliedFigures({ applied, clock, state, term })
+          : this.#meter.figures(dispatcher),
+      );
       figures.push({
         ...measured,
         groupsBlocked: outboxes.stuckGroups(id).length,

@@ -11,12 +11,14 @@ import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { StuckSend } from '../../../contracts/steps.ts';
 import type { WaitingFilter, WaitingGroupStatus } from '../../../contracts/subscription.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, FLAG_PAUSED, FLAG_POSTPONED, FLAGS_WAITING } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LaterStays } from '../moves/later-stays.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
+import { GroupRef } from '../term/group-ref.ts';
+import { orElse } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import { untilOf } from './group-explanation.ts';
 import { waiting } from './group-outcome.ts';
 import { standingOf } from './group-standing.ts';
@@ -28,10 +30,21 @@ export interface WaitingListOptions {
 }
 
 interface Found {
-  readonly key: GroupKey;
+  readonly ref: GroupRef;
   readonly group: string;
   readonly kind: number;
 }
+
+/** The figures of a group that has continued, and has left memory. */
+const GONE = {
+  headSequence: 0,
+  waiting: 0,
+  failures: 0,
+  reason: '',
+  sinceMs: 0,
+  untilMs: 0,
+  stuckSend: null,
+};
 
 /** See PartitionAdministration.waiting. */
 export async function waitingList(
@@ -42,18 +55,21 @@ export async function waitingList(
 ): Promise<WaitingGroupStatus[]> {
   const { id } = dispatcher.applied;
   const found = await firstGroups(dispatcher, new Set(outboxes.stuckGroups(id)), filter, limit);
-  const moved = await later.messages(found.map(({ key }) => key));
+  const moved = await later.messages(found.flatMap(({ ref }) => ref.key ?? []));
   const list: WaitingGroupStatus[] = [];
   // A group that continues meanwhile stays in the list, because a short page would be the last.
   for (const one of found) {
-    const status = await statusOf(dispatcher, one, outboxes.stuckSendOf(id, one.key));
-    list.push({ ...status, waiting: status.waiting + (moved.get(one.key) ?? 0) });
+    const { group, kind, ref } = one;
+    const status =
+      ref.key === null ? null : await statusOf(dispatcher, ref.key, one, outboxes.stuckSendOf(id, ref.key));
+    if (status === null || ref.key === null) list.push({ group, kind, ...GONE });
+    else list.push({ ...status, waiting: status.waiting + (moved.get(ref.key) ?? 0) });
   }
   return list;
 }
 
 async function firstGroups(
-  { applied: { rows }, clock, groups, state }: SubscriptionDispatcher,
+  { applied: { rows }, clock, groups, state, term }: SubscriptionDispatcher,
   blocked: ReadonlySet<GroupKey>,
   filter: WaitingFilter,
   limit: number,
@@ -69,10 +85,10 @@ async function firstGroups(
     // After a reset these rows are old, and the group may have left memory.
     if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) return;
     const group = state.nameOf(key);
-    if (selects(byName, group, () => '')) first.add({ key, group, kind });
+    if (selects(byName, group, () => '')) first.add({ ref: new GroupRef(state, key), group, kind });
   };
   for (const key of blocked) take(key);
-  await timeSlices(clock).each(
+  await new Walk({ clock, term }).each(
     () => rows.count,
     (row) => {
       if ((rows.flags(row) & FLAGS_WAITING) !== 0 && !blocked.has(rows.key(row))) take(rows.key(row));
@@ -93,12 +109,13 @@ function kindsOf(flags: number, isBlocked: boolean): number[] {
 
 async function statusOf(
   dispatcher: SubscriptionDispatcher,
-  { key, group, kind }: Found,
+  key: GroupKey,
+  { group, kind }: Found,
   stuck: StuckSend | undefined,
 ): Promise<WaitingGroupStatus> {
   const { applied, clock, groups } = dispatcher;
   // List the group even if its head can't be read now.
-  const row = await standingOf(dispatcher, key).catch(() => null);
+  const row = await standingOf(dispatcher, key).catch(orElse(null));
   const isHeadKnown = row !== null && timerAhead(dispatcher, key, row) !== undefined;
   const blockedAt = stuck === undefined ? 0 : Math.round(clock.wallTime() - stuck.milliseconds);
   const detail = kind === WAIT_KIND_BLOCKED ? { reason: '', time: blockedAt } : applied.rows.details.get(key);

@@ -1,9 +1,6 @@
-import type { GroupRoute } from '../../../contracts/move.ts';
-import { SIZES } from '../../../runtime/sizes.ts';
 import type { Stay } from '../../state/group-records.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { askPartitions, type StayAsk } from '../moves/ask-partitions.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { unlessRefused } from '../term/refusals.ts';
 
 /** A partition gets the next question about a subscription this long after its answer. */
 const PAUSE_MILLISECONDS = 200;
@@ -30,37 +27,29 @@ export class EarlierBlockages {
     callers: readonly Caller[],
     onBlocked: (caller: Caller, blockage: string) => void,
   ): void {
-    const questions = new Map<string, { readonly caller: Caller; readonly stay: Stay }[]>();
+    const { term } = this.#options;
+    const pairs = new Map<
+      string,
+      { readonly subscription: number; readonly asked: (StayAsk & { readonly caller: Caller })[] }
+    >();
     for (const caller of callers) {
-      for (const stay of caller.earlier) {
-        const pair = `${caller.subscription}/${stay.partition}`;
+      const { earlier, group, subscription } = caller;
+      for (const { partition, routeEpoch } of earlier) {
+        const pair = `${subscription}/${partition}`;
         if (this.#busy.has(pair)) continue;
-        const asked = questions.get(pair) ?? [];
-        questions.set(pair, asked);
-        asked.push({ caller, stay });
+        if (!pairs.has(pair)) pairs.set(pair, { subscription, asked: [] });
+        pairs.get(pair)?.asked.push({ caller, partition, about: { group, routeEpoch } });
       }
     }
-    for (const [pair, asked] of questions) void this.#askPartition(pair, asked, onBlocked);
-  }
-
-  async #askPartition<Caller extends MovedCaller>(
-    pair: string,
-    asked: { readonly caller: Caller; readonly stay: Stay }[],
-    onBlocked: (caller: Caller, blockage: string) => void,
-  ): Promise<void> {
-    const { clock, movesOf, term } = this.#options;
-    this.#busy.add(pair);
-    for (let first = asked[0]; first !== undefined && !term.ended; first = asked[0]) {
-      const { caller, stay } = first;
-      const some = asked.splice(0, SIZES.blockageStays);
-      const routes = some.map(
-        (one): GroupRoute => ({ group: one.caller.group, routeEpoch: one.stay.routeEpoch }),
-      );
-      const ask = () =>
-        movesOf(stay.partition).blockages(caller.subscription, routes, clock.now() + ANSWER_MILLISECONDS);
-      const blockages = await unlessRefused(ask, []);
-      for (const [at, one] of some.entries()) if (blockages[at]) onBlocked(one.caller, blockages[at]);
+    for (const [pair, { subscription, asked }] of pairs) {
+      this.#busy.add(pair);
+      term.spawn(async () => {
+        const blockages = await askPartitions(this.#options, asked, (other, routes, deadline) =>
+          other.blockages(subscription, routes, deadline),
+        );
+        for (const [at, { caller }] of asked.entries()) if (blockages[at]) onBlocked(caller, blockages[at]);
+        term.after(PAUSE_MILLISECONDS, () => this.#busy.delete(pair));
+      });
     }
-    term.after(PAUSE_MILLISECONDS, () => this.#busy.delete(pair));
   }
 }

@@ -1,17 +1,17 @@
 /** Checks a receipt against the partition's records. It wakes no group. */
 import type { MessagePlace } from '../../../contracts/replies.ts';
 import { type LogReader, ONE_ENTRY } from '../../read/log-reader.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { groupAt } from '../../state/former-groups.ts';
 import { EVERY_GROUP, type GroupKey, keyOfGroup, NO_KEY } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { StoredReply } from '../../state/replies/reply-command.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
 
 export interface MessageFinderOptions {
   readonly state: PartitionState;
   readonly log: LogReader;
-  readonly sleeping: Pick<SleepingGroups, 'staysFor'>;
+  readonly sleeping: Pick<TermSleepers, 'staysFor'>;
 }
 
 /** The stay that has a message. */

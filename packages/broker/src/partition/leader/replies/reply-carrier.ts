@@ -24,7 +24,7 @@ export async function carryReplies(options: ReplyCarrierOptions, end: number): P
   };
   let read: { readonly index: number; readonly entry: Uint8Array | null } = { index: 0, entry: null };
   // Rows can expire at each `await`.
-  for (let row = rows.first; row < last && !term.ended; row = Math.max(row + 1, rows.first)) {
+  for (let row = rows.first; row < last; row = Math.max(row + 1, rows.first)) {
     const index = rows.index(row);
     if (index === 0 || index >= end) continue;
     if (!diskHasReserve()) return;

@@ -1,9 +1,11 @@
 import { idWindowOf } from '@seriatim/protocol';
 import { isFuture, timeAgo, timerStart } from '../../../contracts/node-time.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import { encodeReplyExpiry } from '../../state/replies/reply-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, succeeds } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import { IdOffsets } from './id-offsets.ts';
 
 /** A window has up to this many stamps. So a reply stays longer by that part of it. */
@@ -39,11 +41,13 @@ interface Slice {
 
 /** Removes the replies whose window is over, and the oldest ones beyond the limits. */
 export class ReplyExpirer {
+  /** Run it regularly. A later round repeats what fails. */
+  readonly round: Round;
   readonly #options: ReplyExpirerOptions;
-  #isRunning = false;
 
   constructor(options: ReplyExpirerOptions) {
     this.#options = options;
+    this.round = new Round(options.term, () => this.#run());
   }
 
   /** Call it when the term is confirmed. */
@@ -51,18 +55,15 @@ export class ReplyExpirer {
     const { term } = this.#options;
     term.listen({
       stepped: () => {
-        if (!this.#isRunning && this.#isFull()) term.soon(() => void this.round());
+        if (!this.round.isRunning && this.#isFull()) term.soon(() => void this.round.runIfIdle());
       },
     });
   }
 
-  /** Call it regularly. A later round repeats what fails. */
-  async round(): Promise<void> {
+  async #run(): Promise<void> {
     const { state } = this.#options;
-    if (this.#isRunning || state.replies.count === 0) return;
-    this.#isRunning = true;
+    if (state.replies.count === 0) return;
     await (this.#isFull() ? this.#makeRoom() : this.#expire()).catch(asRefusal);
-    this.#isRunning = false;
   }
 
   async #expire(): Promise<void> {
@@ -106,10 +107,10 @@ export class ReplyExpirer {
 
   /** Says if `wanted` can leave below `end`. Other work runs between its slices. */
   async #wouldFree(end: number, spares: Spares, wanted: Amount): Promise<boolean> {
-    const { state, term } = this.#options;
+    const { state } = this.#options;
     let slice = this.#slice(state.replies.rows.first, end, spares, wanted);
     while (slice.end < end && isAny(slice.left)) {
-      await new Promise<void>((resolve) => term.soon(resolve));
+      await new Walk(this.#options, 'records').next();
       slice = this.#slice(slice.end, end, spares, slice.left);
     }
     return !isAny(slice.left);

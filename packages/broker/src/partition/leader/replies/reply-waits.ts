@@ -8,6 +8,8 @@ import {
 } from '../../../contracts/replies.ts';
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
+import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
 import { NO_KEY } from '../../state/group-key.ts';
 import { replyIn, type StoredReply } from '../../state/replies/reply-command.ts';
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
@@ -59,8 +61,6 @@ interface Waiter {
   readonly asking: Asking;
   /** Undefined: the receipt is not checked yet. Null: it is wrong. */
   stay: FoundStay | null | undefined;
-  /** True from the moment when it is queued for a read until that read has ended. */
-  isReading: boolean;
 }
 
 /** A question that has waiters. */
@@ -79,14 +79,15 @@ export class ReplyWaits {
   readonly #earlier: EarlierBlockages;
   readonly #askings = new Set<Asking>();
   readonly #byOffset = new Map<number, Set<Waiter>>();
-  readonly #toRead = new Set<Waiter>();
+  readonly #reads: TaskQueue<Waiter>;
+  readonly #reviews: Round;
   #count = 0;
-  #reads = 0;
-  #isReviewing = false;
 
   constructor(options: ReplyWaitsOptions) {
     this.#options = options;
     this.#earlier = new EarlierBlockages(options);
+    this.#reads = new TaskQueue(options.term, SIZES.replyReads, (waiter) => this.#readOrRefuse(waiter));
+    this.#reviews = new Round(options.term, () => this.#reviewWhileWaiting());
     options.term.onEnd(() => {
       for (const asking of this.#askings) {
         this.#cancel(asking);
@@ -112,7 +113,7 @@ export class ReplyWaits {
     const { config, term } = this.#options;
     const asking: Asking = { sink, waiters: new Set(), cancelTimer: () => {} };
     for (const [place, message] of messages.entries()) {
-      const waiter: Waiter = { subscription, message, place, asking, stay: undefined, isReading: false };
+      const waiter: Waiter = { subscription, message, place, asking, stay: undefined };
       asking.waiters.add(waiter);
       this.#byOffset.set(message.offset, (this.#byOffset.get(message.offset) ?? new Set()).add(waiter));
       this.#count++;
@@ -122,7 +123,7 @@ export class ReplyWaits {
     if (asking.waiters.size === 0) return asking.cancelTimer;
     this.#askings.add(asking);
     asking.cancelTimer = term.after(milliseconds, () => this.#timeOut(asking));
-    this.#planReview();
+    this.#reviews.request();
     return () => this.#cancel(asking);
   }
 
@@ -143,23 +144,15 @@ export class ReplyWaits {
   }
 
   #queueRead(waiter: Waiter): void {
-    if (waiter.isReading) return;
-    waiter.isReading = true;
-    this.#toRead.add(waiter);
-    if (this.#reads < SIZES.replyReads) void this.#readQueued();
+    if (!this.#reads.has(waiter)) this.#reads.add(waiter);
+    this.#reads.start();
   }
 
-  async #readQueued(): Promise<void> {
-    this.#reads++;
-    for (const waiter of this.#toRead) {
-      this.#toRead.delete(waiter);
-      const failure = await this.#read(waiter).catch(asRefusal);
-      waiter.isReading = false;
-      // After any other failure, the next review queues the waiter again.
-      if (failure && !ERRORS[failure.code].retryable)
-        this.#answer(waiter, unreplied(failure.code, failure.message));
-    }
-    this.#reads--;
+  async #readOrRefuse(waiter: Waiter): Promise<void> {
+    const failure = await this.#read(waiter).catch(asRefusal);
+    // After any other failure, the next review queues the waiter again.
+    if (failure && !ERRORS[failure.code].retryable)
+      this.#answer(waiter, unreplied(failure.code, failure.message));
   }
 
   /** Reads the reply if there is one, and otherwise the message. */
@@ -182,15 +175,12 @@ export class ReplyWaits {
     if (find() !== undefined) this.#answerWith(waiter, replyIn(entry, row.start), hasEnded);
   }
 
-  #planReview(): void {
-    if (this.#isReviewing || this.#count === 0) return;
-    this.#isReviewing = true;
-    const milliseconds = Math.max(REVIEW_MILLISECONDS_MIN, Math.ceil(this.#count / CALLERS_PER_MILLISECOND));
-    this.#options.term.after(milliseconds, async () => {
+  async #reviewWhileWaiting(): Promise<void> {
+    while (this.#count > 0) {
+      const milliseconds = Math.ceil(this.#count / CALLERS_PER_MILLISECOND);
+      await this.#options.term.pause(Math.max(REVIEW_MILLISECONDS_MIN, milliseconds));
       await this.#review();
-      this.#isReviewing = false;
-      this.#planReview();
-    });
+    }
   }
 
   async #review(): Promise<void> {
@@ -208,7 +198,7 @@ export class ReplyWaits {
     }
     this.#earlier.ask(moved, ({ waiter }, blockage) => {
       // Only a waiter with a reply has a read after its receipt was checked.
-      if (!waiter.isReading) this.#answer(waiter, blocked(blockage));
+      if (!this.#reads.has(waiter)) this.#answer(waiter, blocked(blockage));
     });
     // A newer leader may have the message, or its reply.
     if (decided.length === 0 || !(await succeeds(term.confirm()))) return;
@@ -243,7 +233,8 @@ export class ReplyWaits {
       const { subscription, stay } = waiter;
       const dispatcher = subscriptions.dispatcher(subscription);
       if (verdict !== null) this.#answer(waiter, term.leadsForSure() ? verdict : NOT_CHECKED);
-      else if (!stay || waiter.isReading || dispatcher === undefined) this.#answer(waiter, NOT_CHECKED);
+      else if (!stay || this.#reads.has(waiter) || dispatcher === undefined)
+        this.#answer(waiter, NOT_CHECKED);
       else this.#answer(waiter, overdue(dispatcher, stay.key, outboxes.isStuck(subscription, stay.key)));
     }
   }
@@ -263,7 +254,7 @@ export class ReplyWaits {
     const others = this.#byOffset.get(message.offset);
     others?.delete(waiter);
     if (others?.size === 0) this.#byOffset.delete(message.offset);
-    this.#toRead.delete(waiter);
+    this.#reads.delete(waiter);
     this.#count--;
     if (asking.waiters.size > 0) return true;
     asking.cancelTimer();

@@ -1,4 +1,3 @@
-import { RefusalError } from '@seriatim/protocol';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { RecordSource } from '../../read/record-source.ts';
 import type { RecordRun } from '../../read/run-cursor.ts';
@@ -6,6 +5,7 @@ import { EVERY_GROUP } from '../../state/group-key.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal } from '../term/refusals.ts';
 
 /** A search begins no further segment after this time, or with this many runs. */
 const SEARCH_MILLISECONDS = 5_000;
@@ -13,7 +13,7 @@ const RUNS_MAX = 262_144;
 
 type Run = Pick<RecordRun, 'count' | 'key' | 'offset' | 'routeEpoch' | 'sequence'>;
 
-export interface DeletedRunsOptions extends Pick<LeaderContext, 'clock' | 'term'> {
+export interface DeletedRunsOptions extends Pick<LeaderContext, 'clock'> {
   readonly log: LogReader;
   readonly source: Pick<RecordSource, 'segments'>;
 }
@@ -38,22 +38,22 @@ export class DeletedRuns {
    * that can't be read hold up no retention, and count as lost.
    */
   static async find(options: DeletedRunsOptions, from: number, to: number): Promise<DeletedRuns> {
-    const { clock, log, source, term } = options;
+    const { clock, log, source } = options;
     const deadline = clock.now() + SEARCH_MILLISECONDS;
     const runs: Run[] = [];
     const take = ({ count, key, offset, routeEpoch, sequence }: RecordRun): undefined => {
       if (log.state.deleted.covers({ key, offset })) runs.push({ count, key, offset, routeEpoch, sequence });
     };
     const isDeleted = (run: RecordRun): boolean => log.state.deleted.covers(run);
-    const endsDeleted = await log.findRun(EVERY_GROUP, to - 1, to, isDeleted).catch(ignoreRefusal);
+    const endsDeleted = await log.findRun(EVERY_GROUP, to - 1, to, isDeleted).catch(asRefusal);
     let next = Math.max(endsDeleted === true ? 0 : from, log.state.lowWatermark);
     // A limit of size removes only whole segments, so the search stops only between two.
     const ends = source.segments().map(({ nextOffset }) => nextOffset);
     for (const end of [...ends.filter((offset) => offset < to), to]) {
       if (end <= next) continue;
-      await log.findRun(EVERY_GROUP, next, end, take).catch(ignoreRefusal);
+      await log.findRun(EVERY_GROUP, next, end, take).catch(asRefusal);
       next = end;
-      if (term.ended || clock.now() >= deadline || runs.length >= RUNS_MAX) return new DeletedRuns(runs, end);
+      if (clock.now() >= deadline || runs.length >= RUNS_MAX) return new DeletedRuns(runs, end);
     }
     return new DeletedRuns(runs, to);
   }
@@ -93,9 +93,4 @@ export class DeletedRuns {
       if (group?.empty === true) group.settled = settled;
     }
   }
-}
-
-function ignoreRefusal(error: unknown): null {
-  if (error instanceof RefusalError) return null;
-  throw error;
 }

@@ -2,6 +2,7 @@ import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
 import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 import { encodeRemoveBefore } from '../../state/command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
@@ -60,12 +61,13 @@ export class RetentionCheck {
   readonly #waiting = new WeakMap<SubscriptionDispatcher, WaitingGroups>();
   readonly #kept = new Map<number, KeptMessages>();
   readonly #older: OlderRecords;
-  #phase: 'idle' | 'asking' | 'proposed' = 'idle';
+  readonly #round: Round;
   /** Monotonic milliseconds since which each check has found the disk full. */
   #fullSince = Number.POSITIVE_INFINITY;
 
   constructor(options: RetentionCheckOptions) {
     this.#options = options;
+    this.#round = new Round(options.term, () => this.#check());
     this.#older = new OlderRecords(options.source);
   }
 
@@ -75,20 +77,21 @@ export class RetentionCheck {
   }
 
   /** Proposes to remove what retention no longer keeps. If Raft refuses, a later run does. */
-  async run(): Promise<void> {
-    const { catchUp, clock, majorityHasRoom, settings, state, subscriptions, term } = this.#options;
+  run(): Promise<void> {
+    const { clock, majorityHasRoom } = this.#options;
     const isFull = !majorityHasRoom();
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
-    if (this.#phase !== 'idle') return;
+    return this.#round.runIfIdle();
+  }
+
+  async #check(): Promise<void> {
+    const { catchUp, clock, settings, state, subscriptions } = this.#options;
+    const isFull = Number.isFinite(this.#fullSince);
     const { retentionMs } = settings();
     const keptSince = this.#ageTime() - retentionMs;
     // A full disk needs whole segments, and can't wait for a read.
-    if (!isFull && this.#older.needsSearch(keptSince, retentionMs)) {
-      this.#phase = 'asking';
+    if (!isFull && this.#older.needsSearch(keptSince, retentionMs))
       await succeeds(this.#older.search(keptSince));
-      this.#phase = 'idle';
-      if (term.ended) return;
-    }
     subscriptions.dropDeleted();
     // Retention and the end of groups go by the stored floor.
     for (const { progress } of this.#staying()) progress.reviewFloor();
@@ -97,7 +100,6 @@ export class RetentionCheck {
       this.#kept.clear();
       return;
     }
-    this.#phase = 'asking';
     const waiting = await this.#refresh();
     const isDue = this.#isDue(waiting.values());
     // A full disk can't wait for the search.
@@ -105,10 +107,8 @@ export class RetentionCheck {
     const deleted = searches ? await this.#findDeleted(waiting.values()) : null;
     // A node that may have missed a pause or a longer retention removes nothing by age.
     const isCurrent = isDue && (await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS)));
-    this.#phase = 'idle';
-    if (term.ended) return;
     this.#noteKept(waiting);
-    if (isDue) this.#apply(isCurrent, deleted);
+    if (isDue) await this.#apply(isCurrent, deleted);
   }
 
   /** See Partition.previewRetention. */
@@ -172,7 +172,7 @@ export class RetentionCheck {
   }
 
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
-  #apply(isCurrent: boolean, deleted: DeletedRuns | null): void {
+  async #apply(isCurrent: boolean, deleted: DeletedRuns | null): Promise<void> {
     const { carrier, clock, clockTrusted, administration, settings, term, source } = this.#options;
     const timestamp = clock.wallTime();
     const limits = settings();
@@ -181,15 +181,14 @@ export class RetentionCheck {
     const wallTime = isCurrent && clockTrusted() ? this.#ageTime() : null;
     const due = this.#cut(limits, wallTime, waiting, { end: deleted?.end });
     const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
-    if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
+    if (cut.firstIndex < due.firstIndex) carrier.carry(source.segments(), due.firstIndex);
     if (administration.goesBack || !this.#removes(cut)) return;
     const deletedAtEnd = deleted?.countBefore(cut.lowWatermark) ?? 0;
-    const result = term.propose(encodeRemoveBefore({ timestamp, ...cut, deletedAtEnd }), (fate) => {
-      this.#phase = 'idle';
-      if (deleted === null || fate.type !== 'applied' || term.ended) return;
-      for (const dispatcher of this.#staying()) deleted.settleIn(dispatcher);
-    });
-    if (result.type === 'accepted') this.#phase = 'proposed';
+    const command = encodeRemoveBefore({ timestamp, ...cut, deletedAtEnd });
+    const removed = (): void => {
+      if (deleted !== null) for (const dispatcher of this.#staying()) deleted.settleIn(dispatcher);
+    };
+    await succeeds(term.commit(command, removed));
   }
 
   #cut(

@@ -1,3 +1,4 @@
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { SegmentView } from '../../read/record-source.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { RecordBounds } from '../../state/record-bounds.ts';
@@ -33,10 +34,13 @@ export interface StateCarrierOptions extends Pick<LeaderContext, 'diskHasReserve
  */
 export class StateCarrier {
   readonly #options: StateCarrierOptions;
-  #isCarrying = false;
+  readonly #round: Round;
+  /** The round copies what lies before this index. */
+  #end = 0;
 
   constructor(options: StateCarrierOptions) {
     this.#options = options;
+    this.#round = new Round(options.term, () => this.#carryBefore(this.#end));
   }
 
   /** Lowers retention's first index to the start of the oldest segment that steps need. */
@@ -54,25 +58,27 @@ export class StateCarrier {
   }
 
   /** Copies states and sends from before `wanted`, if that frees enough. A later call retries. */
-  async carry(segments: readonly SegmentView[], wanted: number): Promise<void> {
-    if (this.#isCarrying) return;
+  carry(segments: readonly SegmentView[], wanted: number): void {
+    if (this.#round.isRunning) return;
     const { outboxes } = this.#options;
     const limit = Math.min(wanted, outboxes.firstFixedIndex);
     // The copies go into the newest segment.
-    const end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
-    if (end === 0) return;
-    this.#isCarrying = true;
+    this.#end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
+    if (this.#end > 0) this.#round.request();
+  }
+
+  async #carryBefore(end: number): Promise<void> {
+    const { outboxes } = this.#options;
     const replies = carryReplies(this.#options, end).catch(asRefusal);
     await Promise.all([replies, this.#carryGroups(end), outboxes.carryBefore(end), this.#carrySleeping(end)]);
-    this.#isCarrying = false;
   }
 
   /** A command that can't be read holds up no other one. */
   async #carrySleeping(end: number): Promise<void> {
-    const { diskHasReserve, idleGroups, sleep, state, term } = this.#options;
+    const { diskHasReserve, idleGroups, sleep, state } = this.#options;
     for (const { index } of state.sleep.lasting.before('firstIndex', end)) {
       await idleGroups.untilFewWoken();
-      if (term.ended || !diskHasReserve()) return;
+      if (!diskHasReserve()) return;
       const isOld = ({ firstIndex }: RecordBounds): boolean => firstIndex < end;
       await sleep.wakeIn(index, isOld, (groups) => this.#carryGroups(end, groups)).catch(asRefusal);
     }

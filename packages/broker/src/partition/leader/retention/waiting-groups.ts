@@ -1,13 +1,15 @@
 import { RefusalError } from '@seriatim/protocol';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
+import { type GroupKey, keyOfGroup } from '../../state/group-key.ts';
 import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_WAITING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { askEarlierStays, isPassed } from '../moves/ask-partitions.ts';
 import { hasContinued, isSettled } from '../moves/remainders.ts';
+import type { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { orElse } from '../term/refusals.ts';
 
 /** Heads that a preview reads before it gives up. */
 const PREVIEW_HEADS_MAX = 1_000;
@@ -45,8 +47,8 @@ export class WaitingGroups {
   readonly #options: WaitingGroupsOptions & Subscription;
   /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
   #heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
-  /** Route epochs, by key, of moved groups that no earlier partition holds up for an operator. */
-  #free = new Map<GroupKey, number>();
+  /** Moved groups that no earlier partition holds up for an operator. */
+  #free = new Map<GroupKey | null, GroupRef>();
   /** The last action that let the whole subscription continue. */
   #whole = { stamp: Number.NEGATIVE_INFINITY, continuedAt: Number.NEGATIVE_INFINITY };
 
@@ -102,7 +104,7 @@ export class WaitingGroups {
     for (const [read, { key, from }] of unread.take().entries()) {
       if (from >= first) break;
       const end = state.nextOffset;
-      const head = read < headsMax ? await log.head(key, from).catch(() => undefined) : undefined;
+      const head = read < headsMax ? await log.head(key, from).catch(orElse(undefined)) : undefined;
       if (head === undefined) return { offset: from, isExact: false };
       heads.set(key, { from, offset: head?.offset ?? end });
       first = Math.min(first, head?.offset ?? end);
@@ -132,7 +134,7 @@ export class WaitingGroups {
 
   /** The waiting groups that have stored messages. A group may come more than once. */
   *#groups(withBehind: boolean, since: number): Generator<Waiting> {
-    const { applied, clock, progress, state } = this.#options;
+    const { applied, clock, progress } = this.#options;
     const flags = FLAGS_WAITING | (withBehind ? FLAG_BEHIND : 0);
     // The leader's own rows also have what is proposed. A removal would follow that in the log.
     for (const rows of [applied.rows, progress.rows]) {
@@ -145,7 +147,7 @@ export class WaitingGroups {
       if (hasContinued(clock, postponement, since)) yield* this.#ifStored(applied.rows, key);
     }
     for (const key of this.#moved()) {
-      const isFree = this.#free.get(key) === state.records.routeEpoch(groupOfKey(key));
+      const isFree = this.#free.get(key)?.key === key;
       if (!isFree) yield* this.#ifStored(applied.rows, key);
     }
   }
@@ -170,36 +172,10 @@ export class WaitingGroups {
 
   /** Finds the moved groups that are free. False if a partition did not answer. */
   async #askEarlier(waitedSince: number): Promise<boolean> {
-    const { applied, clock, movesOf, state } = this.#options;
-    const free = new Map<GroupKey, number>();
-    const stays = new Map<number, { key: GroupKey; group: string; routeEpoch: number }[]>();
-    for (const key of this.#moved()) {
-      free.set(key, state.records.routeEpoch(groupOfKey(key)));
-      for (const { partition, routeEpoch } of state.records.stays(groupOfKey(key))) {
-        const list = stays.get(partition) ?? [];
-        stays.set(partition, list);
-        list.push({ key, group: state.nameOf(key), routeEpoch });
-      }
-    }
-    const subscription = { id: applied.id, generation: applied.generation, waitedSince };
-    const deadline = clock.now() + ANSWER_MILLISECONDS;
-    let allAnswered = true;
-    for (const [partition, list] of stays) {
-      try {
-        while (list.length > 0) {
-          const asked = list.slice(-SIZES.retentionStays);
-          const routes = asked.map(({ group, routeEpoch }) => ({ group, routeEpoch }));
-          const answers = await movesOf(partition).remainders(subscription, routes, deadline);
-          for (const [at, { key }] of asked.entries()) if (answers[at] === 'unsettled') free.delete(key);
-          list.length -= asked.length;
-        }
-      } catch (error) {
-        if (!(error instanceof RefusalError)) throw error;
-        for (const { key } of list) free.delete(key);
-        allAnswered = false;
-      }
-    }
-    this.#free = free;
-    return allAnswered;
+    const { id, generation } = this.#options.applied;
+    const moved = await askEarlierStays(this.#options, { id, generation, waitedSince }, [...this.#moved()]);
+    const free = moved.filter(({ answers }) => answers.every(isPassed));
+    this.#free = new Map(free.map(({ group }) => [group.key, group]));
+    return moved.every(({ answers }) => !answers.includes(undefined));
   }
 }

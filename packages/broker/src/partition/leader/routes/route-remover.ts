@@ -1,7 +1,9 @@
 import type { OldRoute } from '../../../contracts/cluster.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
+import type { Scope } from '../../../runtime/tasks/scope.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import type { Lifetime } from '../term/lifetime.ts';
+import { succeeds } from '../term/refusals.ts';
 
 /** Most old routes that wait to be removed. More are dropped: the next round finds them again. */
 const ROUTES_WAITING_MAX = 100_000;
@@ -10,7 +12,7 @@ const RETRY_MILLISECONDS = 500;
 
 interface RouteRemoverOptions extends Pick<LeaderContext, 'removeRoutes' | 'state'> {
   /** That of the replica. */
-  readonly lifetime: Lifetime;
+  readonly lifetime: Scope;
 }
 
 /**
@@ -20,10 +22,11 @@ interface RouteRemoverOptions extends Pick<LeaderContext, 'removeRoutes' | 'stat
 export class RouteRemover {
   readonly #options: RouteRemoverOptions;
   readonly #waiting: OldRoute[] = [];
-  #removing: Promise<void> = Promise.resolve();
+  readonly #round: Round;
 
   constructor(options: RouteRemoverOptions) {
     this.#options = options;
+    this.#round = new Round(options.lifetime, () => this.#run());
   }
 
   get isIdle(): boolean {
@@ -32,16 +35,15 @@ export class RouteRemover {
 
   /** Resolves when no route waits any more. */
   remove(routes: readonly OldRoute[]): Promise<void> {
-    const { isIdle } = this;
     this.#waiting.push(...routes.slice(0, ROUTES_WAITING_MAX - this.#waiting.length));
-    if (isIdle) this.#removing = this.#run();
-    return this.#removing;
+    this.#round.request();
+    return this.#round.finished;
   }
 
   async #run(): Promise<void> {
     const { lifetime } = this.#options;
-    while (this.#waiting.length > 0 && !lifetime.ended)
-      await lifetime.retry(RETRY_MILLISECONDS, () => this.#removeFirst());
+    while (this.#waiting.length > 0)
+      if (!(await succeeds(lifetime.wait(this.#removeFirst())))) await lifetime.pause(RETRY_MILLISECONDS);
   }
 
   async #removeFirst(): Promise<void> {

@@ -1,16 +1,16 @@
 import type { OldRoute } from '../../../contracts/cluster.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt, nameKey } from '../../state/former-groups.ts';
 import { encodeSeal } from '../../state/group-move.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import type { RouteRemover } from './route-remover.ts';
 
 /** What the search for unused routes needs of its partition. */
 export interface UnusedRoutesOptions
-  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'routes'> {
+  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'routes' | 'term'> {
   readonly appender: Pick<Appender, 'commitChange'>;
   readonly remover: Pick<RouteRemover, 'remove'>;
 }
@@ -30,12 +30,12 @@ export class UnusedRoutes {
 
   /** Closes the routes that ended, and those that were unused in the last search too. */
   async search(): Promise<void> {
-    const { acrossTerms, clock, routes, state } = this.#options;
+    const { acrossTerms, routes, state, term } = this.#options;
     // A record without a route can hide a route here. Most leave memory, but not moved ones.
     const routeless = state.former.size + (state.sleep.hasBegun ? state.records.movedCount : 0);
     if (routes.count() <= Math.max(0, state.names.size - routeless)) return;
     const epochMax = Math.max(acrossTerms.unusedRouteEpoch, state.highestForgotten);
-    const slices = timeSlices(clock);
+    const slices = new Walk(this.#options);
     const unused: OldRoute[] = [];
     for (const { group, partition, epoch } of routes.list()) {
       if (slices.over) await slices.next();
@@ -45,9 +45,9 @@ export class UnusedRoutes {
         acrossTerms.unusedRouteEpoch = Math.max(acrossTerms.unusedRouteEpoch, epoch);
         if (epoch <= epochMax) unused.push(route);
       }
-      if (unused.length === SIZES.closedRoutes && !(await this.close(unused.splice(0)))) return;
+      if (unused.length === SIZES.closedRoutes && !(await term.wait(this.close(unused.splice(0))))) return;
     }
-    if (unused.length > 0) await this.close(unused);
+    if (unused.length > 0) await term.wait(this.close(unused));
   }
 
   /**

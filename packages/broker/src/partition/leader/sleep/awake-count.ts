@@ -1,7 +1,7 @@
 import type { AwakeCount } from '../../../contracts/awake-count.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { Walk } from '../term/walk.ts';
 import { type GroupMemoryOptions, groupMemory } from './group-memory.ts';
 import { protectedAge } from './idle-groups.ts';
 
@@ -11,17 +11,17 @@ const SAMPLES_MIN = 64;
 /** Steps of this part of all rows spread evenly, and fall into no rhythm of the groups. */
 const GOLDEN_RATIO: number = (Math.sqrt(5) - 1) / 2;
 
-type Shared = 'clock' | 'clockTrusted' | 'partitionCount' | 'routeEpochOf' | 'routes' | 'settings';
+type Shared = 'clock' | 'clockTrusted' | 'partitionCount' | 'routeEpochOf' | 'routes' | 'settings' | 'term';
 
 export interface AwakeCountOptions extends GroupMemoryOptions, Pick<LeaderContext, Shared> {}
 
 /** See PartitionAdministration.awakeGroups. A large partition counts a sample of its groups. */
 export async function countAwake(options: AwakeCountOptions): Promise<AwakeCount> {
-  const { clock, partitionCount, routeEpochOf, routes, state } = options;
+  const { partitionCount, routeEpochOf, routes, state } = options;
   const rows = state.records.end;
   const samples = Math.min(rows, Math.max(SAMPLES_MIN, Math.ceil(TOPIC_SAMPLES / partitionCount())));
   const isExact = samples === rows;
-  const slices = timeSlices(clock);
+  const slices = new Walk(options);
   const counts = new Map<string, number>();
   let counted = 0;
   for (let at = 0; at < samples; at++) {

@@ -2,7 +2,6 @@ import { RefusalError } from '@seriatim/protocol';
 import type { AppendAnswer, AppendBatch } from '../../../contracts/cluster.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { encodeForget } from '../../state/command.ts';
 import { nameKey } from '../../state/former-groups.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
@@ -27,7 +26,8 @@ import type { Appender } from '../append/appender.ts';
 import { appendRefusal } from '../append/pending-batch.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { notLeading, succeeds } from '../term/refusals.ts';
+import { forCaller, notLeading, succeeds } from '../term/refusals.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
 import { reviewedBefore } from './sleep-reasons.ts';
 
 /** Groups in one command. Applying it takes about 1 ms, and a look-up reads all of it. */
@@ -44,13 +44,13 @@ const APPEND_WAIT_MILLISECONDS = 2_000;
 export interface GroupSleepOptions
   extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'settings' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'append' | 'changeGroups' | 'commitChange' | 'isClosing'>;
-  readonly sleeping: SleepingGroups;
+  readonly sleeping: TermSleepers;
 }
 
 /**
  * Proposes the commands that put groups to sleep and wake them. Whatever appends to a group,
  * delivers it or acts on it wakes it here first. So all that code knows only groups in memory.
- * The methods reject with a RefusalError, for example if this replica does not lead.
+ * The methods reject with a RefusalError, or as the waits of the term do.
  */
 export class GroupSleep {
   /** The groups that this leader woke, each with its last offset at that time, or CHANGED. */
@@ -96,7 +96,7 @@ export class GroupSleep {
 
   /** Wakes groups by their numbers. They can sleep again at any time, unless they are in use. */
   async wake(groups: readonly GroupNumber[]): Promise<void> {
-    if (groups.some((group) => this.#isLeaving(group))) await Promise.all(this.#flights);
+    if (groups.some((group) => this.#isLeaving(group))) await this.#afterFlights();
     await this.#options.sleeping.byNumbers(groups, (found) => this.#proposeWake([...found.values()]));
   }
 
@@ -139,8 +139,7 @@ export class GroupSleep {
   ): Promise<T> {
     return this.#holding(names, async () => {
       if (!this.#noneSleeps) await (stays === 'all' ? this.#wakeStays(names) : this.#wakeHeld(names));
-      // Another leader may have put them to sleep again.
-      if (this.#options.term.ended) throw notLeading();
+      this.#options.term.check();
       return run();
     });
   }
@@ -153,7 +152,7 @@ export class GroupSleep {
     return this.#holding(names, async () => {
       const late = (): RefusalError => new RefusalError('DEADLINE', 'sleeping groups did not wake in time');
       const until = clock.now() + Math.min((deadline - clock.now()) / 2, APPEND_WAIT_MILLISECONDS);
-      await succeeds(acrossTerms.answers.by(until, this.#wakeHeld(names), late));
+      await succeeds(acrossTerms.answers.by(until, forCaller(this.#wakeHeld(names)), late));
       return clock.now() < deadline
         ? appender.append(batch, deadline)
         : appendRefusal('NOT_READY', late().message);
@@ -162,7 +161,8 @@ export class GroupSleep {
 
   /**
    * Puts up to {@link COMMAND_GROUPS_MAX} groups to sleep, except those that a call works on. No
-   * dispatcher may use them at this moment. Afterwards `state.sleep.hasBegun` is true.
+   * dispatcher may use them at this moment. Afterwards `state.sleep.hasBegun` is true. The
+   * outcome can come after the term.
    */
   async sleep(groups: readonly GroupNumber[]): Promise<void> {
     const { state } = this.#options;
@@ -196,6 +196,10 @@ export class GroupSleep {
       flights.push(this.#proposeSleep(encodeLastingSleep(state, previous(), times, some), some, true));
     }
     await Promise.all(flights);
+  }
+
+  #afterFlights(): Promise<unknown> {
+    return this.#options.term.wait(Promise.all(this.#flights));
   }
 
   #noteChanged(group: GroupNumber): void {
@@ -245,7 +249,7 @@ export class GroupSleep {
     if (!term.isConfirmed) throw notLeading();
     const isLeaving = (name: Uint8Array): boolean =>
       this.#numbersOf(name).some((group) => this.#isLeaving(group));
-    if (names.some(isLeaving)) await Promise.all(this.#flights);
+    if (names.some(isLeaving)) await this.#afterFlights();
     const named = names.filter((name) => name.length > 0);
     await sleeping.recordsOf(named, (found) => this.#proposeWake(found.flat()));
   }
@@ -255,7 +259,7 @@ export class GroupSleep {
     const { sleeping, state, term } = this.#options;
     if (!term.isConfirmed) throw notLeading();
     const numberOf = (name: Uint8Array): GroupNumber => state.names.find(name, 0, name.length);
-    if (names.some((name) => this.#isLeaving(numberOf(name)))) await Promise.all(this.#flights);
+    if (names.some((name) => this.#isLeaving(numberOf(name)))) await this.#afterFlights();
     const absent = names.filter((name) => name.length > 0 && numberOf(name) < 0);
     await sleeping.byNames(absent, 'any', (found) => this.#proposeWake([...found.values()]));
   }
@@ -271,12 +275,12 @@ export class GroupSleep {
 
   /** The records are all lasting, or none is. Returns the groups that are in memory then. */
   async #commitWake(records: readonly SleepRecord[], bounds: NewBounds | null): Promise<GroupNumber[]> {
-    const { appender, state } = this.#options;
+    const { appender, state, term } = this.#options;
     const areLasting = bounds !== null || records.some(isLasting);
     const data = areLasting ? encodeLastingWake({ bounds, records }) : encodeWake(records);
     const closingNames = records.map(({ data, nameStart, nameEnd }) => nameKey(data, nameStart, nameEnd));
     this.#requireKept(records);
-    await appender.commitChange(data, { closing: [], closingNames, arriving: [] });
+    await term.wait(appender.commitChange(data, { closing: [], closingNames, arriving: [] }));
     this.#requireKept(records);
     // Another group can have the number of one that has ended.
     const woken = records.filter(({ group, routeEpoch }) => state.records.routeEpoch(group) === routeEpoch);

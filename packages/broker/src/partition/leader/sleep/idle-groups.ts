@@ -1,11 +1,12 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { type TimeSlices, timeSlices } from '../../../runtime/time-slices.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import { COMMAND_GROUPS_MAX, type GroupSleep } from './group-sleep.ts';
 import { leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
 import { type SleepReasonsOptions, sleepReasons } from './sleep-reasons.ts';
@@ -48,16 +49,17 @@ export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>
  */
 export class IdleGroups {
   readonly #options: IdleGroupsOptions;
-  #isMakingRoom = false;
+  readonly #earlyRounds: Round;
   #wokenMax = WOKEN_GROUPS_GROWTH;
 
   constructor(options: IdleGroupsOptions) {
     this.#options = options;
+    this.#earlyRounds = new Round(options.term, () => this.#makeRoom());
   }
 
   /** The slices for a clean-up. It never rests while groups wait for a place in memory. */
-  get slices(): TimeSlices {
-    return timeSlices(this.#options.clock, this.#isNearlyFull || this.#hasManyWoken ? 'lists' : 'background');
+  get slices(): Walk {
+    return new Walk(this.#options, this.#isNearlyFull || this.#hasManyWoken ? 'lists' : 'background');
   }
 
   /** Call it when the term is confirmed. */
@@ -70,7 +72,7 @@ export class IdleGroups {
 
   /** Puts groups to sleep that are unused for `groupTtl`, and that all subscriptions have read. */
   async round(): Promise<void> {
-    if (!this.#isActive) return;
+    if (!this.#options.canSleep()) return;
     const isIdle = this.#idleTest(this.#options.settings().groupTtlMs);
     const isRead = readTest(this.#options.state);
     await this.#putToSleep(await this.#all((group) => isIdle(group) && isRead(group)), isIdle);
@@ -79,12 +81,12 @@ export class IdleGroups {
 
   /** Call it when groups have come into memory. If there are too many, some go to sleep early. */
   check(): void {
-    if (!this.#isMakingRoom && this.#needsRoom) void this.#makeRoom();
+    if (!this.#earlyRounds.isRunning && this.#needsRoom) this.#earlyRounds.request();
   }
 
   /** Background work waits here before it wakes groups, so that those before can sleep again. */
   async untilFewWoken(): Promise<void> {
-    while (this.#isActive && this.#hasManyWoken) {
+    while (this.#options.canSleep() && this.#hasManyWoken) {
       this.check();
       await this.#options.term.pause(PAUSE_MILLISECONDS_MIN);
     }
@@ -103,29 +105,23 @@ export class IdleGroups {
     return Math.min(partitionCount() / Math.max(1, ledCount()), LEADING_NODES_MAX);
   }
 
-  get #isActive(): boolean {
-    return !this.#options.term.ended && this.#options.canSleep();
-  }
-
   get #isNearlyFull(): boolean {
     return this.#options.routeCount() > NEARLY_FULL * this.#options.settings().groupsMax;
   }
 
   get #needsRoom(): boolean {
-    return this.#isActive && (this.#isNearlyFull || this.#hasManyWoken);
+    return this.#options.canSleep() && (this.#isNearlyFull || this.#hasManyWoken);
   }
 
   async #makeRoom(): Promise<void> {
     const { clock, term } = this.#options;
-    this.#isMakingRoom = true;
     for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRoom; ) {
       await term.pause(wait);
       clock.work?.begin('sleep');
       const returned = this.#hasManyWoken ? await this.#returnWoken() : 0;
-      const slept = this.#isActive && this.#isNearlyFull ? await this.#sleepEarly() : 0;
+      const slept = this.#isNearlyFull ? await this.#sleepEarly() : 0;
       wait = returned + slept > 0 ? PAUSE_MILLISECONDS_MIN : Math.min(2 * wait, PAUSE_MILLISECONDS_MAX);
     }
-    this.#isMakingRoom = false;
   }
 
   /** Puts this partition's part of the surplus to sleep, the longest idle groups first. */
@@ -167,8 +163,7 @@ export class IdleGroups {
       () => woken.length,
       (at) => {
         const group = woken[at] as GroupNumber;
-        // After the term ends, `woken` can list groups that have left memory.
-        if (!this.#isActive || !sleep.woken.has(group)) return;
+        if (!sleep.woken.has(group)) return;
         if (isInUse(group)) sleep.forgetWoken(group);
         else if (areTooMany || isRead(group)) groups.push(group);
       },
@@ -196,26 +191,26 @@ export class IdleGroups {
 
   /** Returns how many groups went. `isDue` is asked again at the moment of each proposal. */
   async #putToSleep(groups: GroupNumber[], isDue: GroupTest): Promise<number> {
-    const { clock } = this.#options;
+    const { clock, term } = this.#options;
     let count = 0;
-    while (groups.length > 0 && this.#isActive) {
+    while (groups.length > 0) {
       clock.work?.begin('sleep');
       const commands: Promise<number>[] = [];
       while (groups.length > 0 && commands.length < SIZES.sleepCommands / this.#options.partitionCount()) {
         const { slices } = this;
         if (slices.over) await slices.next();
-        if (!this.#isActive) break;
         const begun = clock.now();
         const some = groups.splice(slices.isPaced ? -SIZES.pacedSleepGroups : -COMMAND_GROUPS_MAX);
         commands.push(this.#propose(some.filter(isDue).filter(this.#freeTest())));
         slices.charge(APPLY_FACTOR * this.#leadingNodes * (clock.now() - begun));
       }
       clock.work?.begin('other');
-      for (const slept of await Promise.all(commands)) count += slept;
+      for (const slept of await term.wait(Promise.all(commands))) count += slept;
     }
     return count;
   }
 
+  /** The routes go even if the command is applied after the term. */
   async #propose(groups: readonly GroupNumber[]): Promise<number> {
     const { remover, sleep, state } = this.#options;
     if (groups.length === 0) return 0;

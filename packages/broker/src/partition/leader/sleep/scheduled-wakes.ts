@@ -1,5 +1,6 @@
 import { agreedTime, isFuture } from '../../../contracts/node-time.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { REVIEW_PAUSE_MILLISECONDS, type RecordBounds } from '../../state/record-bounds.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
@@ -54,10 +55,11 @@ export class ScheduledWakes {
   readonly #options: ScheduledWakesOptions;
   /** The groups of recent wakes for timers, the oldest wake first. */
   readonly #early: { readonly groups: number; readonly until: number }[] = [];
-  #isRunning = false;
+  readonly #rounds: Round;
 
   constructor(options: ScheduledWakesOptions) {
     this.#options = options;
+    this.#rounds = new Round(options.term, () => this.#repeatAll());
   }
 
   /** Call it when the term is confirmed. */
@@ -68,9 +70,11 @@ export class ScheduledWakes {
 
   /** Starts the rounds with the first lasting record. They stop with the term. */
   #check(): void {
-    const { config, state, term } = this.#options;
-    if (this.#isRunning || state.sleep.lasting.sums.records === 0) return;
-    this.#isRunning = true;
+    if (this.#options.state.sleep.lasting.sums.records > 0) this.#rounds.request();
+  }
+
+  #repeatAll(): Promise<unknown> {
+    const { config, term } = this.#options;
     const repeat = async (pauseMilliseconds: number, round: () => Promise<void>): Promise<void> => {
       // The first round comes soon, because a timer may have become due without a leader.
       for (let pause = 1; ; pause = pauseMilliseconds) {
@@ -78,12 +82,14 @@ export class ScheduledWakes {
         await round();
       }
     };
-    void repeat(LOOK_MILLISECONDS, () => this.wakeForTimers());
-    void repeat(config.retentionIntervalMilliseconds, () => this.#dropCleared());
-    void repeat(config.retentionIntervalMilliseconds, async () => {
-      await this.reviewMoved();
-      await this.#mergeSmall();
-    });
+    return Promise.all([
+      repeat(LOOK_MILLISECONDS, () => this.wakeForTimers()),
+      repeat(config.retentionIntervalMilliseconds, () => this.#dropCleared()),
+      repeat(config.retentionIntervalMilliseconds, async () => {
+        await this.reviewMoved();
+        await this.#mergeSmall();
+      }),
+    ]);
   }
 
   /** Wakes the groups whose timers are near. */

@@ -3,10 +3,13 @@ import type { TopicId } from '../../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
+import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
+import { Trigger } from '../../../runtime/tasks/trigger.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { encodeForwarded, encodeStuck } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { asRefusal } from '../term/refusals.ts';
+import { asRefusal, forCaller, succeeds } from '../term/refusals.ts';
 import { LoadedOutbox, type LoadedOutboxOptions } from './loaded-outbox.ts';
 import { SendCarrier } from './send-carrier.ts';
 import type { QueuedSend, SendTotals, TargetQueue } from './target-queues.ts';
@@ -59,12 +62,15 @@ export class Forwarder implements EmitSender {
   /** The queues that lie beyond a topic's window, and where that ended then. */
   readonly #held = new Map<TopicId, { readonly end: number; readonly queues: TargetQueue[] }>();
   /** The queues that wait for a read, in the order of their arrival. */
-  readonly #unread = new Set<TargetQueue>();
+  readonly #unread: TaskQueue<TargetQueue>;
   readonly #inFlight = new Map<EmitRun, TargetQueue>();
   /** In the order of their failures. */
   readonly #failed = new Set<TargetQueue>();
-  readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit' | 'commitStuck' | 'carry'>();
-  #reads = 0;
+  readonly #nextLoad: Trigger;
+  readonly #nextSend: Trigger;
+  readonly #nextTick: Trigger;
+  /** Each tick starts those that are not running. */
+  readonly #rounds: Readonly<Record<'commitConfirmed' | 'dropConfirmed' | 'commitStuck', Round>>;
   /** The highest position at which this leader has found a stuck send. */
   #stuckTo = 0;
   /** All entries after this position come from this source, so none of them needs a look. */
@@ -77,6 +83,17 @@ export class Forwarder implements EmitSender {
     this.outbox = new LoadedOutbox({ ...options, onNewQueue: (queue) => this.#ready.push(queue) });
     this.carrier = new SendCarrier({ ...options, outbox: this.outbox });
     this.#lastLook = { at: options.clock.now(), loadedTo: 0 };
+    const { term } = options;
+    const load = new Round(term, () => this.#load());
+    this.#nextLoad = new Trigger(term, () => load.request());
+    this.#nextSend = new Trigger(term, () => this.#send());
+    this.#nextTick = new Trigger(term, () => this.#tick());
+    this.#unread = new TaskQueue(term, SIZES.outboxReads, (queue) => this.#read(queue));
+    this.#rounds = {
+      commitConfirmed: new Round(term, () => this.#commitConfirmed()),
+      dropConfirmed: new Round(term, () => this.#dropConfirmed()),
+      commitStuck: new Round(term, () => this.#commitStuck()),
+    };
   }
 
   /** Call it when the outbox has got an entry of this source. */
@@ -88,10 +105,8 @@ export class Forwarder implements EmitSender {
 
   /** Starts the work that the outbox needs. */
   check(): void {
-    if (this.outbox.replicated.length > 0) this.#later('tick', TICK_MILLISECONDS, () => this.#tick());
-    if (this.outbox.next === undefined || this.#running.has('load')) return;
-    this.#running.add('load');
-    this.#options.term.soon(() => void this.#load());
+    if (this.outbox.replicated.length > 0) this.#nextTick.after(TICK_MILLISECONDS);
+    if (this.outbox.next !== undefined) this.#nextLoad.soon();
   }
 
   end(): void {
@@ -99,7 +114,7 @@ export class Forwarder implements EmitSender {
   }
 
   confirm(): Promise<void> {
-    return this.#options.term.confirm();
+    return forCaller(this.#options.term.confirm());
   }
 
   answer(run: EmitRun, result: number | ErrorCode): void {
@@ -189,8 +204,8 @@ export class Forwarder implements EmitSender {
     const { outbox } = this;
     for (let entry = outbox.next; entry !== undefined; entry = outbox.next) {
       if (this.#reachesLimit(outbox.queues.flowing)) break;
-      const data = entries.cached(entry.index) ?? (await entries.read(entry.index).catch(asRefusal));
-      if (term.ended) return;
+      const data =
+        entries.cached(entry.index) ?? (await term.wait(entries.read(entry.index)).catch(asRefusal));
       if (data instanceof RefusalError) {
         this.readFailure = { code: data.code, since: this.readFailure?.since ?? clock.now() };
         break;
@@ -198,7 +213,6 @@ export class Forwarder implements EmitSender {
       this.readFailure = null;
       this.#inheritStuck(outbox.load(entry, data));
     }
-    this.#running.delete('load');
     this.#send();
   }
 
@@ -254,25 +268,14 @@ export class Forwarder implements EmitSender {
       this.#inFlight.set(run, queue);
     }
     for (const batch of batches) this.#options.emits.write(batch, this);
-    this.#startReads();
+    this.#unread.start();
   }
 
-  #startReads(): void {
-    for (const queue of this.#unread) {
-      if (this.#reads === SIZES.outboxReads) return;
-      this.#unread.delete(queue);
-      const [head] = queue.sends;
-      // The read of another queue may have brought its entry.
-      if (head === undefined || this.outbox.bytesOf(head) !== undefined) this.#sendSoon(queue);
-      else void this.#read(queue, head);
-    }
-  }
-
-  async #read(queue: TargetQueue, head: QueuedSend): Promise<void> {
-    this.#reads++;
-    const result = await this.outbox.read(head).catch(asRefusal);
-    this.#reads--;
-    if (this.#options.term.ended) return;
+  async #read(queue: TargetQueue): Promise<void> {
+    const [head] = queue.sends;
+    // The read of another queue may have brought its entry.
+    if (head === undefined || this.outbox.bytesOf(head) !== undefined) return this.#sendSoon(queue);
+    const result = await this.#options.term.wait(this.outbox.read(head)).catch(asRefusal);
     if (result instanceof RefusalError) this.#fail(queue, result.code);
     else this.#ready.push(queue);
     // At once, because further reads can push the entry out of memory again.
@@ -281,7 +284,7 @@ export class Forwarder implements EmitSender {
 
   #sendSoon(queue: TargetQueue): void {
     this.#ready.push(queue);
-    this.#later('gather', GATHER_MILLISECONDS, () => this.#send());
+    this.#nextSend.after(GATHER_MILLISECONDS);
   }
 
   #fail(queue: TargetQueue, code: ErrorCode): void {
@@ -300,10 +303,10 @@ export class Forwarder implements EmitSender {
   }
 
   #tick(): void {
-    this.#commitConfirmed();
-    this.#dropConfirmed();
+    void this.#rounds.commitConfirmed.runIfIdle();
+    void this.#rounds.dropConfirmed.runIfIdle();
     this.#reviewPaces();
-    this.#commitStuck();
+    void this.#rounds.commitStuck.runIfIdle();
     this.#retry();
     this.#releaseHeld();
     this.#send();
@@ -312,26 +315,22 @@ export class Forwarder implements EmitSender {
   }
 
   /** Drops the confirmed entries at the start of the outbox. */
-  #commitConfirmed(): void {
+  async #commitConfirmed(): Promise<void> {
     const { subscription, term } = this.#options;
     const { entries } = this.outbox;
     const firstOpen = entries.findIndex(({ open }) => open > 0);
     const confirmed = entries[(firstOpen < 0 ? entries.length : firstOpen) - 1];
-    if (confirmed === undefined || this.#running.has('commit')) return;
-    const command = encodeForwarded(subscription, confirmed.last);
-    const result = term.propose(command, () => void this.#running.delete('commit'));
-    if (result.type === 'accepted') this.#running.add('commit');
+    if (confirmed !== undefined) await succeeds(term.commit(encodeForwarded(subscription, confirmed.last)));
   }
 
   /** Drops the confirmed sends of entries that a delayed send keeps in the outbox. */
-  #dropConfirmed(): void {
+  async #dropConfirmed(): Promise<void> {
     const { canCarrySends, clock } = this.#options;
     const { at, loadedTo } = this.#lastLook;
-    if (clock.now() - at < SLOW_MILLISECONDS || this.#running.has('carry') || !canCarrySends()) return;
+    if (clock.now() - at < SLOW_MILLISECONDS || !canCarrySends()) return;
     this.#lastLook = { at: clock.now(), loadedTo: this.outbox.loadedTo };
     if ((this.outbox.entries[0]?.last ?? UNLIMITED) > loadedTo) return;
-    this.#running.add('carry');
-    void this.carrier.dropConfirmed(loadedTo).then(() => this.#running.delete('carry'));
+    await this.carrier.dropConfirmed(loadedTo);
   }
 
   #reviewPaces(): void {
@@ -357,12 +356,10 @@ export class Forwarder implements EmitSender {
   }
 
   /** Tells later leaders how far the sends are stuck. */
-  #commitStuck(): void {
+  async #commitStuck(): Promise<void> {
     const { canCarrySends, subscription, term } = this.#options;
-    if (this.#stuckTo <= this.outbox.stuckTo || this.#running.has('commitStuck') || !canCarrySends()) return;
-    const command = encodeStuck(subscription, this.#stuckTo);
-    const result = term.propose(command, () => void this.#running.delete('commitStuck'));
-    if (result.type === 'accepted') this.#running.add('commitStuck');
+    if (this.#stuckTo <= this.outbox.stuckTo || !canCarrySends()) return;
+    await succeeds(term.commit(encodeStuck(subscription, this.#stuckTo)));
   }
 
   /** Makes the failed queues ready whose pause is over. */
@@ -384,15 +381,5 @@ export class Forwarder implements EmitSender {
       this.#held.delete(topic);
       for (const queue of queues) this.#ready.push(queue);
     }
-  }
-
-  /** Starts a timer, unless it already runs. */
-  #later(timer: 'gather' | 'tick', milliseconds: number, run: () => void): void {
-    if (this.#running.has(timer)) return;
-    this.#running.add(timer);
-    this.#options.term.after(milliseconds, () => {
-      this.#running.delete(timer);
-      run();
-    });
   }
 }

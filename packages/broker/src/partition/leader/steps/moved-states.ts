@@ -4,13 +4,13 @@
  */
 import { RefusalError } from '@seriatim/protocol';
 import type { StayQuestion, StayState } from '../../../contracts/steps.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { hasMoved } from '../../state/lasting-parts.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { type StayView, viewOfGroup } from '../../state/stay-view.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
 import type { Outboxes } from './outboxes.ts';
 import type { StepEntries } from './step-entries.ts';
 
@@ -22,7 +22,7 @@ export interface MovedStatesOptions
 interface StayStateOptions {
   readonly entries: StepEntries;
   readonly outboxes: Outboxes;
-  readonly sleeping: SleepingGroups;
+  readonly sleeping: TermSleepers;
 }
 
 type Version = Omit<StayState, 'stored'>;

@@ -83,7 +83,7 @@ export class Outboxes {
    * Drops a group's stuck sends for good, and resolves with their number when that is committed.
    * Its other sends stay, and so do those that only remove timers and can be read. A target may
    * have a discarded send all the same, because an earlier attempt can have arrived. Rejects with
-   * UNSUPPORTED below feature level 9, and like Term.commit.
+   * UNSUPPORTED below feature level 9, and like Term.commitForCaller.
    */
   async discard(subscription: number, key: GroupKey): Promise<number> {
     if (this.#options.canCarrySends())

@@ -4,7 +4,7 @@ import { RUN_TIMERS } from '../../../peer/timer-codec.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { encodeCarry, type PlacedSend } from '../../state/steps/carry-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { asRefusal } from '../term/refusals.ts';
+import { asRefusal, forCaller } from '../term/refusals.ts';
 import type { LoadedEntry, LoadedOutbox } from './loaded-outbox.ts';
 import type { QueuedSend } from './target-queues.ts';
 
@@ -56,7 +56,7 @@ export class SendCarrier {
       const ranges = rangesOf(outbox.entries, ({ list }) => list.some((send) => sends.has(send)));
       let discarded = 0;
       for (const range of ranges) {
-        discarded += await this.#replace(range, sends).catch((error: unknown) => {
+        discarded += await forCaller(this.#replace(range, sends)).catch((error: unknown) => {
           const { code, message } = asRefusal(error);
           throw discarded === 0 ? error : new RefusalError(code, message, { outcome: 'unknown' });
         });
@@ -77,16 +77,16 @@ export class SendCarrier {
 
   /** A range that fails does not stop the others. A later call tries it again. */
   #carry(isWanted: (entry: LoadedEntry) => boolean): Promise<void> {
-    return this.#inTurn(async () => {
-      const { outbox, term } = this.#options;
-      for (const range of rangesOf(outbox.entries, isWanted)) {
-        if (term.ended) return;
-        await this.#replace(range, NO_SENDS).catch(asRefusal);
-      }
-    });
+    const { outbox, term } = this.#options;
+    const carry = async (): Promise<void> => {
+      for (const range of rangesOf(outbox.entries, isWanted))
+        await term.wait(this.#replace(range, NO_SENDS)).catch(asRefusal);
+    };
+    // Retention calls this too. The end of this portion must not reach its task.
+    return this.#inTurn(() => term.run(carry));
   }
 
-  /** Returns how many open sends it has left out. Rejects with a RefusalError. */
+  /** Returns how many open sends it has left out. The outcome can come after the term. */
   async #replace(range: readonly LoadedEntry[], leftOut: ReadonlySet<QueuedSend>): Promise<number> {
     const { diskHasReserve, outbox, subscription, term } = this.#options;
     const open = range.flatMap(({ list }) => list.filter(({ isOpen }) => isOpen));
@@ -102,7 +102,7 @@ export class SendCarrier {
       throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of the other unsent messages');
     const discarded = open.filter((send) => send.isOpen && leftOut.has(send)).length;
     const [first, last] = [range[0]?.first ?? 0, range.at(-1)?.last ?? 0];
-    await term.commit(encodeCarry({ subscription, first, last, sends }));
+    await term.commitForCaller(encodeCarry({ subscription, first, last, sends }));
     return discarded;
   }
 

@@ -3,13 +3,13 @@ import { RefusalError } from '@seriatim/protocol';
 import type { StatePage, StatePageQuestion } from '../../../contracts/steps.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
 import type { RecordSource } from '../../read/record-source.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { nameIn } from '../../state/sleep-record.ts';
 import { viewOfGroup, viewOfRecord } from '../../state/stay-view.ts';
 import type { StatePointer } from '../../state/steps/state-table.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
 import { isOpenToOthers, type MovedStatesOptions, stateOfStay } from './moved-states.ts';
 import { stateIn } from './step-entries.ts';
 
@@ -21,7 +21,7 @@ export interface StatePageOptions
   extends MovedStatesOptions,
     Pick<LeaderContext, 'catchUp' | 'clock' | 'routeEpochOf'> {
   readonly source: Pick<RecordSource, 'command'>;
-  readonly sleeping: SleepingGroups;
+  readonly sleeping: TermSleepers;
 }
 
 /** A stay that may have a state for the page. */

@@ -1,6 +1,7 @@
 import type { ShardId } from '@seriatim/multiraft';
 import type { ForwardedPosition } from '../../../contracts/steps.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
@@ -10,7 +11,7 @@ import {
   encodeValues,
   NO_STATE,
 } from '../../state/steps/step-command.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-partitions.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, succeeds } from '../term/refusals.ts';
 import { askStays, byVersion, type MovedStatesOptions, namedStay } from './moved-states.ts';
@@ -24,21 +25,19 @@ export interface StepCleanerOptions
 
 /** Removes the marks and the states of old stays that only keep their groups in memory. */
 export class StepCleaner {
+  /** Run it regularly. A later round repeats what fails. */
+  readonly round: Round;
   readonly #options: StepCleanerOptions;
   /** The stays that the next rounds look at. */
   #stays: GroupNumber[] = [];
-  #isRunning = false;
 
   constructor(options: StepCleanerOptions) {
     this.#options = options;
+    this.round = new Round(options.term, () => this.#run());
   }
 
-  /** Call it regularly. A later round repeats what fails. */
-  async round(): Promise<void> {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
+  async #run(): Promise<void> {
     await Promise.all([this.#releaseMarks(), this.#dropStates()]);
-    this.#isRunning = false;
   }
 
   async #releaseMarks(): Promise<void> {

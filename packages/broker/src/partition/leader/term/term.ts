@@ -2,10 +2,10 @@ import type { Clock, Fate, Shard } from '@seriatim/multiraft';
 import { NO_REPLICA, type ProposeResult } from '@seriatim/raft';
 import { invariant } from '../../../runtime/invariant.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
+import { Scope } from '../../../runtime/tasks/scope.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { StateListener } from '../../state/state-listeners.ts';
 import { committed } from './committed.ts';
-import { Lifetime } from './lifetime.ts';
 import { notLeading } from './refusals.ts';
 
 /** The result of a proposal outside a confirmed term. */
@@ -23,7 +23,8 @@ export interface TermPorts {
 /**
  * The time in which this replica leads its partition, from the election to the step-down. The term
  * alone holds the leadership: all parts of the leader propose, confirm, listen and wait through it.
- * So nothing of them runs or reaches the log after its end.
+ * So nothing of them reaches the log after its end. Only the outcomes of entries in flight come
+ * later: for their callers, and for the removal of routes.
  *
  * ```
  * elected ──▶ confirmed ──▶ ended
@@ -38,7 +39,7 @@ export interface TermPorts {
  * - {@link askQuorum} always asks, and calls back without a promise.
  * - `confirmBy` always asks, has a deadline, and also serves a leader that is only elected.
  */
-export class Term extends Lifetime {
+export class Term extends Scope {
   /** The term itself, or the term that this one is a {@link portion} of. */
   readonly whole: Term;
   readonly #ports: TermPorts;
@@ -71,7 +72,10 @@ export class Term extends Lifetime {
     this.#confirmListeners.add(start);
   }
 
-  /** A term for a part that can end earlier than its leader, as a subscription can. */
+  /**
+   * A term for a part that can end earlier than its leader, as a subscription can. The ports
+   * end only with the whole term, so the tasks of such a part put {@link wait} around them.
+   */
   portion(): Term {
     invariant(this.isConfirmed, 'only a confirmed term has portions');
     const portion = new Term(this.#ports, this.whole);
@@ -82,6 +86,11 @@ export class Term extends Lifetime {
   /** Listens to the replica's state until the end. */
   listen(listener: StateListener): void {
     this.onEnd(this.#ports.state.listen(listener));
+  }
+
+  /** A listener's task waits here first: nothing may be proposed while an entry is applied. */
+  afterEntry(): Promise<void> {
+    return this.wait(Promise.resolve());
   }
 
   /**
@@ -98,8 +107,22 @@ export class Term extends Lifetime {
     });
   }
 
-  /** Proposes a command, and resolves when it is applied. Rejects as {@link committed} says. */
-  async commit(data: Uint8Array): Promise<void> {
+  /**
+   * Proposes a command, and waits until it is applied. Rejects as {@link committed} says.
+   * `onApplied` runs before any later entry is applied, but not after the end.
+   */
+  async commit(data: Uint8Array, onApplied?: () => void): Promise<void> {
+    this.check();
+    const propose = (settle: (fate: Fate) => void): ProposeResult =>
+      this.propose(data, (fate) => {
+        if (!this.ended) onApplied?.();
+        settle(fate);
+      });
+    await this.wait(committed(propose));
+  }
+
+  /** Like {@link commit}, but waits beyond the end, since the next leader may commit it. */
+  async commitForCaller(data: Uint8Array): Promise<void> {
     await committed((settle) => this.propose(data, settle));
   }
 
@@ -114,12 +137,11 @@ export class Term extends Lifetime {
     else this.#ports.shard.read(done);
   }
 
-  /** Resolves when it is certain that this term lasts. Rejects with NOT_LEADER. */
-  confirm(): Promise<void> {
-    if (!this.isConfirmed) return Promise.reject(notLeading());
-    if (this.leadsForSure()) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      this.askQuorum((confirmed) => (confirmed && this.isConfirmed ? resolve() : reject(notLeading())));
-    });
+  /** Resolves when it is certain that this term lasts. Rejects with NOT_LEADER, or as a wait. */
+  async confirm(): Promise<void> {
+    this.check();
+    if (!this.isConfirmed) throw notLeading();
+    if (this.leadsForSure()) return;
+    if (!(await this.wait(new Promise<boolean>((resolve) => this.askQuorum(resolve))))) throw notLeading();
   }
 }

@@ -1,10 +1,11 @@
 import type { Timer } from '../../../contracts/timers.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 import type { TimerClearings } from './timer-clearings.ts';
 
@@ -28,15 +29,16 @@ export class ClearedTimerCleaner {
   /** TimerClearings.count at the last search. */
   #searchedAt = 0;
   #mustLook = false;
-  #isRunning = false;
+  readonly #round: Round;
 
   constructor(options: ClearedTimerCleanerOptions) {
     this.#options = options;
+    this.#round = new Round(options.term, () => this.#run());
   }
 
   /** True while groups in memory may have cleared timers. */
   get isRunning(): boolean {
-    return this.#isRunning;
+    return this.#round.isRunning;
   }
 
   /** Call it when the term is confirmed. */
@@ -52,25 +54,22 @@ export class ClearedTimerCleaner {
     const { clearings } = this.#options;
     if (clearings.learn() && clearings.count === this.#searchedAt) return;
     this.#mustLook = true;
-    if (!this.#isRunning) void this.#run();
+    this.#round.request();
   }
 
   #check(group: GroupNumber): void {
     if (!this.#options.clearings.coversAnyOf(group)) return;
     this.#groups.add(group);
-    if (!this.#isRunning) void this.#run();
+    this.#round.request();
   }
 
   async #run(): Promise<void> {
     const { term } = this.#options;
-    this.#isRunning = true;
-    // The caller may be applying an entry, and nothing must be proposed in the middle of that.
-    await Promise.resolve();
-    while (!term.ended && (this.#mustLook || this.#groups.size > 0)) {
+    await term.afterEntry();
+    while (this.#mustLook || this.#groups.size > 0) {
       const hasWorked = await (this.#mustLook ? this.#search() : this.#removeSlice());
       if (!hasWorked) await term.pause(RETRY_MILLISECONDS);
     }
-    this.#isRunning = false;
   }
 
   /** Resolves with false if the definitions are out of date. */
@@ -83,7 +82,7 @@ export class ClearedTimerCleaner {
     }
     if (clearings.count === this.#searchedAt) return true;
     this.#searchedAt = clearings.count;
-    const slices = timeSlices(clock, 'records');
+    const slices = new Walk(this.#options, 'records');
     for (const group of state.timers.pendingGroups()) {
       if (slices.over) await slices.next();
       this.#check(group);
@@ -93,7 +92,7 @@ export class ClearedTimerCleaner {
 
   /** Resolves with false if the remaining groups can't be changed now. */
   async #removeSlice(): Promise<boolean> {
-    const { appender, clearings, clock, state } = this.#options;
+    const { appender, clearings, clock, state, term } = this.#options;
     const slice = new Map<GroupNumber, readonly Timer[]>();
     let weight = 0;
     for (const group of this.#groups) {
@@ -108,7 +107,7 @@ export class ClearedTimerCleaner {
     }
     if (slice.size === 0) return this.#groups.size === 0;
     const batch = timerBatch(state, slice, 'cancel');
-    const answer = await appender.appendNow(batch, clock.now() + ANSWER_MILLISECONDS);
+    const answer = await term.wait(appender.appendNow(batch, clock.now() + ANSWER_MILLISECONDS));
     return answer.type === 'receipt' && answer.errors.length === 0;
   }
 }

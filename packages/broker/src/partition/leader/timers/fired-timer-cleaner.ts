@@ -1,11 +1,13 @@
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { hasFired, isCleared, ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
+import { type GroupNumber, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { Appender } from '../append/appender.ts';
-import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS, askRemainders, isPassed } from '../moves/ask-partitions.ts';
 import { isSettled } from '../moves/remainders.ts';
+import { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 
@@ -24,28 +26,26 @@ export interface FiredTimerCleanerOptions
  * subscription was cleared or deleted. They would keep their groups awake.
  */
 export class FiredTimerCleaner {
+  /** Run it regularly. A later round repeats what fails. */
+  readonly round: Round;
   readonly #options: FiredTimerCleanerOptions;
   /** The groups that the next rounds look at. */
   #groups: GroupNumber[] = [];
   #questionsLeft = 0;
-  #isRunning = false;
 
   constructor(options: FiredTimerCleanerOptions) {
     this.#options = options;
+    this.round = new Round(options.term, () => this.#run());
   }
 
-  /** Call it regularly. A later round repeats what fails. */
-  async round(): Promise<void> {
-    if (this.#isRunning) return;
-    this.#isRunning = true;
+  async #run(): Promise<void> {
     this.#questionsLeft = ASKED_GROUPS_MAX;
     if (this.#groups.length === 0) this.#groups = [...this.#options.state.timers.withFired];
     const groups = this.#groups.splice(-ROUND_GROUPS);
-    while (groups.length > 0 && !this.#options.term.ended) {
+    while (groups.length > 0) {
       await this.#clean(this.#takeSlice(groups));
       await this.#options.term.pause(1);
     }
-    this.#isRunning = false;
   }
 
   #takeSlice(groups: GroupNumber[]): GroupNumber[] {
@@ -59,17 +59,22 @@ export class FiredTimerCleaner {
   }
 
   async #clean(groups: readonly GroupNumber[]): Promise<void> {
-    const { appender, clock, state } = this.#options;
+    const { appender, clock, state, term } = this.#options;
+    const asked = groups.map((group) => new GroupRef(state, keyOfGroup(group)));
     const passed = await Promise.all(groups.map((group) => this.#passedEarlierStays(group)));
     const ended = new Map<GroupNumber, readonly Timer[]>();
-    for (const [at, group] of groups.entries()) {
+    for (const [at, { key }] of asked.entries()) {
+      if (key === null) continue;
+      const group = groupOfKey(key);
       if (!state.timers.withFired.has(group) || !mayChangeTimers(this.#options, group)) continue;
       if (appender.timers.isChanging(group)) continue;
       const timers = state.timers.of(group).filter((timer) => this.#isOver(group, timer, passed[at] ?? []));
       if (timers.length > 0) ended.set(group, timers);
     }
     if (ended.size === 0) return;
-    await appender.appendNow(timerBatch(state, ended, 'cancel'), clock.now() + ANSWER_MILLISECONDS);
+    await term.wait(
+      appender.appendNow(timerBatch(state, ended, 'cancel'), clock.now() + ANSWER_MILLISECONDS),
+    );
   }
 
   /** `passed` is the result of {@link #passedEarlierStays}. */
@@ -107,15 +112,14 @@ export class FiredTimerCleaner {
       return [];
     }
     const name = state.nameOf(keyOfGroup(group));
+    const questions = stays.map(({ partition, routeEpoch }) => ({
+      partition,
+      about: { group: name, routeEpoch },
+    }));
     const passed: number[] = [];
-    for (const progress of owners) {
-      const subscription = { id: progress.id, generation: progress.generation };
-      const answers = await Promise.all(
-        stays.map(({ partition, routeEpoch }) =>
-          askRemainders(this.#options, partition, subscription, [{ group: name, routeEpoch }]),
-        ),
-      );
-      if (answers.every(([left = 'unsettled']) => left !== 'unsettled')) passed.push(progress.id);
+    for (const { id, generation } of owners) {
+      const answers = await askRemainders(this.#options, { id, generation }, questions);
+      if (answers.every(isPassed)) passed.push(id);
     }
     return passed;
   }

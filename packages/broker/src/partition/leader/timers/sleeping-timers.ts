@@ -1,9 +1,9 @@
 import type { Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { lastingPartsIn, nameIn } from '../../state/sleep-record.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
 
 /** A timer and the name of its group. */
 export interface GroupTimer {
@@ -14,7 +14,7 @@ export interface GroupTimer {
 /** The first `limit` wanted timers of sleeping groups. Rejects like SleepingGroups.inCommand. */
 export async function firstSleepingTimers(
   state: PartitionState,
-  sleeping: Pick<SleepingGroups, 'inCommand'>,
+  sleeping: Pick<TermSleepers, 'inCommand'>,
   limit: number,
   isWanted: (timer: Timer) => boolean,
 ): Promise<readonly GroupTimer[]> {

@@ -4,8 +4,6 @@ import type { PartitionTimers, TimerMark, TimerPage } from '../../../contracts/p
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
-import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { groupAt } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
@@ -14,6 +12,9 @@ import type { Appender } from '../append/appender.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
 import { confirmBy } from '../term/confirm-by.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { forCaller } from '../term/refusals.ts';
+import type { TermSleepers } from '../term/term-sleepers.ts';
+import { Walk } from '../term/walk.ts';
 import type { ClearedTimerCleaner } from './cleared-timer-cleaner.ts';
 import { firstSleepingTimers, type GroupTimer } from './sleeping-timers.ts';
 import { timerBatch } from './timer-batch.ts';
@@ -25,7 +26,7 @@ export interface TimerAdministrationOptions
   readonly clearedTimers: Pick<ClearedTimerCleaner, 'isRunning'>;
   readonly clearings: TimerClearings;
   readonly sleep: Pick<GroupSleep, 'whileAwake'>;
-  readonly sleeping: SleepingGroups;
+  readonly sleeping: TermSleepers;
 }
 
 /** See {@link PartitionTimers}. */
@@ -36,9 +37,30 @@ export class TimerAdministration implements PartitionTimers {
     this.#options = options;
   }
 
-  async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
-    const { clearings, clock, sleeping, state } = this.#options;
-    await confirmBy(this.#options, deadline, () => {});
+  list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
+    return this.#confirmed(deadline, () => this.#list(route, limit, deadline));
+  }
+
+  messages(route: GroupRoute, deadline: number): Promise<readonly TimerMessage[]> {
+    return this.#confirmed(deadline, () => this.#messages(route, deadline));
+  }
+
+  async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
+    const timers = await this.#confirmed(deadline, () => this.#timersOf(route));
+    return timers.filter((one) => ownerOf(one) === subscription);
+  }
+
+  cancel(route: GroupRoute, name: string, deadline: number, only?: TimerMark): Promise<boolean> {
+    return this.#confirmed(deadline, () => this.#cancel(route, name, deadline, only));
+  }
+
+  #confirmed<Result>(deadline: number, run: () => Promise<Result>): Promise<Result> {
+    const confirmed = confirmBy(this.#options, deadline, () => {});
+    return forCaller(this.#options.term.wait(confirmed).then(run));
+  }
+
+  async #list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
+    const { clearings, sleeping, state } = this.#options;
     await clearings.catchUp(deadline);
     let hasMetCleared = false;
     const willFire = (timer: Timer): boolean => {
@@ -56,7 +78,7 @@ export class TimerAdministration implements PartitionTimers {
     for (const timer of asleep) first.add(this.#describe(timer));
     // Such a group may have woken meanwhile.
     const listed = new Set(asleep.map(({ group }) => group));
-    const slices = timeSlices(clock, 'records');
+    const slices = new Walk(this.#options, 'records');
     for (const number of this.#candidates(limit)) {
       if (slices.over) await slices.next();
       if (!state.timers.has(number)) continue;
@@ -80,9 +102,8 @@ export class TimerAdministration implements PartitionTimers {
     return groups;
   }
 
-  async messages(route: GroupRoute, deadline: number): Promise<readonly TimerMessage[]> {
+  async #messages(route: GroupRoute, deadline: number): Promise<readonly TimerMessage[]> {
     const { clearings } = this.#options;
-    await confirmBy(this.#options, deadline, () => {});
     await clearings.catchUp(deadline);
     const timers = (await this.#timersOf(route)).filter((one) => isPending(one) && !clearings.covers(one));
     return timers.map((timer) => {
@@ -98,13 +119,7 @@ export class TimerAdministration implements PartitionTimers {
     });
   }
 
-  async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
-    await confirmBy(this.#options, deadline, () => {});
-    return (await this.#timersOf(route)).filter((one) => ownerOf(one) === subscription);
-  }
-
-  async cancel(route: GroupRoute, name: string, deadline: number, only?: TimerMark): Promise<boolean> {
-    await confirmBy(this.#options, deadline, () => {});
+  async #cancel(route: GroupRoute, name: string, deadline: number, only?: TimerMark): Promise<boolean> {
     await this.#options.clearings.catchUp(deadline);
     const names = [Buffer.from(route.group, 'utf8')];
     const isNamed = (timer: Timer): boolean =>

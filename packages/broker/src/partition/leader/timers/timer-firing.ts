@@ -3,6 +3,7 @@ import type { Timer } from '../../../contracts/timers.ts';
 import { Waiters } from '../../../runtime/deadline.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
+import { Round } from '../../../runtime/tasks/round.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { isPending } from '../../state/timers/timer-list.ts';
 import type { Appender } from '../append/appender.ts';
@@ -35,13 +36,14 @@ export interface TimerFiringOptions
 export class TimerFiring {
   readonly #options: TimerFiringOptions;
   readonly #waiters = new Waiters();
-  #isRunning = false;
+  readonly #round: Round;
   /** The due time that the loop waits for; 0: it waits for something else. */
   #awaited = 0;
   #knowsSettings = false;
 
   constructor(options: TimerFiringOptions) {
     this.#options = options;
+    this.#round = new Round(options.term, () => this.#run());
   }
 
   /** Call it when the term is confirmed. */
@@ -56,19 +58,17 @@ export class TimerFiring {
   }
 
   #check(): void {
-    if (!this.#isRunning && this.#hasWork) void this.#run();
-    else if (this.#options.state.timers.firstDue < this.#awaited) this.#waiters.wake();
+    if (this.#hasWork) this.#round.request();
+    if (this.#options.state.timers.firstDue < this.#awaited) this.#waiters.wake();
   }
 
   get #hasWork(): boolean {
-    return !this.#options.term.ended && this.#options.state.timers.count > 0;
+    return this.#options.state.timers.count > 0;
   }
 
   async #run(): Promise<void> {
     const { clock, holdsTimers, state, term } = this.#options;
-    this.#isRunning = true;
-    // The caller may be applying an entry, and nothing must be proposed in the middle of that.
-    await Promise.resolve();
+    await term.afterEntry();
     while (this.#hasWork) {
       const time = holdsTimers() ? null : agreedTime(clock);
       const { firstDue } = state.timers;
@@ -77,15 +77,14 @@ export class TimerFiring {
         clock.work?.begin('timers');
         const firing = this.#knowsSettings ? this.#fire(time) : this.#catchUp();
         clock.work?.begin('other');
-        wait = await firing;
+        wait = await term.wait(firing);
       } else if (time !== null) {
         wait = Math.min(wait, firstDue - time);
         this.#awaited = firstDue;
       }
-      if (wait > 0) await this.#waiters.wait(term, wait);
+      if (wait > 0) await term.wait(this.#waiters.wait(term, wait));
       this.#awaited = 0;
     }
-    this.#isRunning = false;
   }
 
   /** A new leader may not know yet that an operator holds the timers. */

@@ -19,7 +19,8 @@ it('counts the other groups if one leaves memory during the count', async () => 
     state: {
       former,
       nameOf: (key: GroupKey) => former.get(groupOfKey(key)),
-      records: { routeEpoch: () => 1 },
+      names: former,
+      routeEpochOf: () => 1,
     },
     movesOf: () => ({ stays: async (names: string[]) => names.map(() => [{ routeEpoch: 2, messages: 3 }]) }),
     partitionOf: async (name: string) => {

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { UnusedRoutes } from '../../../../src/partition/leader/routes/unused-routes.ts';
+import { Scope } from '../../../../src/runtime/tasks/scope.ts';
 import { settle, setUp } from '../../setup.ts';
 
 it('lets other work run while it passes the routes of other partitions', async () => {
@@ -14,6 +15,7 @@ it('lets other work run while it passes the routes of other partitions', async (
   const commitChange = vi.fn();
   const search = new UnusedRoutes({
     clock,
+    term: new Scope(clock),
     state: partition.state,
     acrossTerms: { unusedRouteEpoch: 0 },
     appender: { commitChange },

@@ -98,7 +98,8 @@ describe('a clean-up whose term ends', () => {
       await nextLeader(setup);
       await sleep(setup);
       resting[0]?.();
-      await answered(setup, round);
+      await expect(round).rejects.toMatchObject({ name: 'ScopeEnded' });
+      await pass(setup, 10);
       expect(setup.partition.sleepingCount()).toBe(1);
     },
   );

@@ -1,9 +1,17 @@
-import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { MANUAL_TURNS, ManualClock } from '../../../../../testkit/test/support/manual-clock.ts';
+import {
+  asRefusal,
+  forCaller,
+  orElse,
+  succeeds,
+  unlessRefused,
+} from '../../../../src/partition/leader/term/refusals.ts';
 import { Term } from '../../../../src/partition/leader/term/term.ts';
+import { Walk } from '../../../../src/partition/leader/term/walk.ts';
 import { encodeOpenWriter } from '../../../../src/partition/state/command.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
+import { interruptWalks } from '../../../../src/runtime/time-slices.ts';
 import { FakeShard } from '../../fake-shard.ts';
 import { peek, settle, setUp } from '../../setup.ts';
 
@@ -50,7 +58,7 @@ describe('a term', () => {
 
   it('still tells the outcome of an entry after its end', async () => {
     const { shard, term } = confirmed();
-    const applied = term.commit(COMMAND);
+    const applied = term.commitForCaller(COMMAND);
     term.end();
     shard.commit();
     await expect(applied).resolves.toBeUndefined();
@@ -58,7 +66,7 @@ describe('a term', () => {
 
   it('ends when one of its entries is not applied', async () => {
     const { shard, term } = confirmed();
-    const applied = term.portion().commit(COMMAND);
+    const applied = term.portion().commitForCaller(COMMAND);
     shard.jump();
     expect(term.ended).toBe(true);
     await expect(applied).rejects.toMatchObject({ code: 'NOT_COMMITTED', outcome: 'unknown' });
@@ -74,20 +82,42 @@ describe('a term', () => {
     expect([second.ended, clock.timers]).toEqual([true, 0]);
   });
 
-  it('repeats a refused attempt until its end', async () => {
-    const { clock, term } = confirmed();
-    const attempt = vi.fn(() => Promise.reject(new RefusalError('NOT_READY', 'not yet')));
-    void term.retry(100, attempt);
-    await clock.pass(250);
+  it('stops a task at its end, although the entry of the task is applied later', async () => {
+    const { shard, term } = confirmed();
+    const goOn = vi.fn();
+    const task = term.run(() => term.commit(COMMAND, goOn).then(goOn));
     term.end();
-    await clock.pass(250);
-    expect(attempt).toHaveBeenCalledTimes(3);
+    shard.commit();
+    await task;
+    expect(goOn).not.toHaveBeenCalled();
+  });
+
+  it.each<[string, (wait: Promise<void>) => Promise<unknown>]>([
+    ['succeeds', succeeds],
+    ['unlessRefused', (wait) => unlessRefused(() => wait, null)],
+    ['asRefusal', (wait) => wait.catch(asRefusal)],
+    ['orElse', (wait) => wait.catch(orElse(null))],
+  ])('has an end that %s does not swallow', async (_name, handle) => {
+    const { term } = confirmed();
+    const handled = handle(term.pause(100));
+    term.end();
+    await expect(handled).rejects.toMatchObject({ name: 'ScopeEnded' });
+  });
+
+  it('ends a walk that rests', async () => {
+    const { clock, term } = confirmed();
+    interruptWalks(clock, () => ({ isOver: () => true, rest: (resume) => void clock.after(100, resume) }));
+    const take = vi.fn();
+    term.spawn(() => new Walk({ clock, term }).each(() => 3, take));
+    term.end();
+    await clock.pass(200);
+    expect(take.mock.calls).toEqual([[2], [1]]);
   });
 
   it('is not confirmed by an answer that comes after its end', async () => {
     const { shard, term } = confirmed();
     shard.confirmed = false;
-    const answer = peek(term.confirm().catch(({ code }) => code));
+    const answer = peek(forCaller(term.confirm()).catch(({ code }) => code));
     term.end();
     shard.confirmReads();
     await settle();

@@ -2,6 +2,8 @@
 import { expect, it, vi } from 'vitest';
 import { HandlerTimers } from '../../../../src/partition/leader/dispatch/timers/handler-timers.ts';
 import { FiredTimerCleaner } from '../../../../src/partition/leader/timers/fired-timer-cleaner.ts';
+import { RealClock } from '../../../../src/runtime/real-clock.ts';
+import { Scope } from '../../../../src/runtime/tasks/scope.ts';
 
 const [GROUP, KEY] = [0, 1];
 const origin = { subscription: 1, generation: 1, first: 1, last: 1, inOrder: true };
@@ -31,7 +33,7 @@ it.each([
   ['unsettled', 0],
   ['settled', 1],
 ])('removes a fired timer only after the earlier stay, which is %s', async (remainder, removals) => {
-  const appendNow = vi.fn();
+  const appendNow = vi.fn(async () => {});
   const settledHere = { id: 1, generation: 1, floor: 9, rows: { find: () => -1, flagsOf: () => 0 } };
   const cleaner = new FiredTimerCleaner({
     appender: { appendNow, isClosing: () => false, timers: { isChanging: () => false } },
@@ -40,13 +42,14 @@ it.each([
     movesOf: () => ({ remainders: async () => [remainder] }),
     state: {
       nameOf: () => 'g',
-      names: { view: () => Buffer.from('g') },
+      routeEpochOf: () => 2,
+      names: { has: () => true, view: () => Buffer.from('g') },
       records: { lastOffset: () => 3, routeEpoch: () => 2, stays: () => [{ partition: 0, routeEpoch: 1 }] },
       subscriptions: new Map([[1, settledHere]]),
       timers: { of: () => [FIRED], phaseOf: () => 0, weightOf: () => 1, withFired: new Set([GROUP]) },
     },
-    term: { ended: false, pause: async () => {} },
+    term: new Scope(new RealClock()),
   });
-  await cleaner.round();
+  await cleaner.round.runIfIdle();
   expect(appendNow).toHaveBeenCalledTimes(removals);
 });

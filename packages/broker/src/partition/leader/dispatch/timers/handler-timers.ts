@@ -19,7 +19,7 @@ import type { Head } from '../../../read/log-reader.ts';
 import { type GroupKey, groupOfKey } from '../../../state/group-key.ts';
 import { firedMessage } from '../../../state/timers/fired-message.ts';
 import { NO_MESSAGE, withChanges } from '../../../state/timers/timer-list.ts';
-import { ANSWER_MILLISECONDS } from '../../moves/ask-remainders.ts';
+import { ANSWER_MILLISECONDS } from '../../moves/ask-partitions.ts';
 import { asRefusal } from '../../term/refusals.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';

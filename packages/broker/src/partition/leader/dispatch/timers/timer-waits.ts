@@ -1,4 +1,6 @@
 import { SIZES } from '../../../../runtime/sizes.ts';
+import { TaskQueue } from '../../../../runtime/tasks/task-queue.ts';
+import { Trigger } from '../../../../runtime/tasks/trigger.ts';
 import { type GroupKey, keyOfGroup } from '../../../state/group-key.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { GroupQueues } from '../group-queues.ts';
@@ -23,14 +25,18 @@ export class TimerWaits {
   readonly #options: TimerWaitsOptions;
   readonly #waiting = new Set<GroupKey>();
   /** The waiting groups that have moved on, while they are queued or their question runs. */
-  readonly #fetching = new Set<GroupKey>();
-  readonly #toFetch: GroupKey[] = [];
-  #isRetryPlanned = false;
-  #isFlushPlanned = false;
+  readonly #fetches: TaskQueue<GroupKey>;
+  readonly #retry: Trigger;
+  readonly #flush: Trigger;
 
   constructor(options: TimerWaitsOptions) {
     this.#options = options;
     const { applied, outboxes, progress, term, timers } = options;
+    this.#fetches = new TaskQueue(term, SIZES.timerFetches, (key) => this.#fetch(key));
+    this.#flush = new Trigger(term, () => progress.flush());
+    this.#retry = new Trigger(term, () => {
+      for (const key of [...this.#waiting]) this.#offer(key);
+    });
     term.listen({
       timersChanged: (group) => {
         timers.changed(keyOfGroup(group));
@@ -53,39 +59,19 @@ export class TimerWaits {
   }
 
   add(key: GroupKey): void {
-    const { progress, term, timers } = this.#options;
+    const { progress, timers } = this.#options;
     this.#waiting.add(key);
-    if (progress.effects.hasUnproposed(key)) this.#flushSoon();
-    if (timers.isRemote(key) && !this.#fetching.has(key)) {
-      this.#fetching.add(key);
-      this.#toFetch.push(key);
-      if (this.#fetching.size - this.#toFetch.length < SIZES.timerFetches) void this.#fetchNext();
-    }
-    if (this.#isRetryPlanned) return;
-    this.#isRetryPlanned = true;
-    term.after(RETRY_MILLISECONDS, () => {
-      this.#isRetryPlanned = false;
-      for (const waiting of [...this.#waiting]) this.#offer(waiting);
-    });
+    if (progress.effects.hasUnproposed(key)) this.#flush.soon();
+    if (timers.isRemote(key) && !this.#fetches.has(key)) this.#fetches.add(key);
+    this.#fetches.start();
+    this.#retry.after(RETRY_MILLISECONDS);
   }
 
-  #flushSoon(): void {
-    if (this.#isFlushPlanned) return;
-    this.#isFlushPlanned = true;
-    this.#options.term.soon(() => {
-      this.#isFlushPlanned = false;
-      this.#options.progress.flush();
-    });
-  }
-
-  async #fetchNext(): Promise<void> {
+  async #fetch(key: GroupKey): Promise<void> {
     const { term, timers } = this.#options;
-    for (let key = this.#toFetch.shift(); key !== undefined && !term.ended; key = this.#toFetch.shift()) {
-      await timers.fetch(key);
-      await term.pause(FETCH_PAUSE_MILLISECONDS);
-      this.#fetching.delete(key);
-      if (!term.ended) this.#offer(key);
-    }
+    await timers.fetch(key);
+    await term.pause(FETCH_PAUSE_MILLISECONDS);
+    this.#offer(key);
   }
 
   #offer(key: GroupKey): void {
