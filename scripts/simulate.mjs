@@ -10,6 +10,7 @@ const SIMULATIONS = {
   operations: 'simulate-operations',
   steps: 'simulate-steps',
   outbox: 'simulate-outbox',
+  interruptions: 'simulate-interruptions',
 };
 
 const [program, args] = choose('simulation', SIMULATIONS, process.argv.slice(2), 'raft');

@@ -10,6 +10,7 @@ export type { LocalPartitions, Partition } from './contracts/partition.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';
+export { DELETE_GROUP_LEVEL, FEATURE_LEVEL, STEPS_LEVEL } from './meta/model.ts';
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
 export { NodeRemoved } from './node/known-members.ts';
@@ -29,6 +30,7 @@ export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts
 export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
 export type { Term, TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
+export { COMMANDS } from './partition/state/command-table.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
 export { isPending } from './partition/state/timers/timer-list.ts';

@@ -1,7 +1,7 @@
 /** What the programs in bin/ share: their flags, and the loop over seeds. */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { ClusterResult } from './nodes/faulty-cluster.ts';
-import type { simulateOperations } from './operations/operation-simulation.ts';
+import type { OperationResult } from './operations/operation-simulation.ts';
 
 /** Options for {@link readFlags}. `--first` ends the program at the first seed that fails. */
 export const SEED_FLAGS = {
@@ -66,9 +66,18 @@ export async function runSeeds(
   return { seeds, failed, counts, cpu: `${((user + system) / 1e6).toFixed(1)} s of CPU` };
 }
 
-/** The whole program of a simulation that takes `--actions`. */
-export async function runActionSeeds(name: string, simulate: typeof simulateOperations): Promise<void> {
-  const values = readFlags({ ...SEED_FLAGS, actions: { type: 'string' } });
+/** Options for {@link readFlags} in a simulation that takes `--actions`. */
+export const ACTION_FLAGS: typeof SEED_FLAGS & { readonly actions: { readonly type: 'string' } } = {
+  ...SEED_FLAGS,
+  actions: { type: 'string' },
+};
+
+/** The whole program of such a simulation. One with further flags passes their `values`. */
+export async function runActionSeeds(
+  name: string,
+  simulate: (seed: number, actions?: readonly string[]) => Promise<OperationResult>,
+  values: ReturnType<typeof readFlags<typeof ACTION_FLAGS>> = readFlags(ACTION_FLAGS),
+): Promise<void> {
   const actions = values.actions === undefined ? '' : ` --actions ${values.actions}`;
   const { seeds, failed, counts } = await runSeeds(values, async (seed) => {
     const { counts, events, violations } = await simulate(seed, values.actions?.split(','));

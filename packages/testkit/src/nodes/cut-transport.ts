@@ -7,7 +7,6 @@ import type {
 } from '@seriatim/client';
 import { UnreachableError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
-import { RefusalError } from '@seriatim/protocol';
 import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
@@ -118,8 +117,14 @@ export class CutTransport implements BrokerTransport {
         openStream(this.#scheduler, broker(), ({ api, caller }, signal, bytesMax) =>
           api.stream('AwaitReplies', caller, request, signal, bytesMax),
         ),
-      listRoutes: unsupported('listRoutes'),
-      listParkedGroups: unsupported('listParkedGroups'),
+      listRoutes: (request) =>
+        openStream(this.#scheduler, broker(), ({ api, caller }, signal, bytesMax) =>
+          api.stream('ListRoutes', caller, request, signal, bytesMax),
+        ),
+      listParkedGroups: (request) =>
+        openStream(this.#scheduler, broker(), ({ api, caller }, signal, bytesMax) =>
+          api.stream('ListParkedGroups', caller, request, signal, bytesMax),
+        ),
       consume: (listener) => this.#consume(broker(), listener),
       close: () => {},
     };
@@ -226,7 +231,3 @@ export class CutTransport implements BrokerTransport {
     this.#scheduler.after(this.#random.between(...WAY), 'frame', this.#process, act);
   }
 }
-
-const unsupported = (call: string) => (): never => {
-  throw new RefusalError('UNSUPPORTED', call);
-};

@@ -1,6 +1,7 @@
 import * as broker from '@seriatim/broker/internal';
-import type { NodeId, ShardId } from '@seriatim/multiraft';
+import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { Message } from '@seriatim/raft';
 import type { StorageConfig } from '@seriatim/storage';
 import { SimulatedNetwork } from '../simulation/network.ts';
 import { DiskStorage } from '../simulation/node-storage.ts';
@@ -30,12 +31,17 @@ export class SimulatedCluster {
   readonly nodes: Map<NodeId, ServingNode> = new Map();
   /** Errors that no node should have had. */
   readonly faults: string[] = [];
-  readonly terms: TermWatch = new TermWatch((fault) => this.faults.push(fault));
+  readonly terms: TermWatch = new TermWatch(
+    (fault) => this.faults.push(fault),
+    () => this.olderLevel ?? broker.FEATURE_LEVEL,
+  );
   readonly events: string[] = [];
   /** Like nodes of earlier releases, these send no beacons and pass no frames on. */
   readonly withoutDetours: Set<NodeId> = new Set();
   /** Nodes that start now register with this feature level. A new cluster begins at it. */
   olderLevel: number | undefined;
+  /** Further ports for the nodes that start now. */
+  ports: Pick<Parameters<typeof broker.openNode>[2], 'onClock' | 'watchState'> = {};
   readonly #random: Random;
   readonly #disks = new Map<NodeId, SimulatedDisk>();
   readonly #indexes = new Map<NodeId, SimulatedIndex>();
@@ -96,6 +102,36 @@ export class SimulatedCluster {
     this.#clockErrors.set(node, milliseconds);
   }
 
+  /** Of the replicas that believe that they lead, the one with the highest term. */
+  leaderOf(shard: ShardId): { readonly node: NodeId; readonly replica: Shard } | undefined {
+    const leaders = [...this.nodes.values()].flatMap(({ node, host }) => {
+      const replica = host.get(shard);
+      return replica?.status().role === 'leader' ? { node, replica } : [];
+    });
+    return leaders.sort((a, b) => b.replica.status().term - a.replica.status().term)[0];
+  }
+
+  /** Asks the leader of a shard to hand over to another replica. Returns its node if it agrees. */
+  handOver(shard: ShardId, random: Random): NodeId | undefined {
+    const leader = this.leaderOf(shard);
+    if (leader === undefined || this.processes.get(leader.node)?.paused === true) return undefined;
+    const { node, replica } = leader;
+    const others = replica.status().configuration.voters.filter((voter) => voter !== replica.replica);
+    return others.length > 0 && replica.transfer(random.pick(others)) === null ? node : undefined;
+  }
+
+  /** A replica misses Raft's messages for a while: those of the replica `from`, or else all. */
+  deafen(node: NodeId, shard: ShardId, milliseconds: number, from?: number): void {
+    const replica = this.nodes.get(node)?.host.get(shard) as { receive?(message: Message): void } | undefined;
+    if (replica === undefined) return;
+    const receive = replica.receive?.bind(replica);
+    if (receive === undefined) throw new Error('a replica has no method "receive"');
+    const until = this.scheduler.now + milliseconds;
+    replica.receive = (message) => {
+      if (this.scheduler.now >= until || message.from !== (from ?? message.from)) receive(message);
+    };
+  }
+
   disk(node: NodeId): SimulatedDisk {
     const disk =
       this.#disks.get(node) ??
@@ -141,6 +177,7 @@ export class SimulatedCluster {
     this.#storages.set(node, storage);
     const stops = new broker.StopList(() => {});
     const opened = await broker.openNode(options, stops, {
+      ...this.ports,
       storage,
       indexStore: this.index(node).open(process),
       indexTableCommandsMax: 1 + (process.id % 2),

@@ -76,11 +76,7 @@ export class TopicCluster {
 
   /** Asks the leader of a shard to hand over to another replica. It may refuse. */
   handOver(shard: ShardId = this.anyShard()): void {
-    const leader = this.leaderOf(shard);
-    if (leader === undefined || this.world.processes.get(leader.node)?.paused === true) return;
-    const { replica } = leader;
-    const others = replica.status().configuration.voters.filter((voter) => voter !== replica.replica);
-    if (replica.transfer(this.random.pick(others)) === null) this.handOvers += 1;
+    if (this.world.handOver(shard, this.random) !== undefined) this.handOvers += 1;
   }
 
   protected start(node: NodeId): void {
@@ -92,13 +88,8 @@ export class TopicCluster {
     return this.random.pick([META_SHARD, ...this.#shards]);
   }
 
-  /** Of the replicas that believe that they lead, the one with the highest term. */
   protected leaderOf(shard: ShardId): { readonly node: NodeId; readonly replica: Shard } | undefined {
-    const leaders = [...this.world.nodes.values()].flatMap(({ node, host }) => {
-      const replica = host.get(shard);
-      return replica?.status().role === 'leader' ? { node, replica } : [];
-    });
-    return leaders.sort((a, b) => b.replica.status().term - a.replica.status().term)[0];
+    return this.world.leaderOf(shard);
   }
 
   protected async until(what: string, holds: () => boolean): Promise<void> {

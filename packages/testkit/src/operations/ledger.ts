@@ -10,6 +10,8 @@ export const ORDERS = 'orders';
 export const DEAD_LETTERS = 'dead';
 /** A deletion hides messages, so the ledger does not read those of this topic. */
 export const USERS = 'users';
+/** Topics whose names begin so are deleted and created again. The ledger does not follow them. */
+export const REUSED = 'reused';
 /** The topic of sends with ids, and the topic to which its steps emit. */
 export const CALLS = 'calls';
 export const CALL_EFFECTS = 'call-effects';
@@ -174,7 +176,7 @@ export class Ledger {
 
   #meet({ state }: ServingNode, replica: OpenPartition): { topic: string; log: Log } | undefined {
     const topic = state.topicById(replica.topic)?.name;
-    if (topic === undefined) return undefined;
+    if (topic === undefined || topic.startsWith(REUSED)) return undefined;
     const key = `${topic}/${replica.partition}`;
     const empty = { appliedIndex: 0, nextOffset: 0, lowWatermark: 0, groups: 0, asleep: 0 };
     const shard = state.topic(topic)?.partitions[replica.partition]?.shard;

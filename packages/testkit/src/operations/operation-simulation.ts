@@ -59,10 +59,12 @@ export interface OperationResult {
 export async function simulateOperations(
   seed: number,
   actions?: readonly string[],
+  beforeStart?: (scene: Scene) => void,
 ): Promise<OperationResult> {
   const random = new Random(`operations ${seed}`);
   const scene = new Scene(random, random.pick([1, 3]));
   const { scheduler, faults, events } = scene.world;
+  beforeStart?.(scene);
   const hasSteps = actions?.some((name) => name in BANK_TABLE) ?? random.chance(0.5);
   const bank = hasSteps ? new Bank(scene, ACCOUNTS, scene.groups) : undefined;
   const callNames = actions?.filter((name) => name in CALL_ACTIONS || name === UPGRADE) ?? drawCalls(seed);
@@ -183,7 +185,8 @@ export async function formCluster(scene: Scene): Promise<void> {
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
 }
 
-async function form(scene: Scene, bank: Bank | undefined): Promise<void> {
+/** Also creates the subscriptions, and starts their consumers. */
+export async function form(scene: Scene, bank: Bank | undefined): Promise<void> {
   const { random, clients } = scene;
   await formCluster(scene);
   const policy = random.chance(0.3) ? SKIP_POLICY : {};
@@ -250,7 +253,7 @@ async function settle(scene: Scene, bank: Bank | undefined, rests: boolean): Pro
 }
 
 /** Lets these groups go on, until the subscription without steps is done with each message. */
-async function handleAll(scene: Scene, groups: ReadonlySet<string>): Promise<void> {
+export async function handleAll(scene: Scene, groups: ReadonlySet<string>): Promise<void> {
   const { ledger, checker, clients } = scene;
   await scene.until('no loss', async () => {
     const { subscription, partitions } = await clients.admin.subscriptions.get(ORDERS, SUBSCRIPTION);

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { type ConsumedMessage, SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { SimulatedCluster } from '../nodes/simulated-cluster.ts';
@@ -34,7 +35,7 @@ export class Scene {
   readonly founders: readonly NodeId[];
   /** The only node whose clock may be wrong. */
   readonly badClock: NodeId;
-  /** Few groups, so that the actions meet. */
+  /** By default only a few, so that the actions meet. */
   readonly groups: readonly string[];
   /** Nodes that a fault keeps from starting, until this time. */
   readonly downUntil: Map<NodeId, number> = new Map();
@@ -55,7 +56,7 @@ export class Scene {
   readonly #postponed = new Map<Stored, { readonly at: number; readonly attempt: number }>();
   #sent = 0;
 
-  constructor(random: Random, nodes: number) {
+  constructor(random: Random, nodes: number, groups?: readonly string[]) {
     this.random = random;
     this.world = new SimulatedCluster(random.fork('world'), TUNING);
     this.knowledge = new Knowledge(this.world.scheduler);
@@ -64,7 +65,7 @@ export class Scene {
     this.timers = new TimerChecker(this.ledger, this.world.faults);
     this.founders = Array.from({ length: nodes }, (_, at) => (at + 1) as NodeId);
     this.badClock = random.pick(this.founders);
-    this.groups = ['a', 'b', 'c', 'd'].slice(0, 1 + random.below(4));
+    this.groups = groups ?? ['a', 'b', 'c', 'd'].slice(0, 1 + random.below(4));
     this.clients = new Clients(this.world, random.fork('clients'));
   }
 
@@ -109,7 +110,7 @@ export class Scene {
   /** Lets work go on beside later actions. */
   begin(work: Promise<unknown>): void {
     this.pending.push(
-      work.catch(unlessRefused).catch((error: Error) => this.world.faults.push(`${error.stack}`)),
+      work.catch(unlessRefused).catch((error: Error) => this.world.faults.push(inspect(error))),
     );
   }
 

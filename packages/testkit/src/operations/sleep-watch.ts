@@ -40,6 +40,8 @@ export class SleepWatch {
     state.listeners.add({
       slept: ({ index, records }) => {
         if (place.sleeps.some(({ record }) => record.index === index)) return;
+        if (new Set(records.map(({ group }) => group)).size < records.length)
+          this.#world.faults.push(`lasting: in ${topic}, entry ${index} has two records of one group`);
         const times = { sleptAt: this.#world.scheduler.now, wokeAt: Number.POSITIVE_INFINITY };
         for (const record of records.filter((one) => state.sleep.lasting.isLive(one))) {
           const group = nameIn(record);

@@ -2,7 +2,6 @@
 import { deepStrictEqual } from 'node:assert';
 import { Cluster, type Receipt } from '@seriatim/client';
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
-import type { Message } from '@seriatim/raft';
 import { FaultyCluster } from '../../src/nodes/faulty-cluster.ts';
 import { TOPIC } from '../../src/nodes/topic-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
@@ -86,14 +85,7 @@ class Scene extends FaultyCluster {
   /** The replica of a shard on this node hears nothing from its present leader for a while. */
   deafen(node: NodeId, shard: ShardId, milliseconds: number): void {
     const leader = this.leaderOf(shard)?.replica.replica;
-    const replica = this.world.nodes.get(node)?.host.get(shard) as unknown as {
-      receive(message: Message): void;
-    };
-    const receive = replica.receive.bind(replica);
-    const until = this.scheduler.now + milliseconds;
-    replica.receive = (message) => {
-      if (this.scheduler.now >= until || message.from !== leader) receive(message);
-    };
+    if (leader !== undefined) this.world.deafen(node, shard, milliseconds, leader);
   }
 
   /** Each message is stored once, where its receipt and its group's route say. */

@@ -1,0 +1,57 @@
+import { interruptWalks, type WalkKind } from '@seriatim/broker/internal';
+import type { Clock } from '@seriatim/multiraft';
+import type { Scene } from '../operations/scene.ts';
+import type { Random } from '../simulation/random.ts';
+import type { Places } from './places.ts';
+
+const SHORT_REST_MILLISECONDS = 5;
+/** Enough for a term to end, and for the next leader to put a group to sleep. */
+const LONG_REST_MILLISECONDS = 3_000;
+/** Long rests of the other kinds would mostly keep a run from doing anything. */
+const RESTING_KINDS: readonly WalkKind[] = ['lists', 'background'];
+/** More looks than this without another event: a walk never ends. */
+const LOOKS_MAX = 20_000;
+
+/** Decides for all nodes of a run when their walks yield, and how long they rest. */
+export class Interrupter {
+  /** True: no walk yields any more, so that the run can settle. */
+  isCalm = false;
+  readonly #scene: Scene;
+  readonly #random: Random;
+  readonly #places: Places | undefined;
+  readonly #yieldChance: number;
+  readonly #longRestChance: number;
+  #looks = { event: 0, count: 0 };
+
+  constructor(scene: Scene, random: Random, places: Places | undefined) {
+    this.#scene = scene;
+    this.#random = random;
+    this.#places = places;
+    this.#yieldChance = random.pick([0.1, 0.3, 0.6]);
+    this.#longRestChance = random.pick([0.02, 0.1, 0.2]);
+  }
+
+  /** Takes over the walks of the node that has this clock. */
+  attach(clock: Clock): void {
+    interruptWalks(clock, (kind) => ({
+      isOver: () => this.#isOver(),
+      rest: (resume) => void clock.after(this.#restMilliseconds(kind), resume),
+    }));
+  }
+
+  #isOver(): boolean {
+    const { faults, scheduler } = this.#scene.world;
+    if (this.#looks.event !== scheduler.events) this.#looks = { event: scheduler.events, count: 0 };
+    if (++this.#looks.count === LOOKS_MAX) faults.push(`endless: ${new Error('a walk never ends').stack}`);
+    // After a fault each walk yields, because an endless one would keep the run from ending.
+    const yields = this.isCalm ? faults.length > 0 : this.#random.chance(this.#yieldChance);
+    this.#places?.asked(yields);
+    return yields;
+  }
+
+  #restMilliseconds(kind: WalkKind): number {
+    const isLong = !this.isCalm && RESTING_KINDS.includes(kind) && this.#random.chance(this.#longRestChance);
+    this.#scene.count(isLong ? 'longRests' : 'shortRests');
+    return this.#random.between(0, isLong ? LONG_REST_MILLISECONDS : SHORT_REST_MILLISECONDS);
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * The code that may read a partition's state after its term. An entry is a file in the broker's
+ * `partition/leader` without its ending, or such a file, a space and a function.
+ */
+export const LATE_READERS: readonly string[] = [
+  'append/pending-timers',
+  'dispatch/backlog',
+  'dispatch/partition-subscriptions',
+  'expiry/group-expiry',
+  'moves/later-stays',
+  'moves/remainders',
+  'operator/group-administration',
+  'operator/group-explanation',
+  'operator/group-operator',
+  'operator/group-outcome',
+  'operator/group-standing',
+  'operator/parked-groups',
+  'operator/position-preview',
+  'operator/subscription-lag',
+  'operator/subscription-meter',
+  'operator/waiting-list',
+  'retention/retention-check',
+  'retention/waiting-groups',
+  'routes/unused-routes',
+  'sleep/group-sleep',
+  'sleep/idle-groups',
+  'sleep/leader-keep-reasons',
+  'steps/moved-states',
+  'steps/state-page',
+  'steps/step-cleaner',
+  'term/future-stamps',
+  'timers/sleeping-timers',
+  'timers/timer-administration',
+  'timers/timer-batch',
+  'timers/timer-clearings',
+  'timers/timer-firing',
+];
