@@ -4,7 +4,7 @@ import { FAULTS } from '../operations/faults.ts';
 import { ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
 import { COUNTERS, type Counters } from './counters.ts';
-import { handOver, lagMeta } from './replica-faults.ts';
+import { handOver, lagMeta, slowAnswers } from './replica-faults.ts';
 import { collect, VIEWS } from './views.ts';
 
 type Table = Readonly<Record<string, Action>>;
@@ -28,6 +28,7 @@ export const CROWD_ACTIONS: Table = {
   },
   handOver,
   lagMeta,
+  slowAnswers,
 };
 
 /** These stop much of the work for a while, so a run takes them less often. */

@@ -9,8 +9,11 @@ import { actionOf, CROWD_ACTIONS, CROWD_FAULTS, counterActions } from './crowd-a
 import { ReusedNames } from './reused-names.ts';
 
 const ROUNDS = 100;
-/** Mean pause between two actions. */
-const PAUSE_MILLISECONDS = 250;
+/** Actions come in bursts, so that they meet. Between two bursts, groups have the time to sleep. */
+const BURST_ACTIONS = 6;
+/** The mean pauses within a burst, and after it. */
+const PAUSE_MILLISECONDS = 60;
+const QUIET_MILLISECONDS = 1_500;
 /** This action begins once, and lasts for the whole run. */
 const REUSE_NAMES = 'reuseNames';
 
@@ -45,7 +48,9 @@ export async function runCrowd(
     scene.begin(
       Promise.resolve(actionOf(table, name)(scene, random.pick(groups))).then(() => scene.count(name)),
     );
-    await scene.sleep(random.exponential(PAUSE_MILLISECONDS));
+    await scene.sleep(
+      random.exponential(random.chance(1 / BURST_ACTIONS) ? QUIET_MILLISECONDS : PAUSE_MILLISECONDS),
+    );
   }
 
   world.note('> settle');
@@ -60,9 +65,9 @@ export async function runCrowd(
 function drawActions({ random }: Scene, ofSteps: readonly string[]): string[] {
   const some = (names: readonly string[], part: number): string[] => names.filter(() => random.chance(part));
   const usual = [
-    ...['send', 'look', 'handOver'],
-    ...some(['poison', 'move', 'reset', 'lagMeta'], 0.4),
-    ...some(Object.keys(CROWD_ACTIONS), 0.3),
+    ...['send', 'look', 'look', 'handOver'],
+    ...some(['poison', 'move', 'reset', 'lagMeta'], 0.6),
+    ...some(Object.keys(CROWD_ACTIONS), 0.25),
     ...(random.chance(0.5) ? some(ofSteps, 0.7) : []),
   ];
   return [...usual, ...usual, ...some(Object.keys(CROWD_FAULTS), 0.3), ...some([REUSE_NAMES], 0.4)];

@@ -9,6 +9,8 @@ const SHORT_REST_MILLISECONDS = 5;
 const LONG_REST_MILLISECONDS = 3_000;
 /** Long rests of the other kinds would mostly keep a run from doing anything. */
 const RESTING_KINDS: readonly WalkKind[] = ['lists', 'background'];
+/** Some slices last until their walks end. */
+const WHOLE_SLICE_CHANCE = 0.1;
 /** More looks than this without another event: a walk never ends. */
 const LOOKS_MAX = 20_000;
 
@@ -21,7 +23,7 @@ export class Interrupter {
   readonly #places: Places | undefined;
   readonly #yieldChance: number;
   readonly #longRestChance: number;
-  #looks = { event: 0, count: 0 };
+  #looks = { event: 0, count: 0, isWhole: false };
 
   constructor(scene: Scene, random: Random, places: Places | undefined) {
     this.#scene = scene;
@@ -41,10 +43,15 @@ export class Interrupter {
 
   #isOver(): boolean {
     const { faults, scheduler } = this.#scene.world;
-    if (this.#looks.event !== scheduler.events) this.#looks = { event: scheduler.events, count: 0 };
+    if (this.#looks.event !== scheduler.events)
+      this.#looks = {
+        event: scheduler.events,
+        count: 0,
+        isWhole: this.isCalm || this.#random.chance(WHOLE_SLICE_CHANCE),
+      };
     if (++this.#looks.count === LOOKS_MAX) faults.push(`endless: ${new Error('a walk never ends').stack}`);
     // After a fault each walk yields, because an endless one would keep the run from ending.
-    const yields = this.isCalm ? faults.length > 0 : this.#random.chance(this.#yieldChance);
+    const yields = this.#looks.isWhole ? faults.length > 0 : this.#random.chance(this.#yieldChance);
     this.#places?.asked(yields);
     return yields;
   }

@@ -1,4 +1,4 @@
-/** Faults of single replicas. Their nodes go on serving. */
+/** Faults that make replicas late. All nodes go on serving. */
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { Scene } from '../operations/scene.ts';
 
@@ -27,6 +27,14 @@ export function lagMeta(scene: Scene): void {
   deafen(scene, random.pick(founders.filter((node) => node !== leader)), META_SHARD, milliseconds);
   active.add('lag');
   scene.begin(scene.sleep(milliseconds).then(() => active.delete('lag')));
+}
+
+/** For some seconds, many answers between nodes take long. */
+export function slowAnswers({ knowledge, now, random, world }: Scene): void {
+  const [milliseconds, delayMax] = [random.between(500, 4_000), random.pick([300, 3_000])];
+  knowledge.trouble(milliseconds + delayMax);
+  world.answerDelay = () =>
+    world.scheduler.now < now + milliseconds && random.chance(0.4) ? random.between(0, delayMax) : 0;
 }
 
 function deafen({ knowledge, world }: Scene, node: NodeId, shard: ShardId, milliseconds: number): void {

@@ -104,15 +104,16 @@ export class ReusedNames {
   /** Describes what has changed without a call. */
   async #look(): Promise<string | undefined> {
     const { admin, cluster } = this.#clients;
+    await admin.groups.get(this.#topic, SUBSCRIPTION, GROUP);
     const messages = await collect(cluster.reader().read({ topic: this.#topic, untilEnd: true }));
     const found = messages.map(({ value }) => value).join();
     if (found !== this.#values.join()) return `${this.#topic} has [${found}], not [${this.#values}]`;
-    await admin.groups.get(this.#topic, SUBSCRIPTION, GROUP);
     return undefined;
   }
 
   /** No node may deny what exists. If it is really gone, this describes the late effect. */
   #checkRefusal(error: SeriatimError): string | undefined {
+    if (error.code === 'UNKNOWN_GROUP') return error.message;
     if (error.code !== 'UNKNOWN_TOPIC' && error.code !== 'UNKNOWN_SUBSCRIPTION') return unlessRefused(error);
     const { faults, nodes } = this.#scene.world;
     const [newest] = [...nodes.values()]

@@ -62,12 +62,16 @@ async function checkOverview(scene: Scene): Promise<void> {
   if (figures === undefined || answers !== partitions || topics.some((topic) => topic.silentPartitions > 0))
     return;
   const stored = ledger.all(ORDERS);
-  const { length: least } = stored.filter(
-    (message) =>
-      message.storedAt < asked - OVERVIEW_AGE_MILLISECONDS &&
-      message.value.includes('poison') &&
-      !checker.isDone(message, NO_GENERATION),
-  );
+  const { length: least } = scene.groups.flatMap((group) => {
+    const open = ledger
+      .of(group)
+      .filter(
+        (message) =>
+          message.storedAt < asked - OVERVIEW_AGE_MILLISECONDS && !checker.isDone(message, NO_GENERATION),
+      );
+    const blocking = open.findIndex(({ value }) => value.includes('poison'));
+    return blocking < 0 ? [] : open.slice(blocking);
+  });
   if (figures.unsettled < least || figures.unsettled > stored.length)
     world.faults.push(
       `figures: ${figures.unsettled} messages are unsettled, not ${least} to ${stored.length}`,

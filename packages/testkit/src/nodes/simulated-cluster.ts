@@ -42,6 +42,8 @@ export class SimulatedCluster {
   olderLevel: number | undefined;
   /** Further ports for the nodes that start now. */
   ports: Pick<Parameters<typeof broker.openNode>[2], 'onClock' | 'watchState'> = {};
+  /** Gives the milliseconds for which a node holds back its next answer to a peer's call. */
+  answerDelay: () => number = () => 0;
   readonly #random: Random;
   readonly #disks = new Map<NodeId, SimulatedDisk>();
   readonly #indexes = new Map<NodeId, SimulatedIndex>();
@@ -207,6 +209,12 @@ export class SimulatedCluster {
     const send = transport.send.bind(transport);
     return Object.assign(transport, {
       send: (to, channel, parts) => {
+        const delay = parts[0]?.[0] === broker.FRAME_REPLY ? this.answerDelay() : 0;
+        if (delay > 0) {
+          const frame = Buffer.concat(parts);
+          process.clock.after(delay, () => send(to, channel, [frame]));
+          return true;
+        }
         const isForDetours = parts[0]?.[0] === broker.FRAME_BEACON || parts[0]?.[0] === broker.FRAME_DETOUR;
         return (isForDetours && this.withoutDetours.has(node)) || send(to, channel, parts);
       },

@@ -11,6 +11,7 @@ const MESSAGE_TAG = 0x7a;
 export interface StoredMessage extends Pick<ReturnType<typeof decodeMessage>, 'group' | 'headers'> {
   readonly partition: number;
   readonly offset: number;
+  readonly routeEpoch: number;
   readonly sequence: number;
   readonly value: string;
 }
@@ -27,7 +28,16 @@ export async function readMessages(replica: OpenPartition, from: number): Promis
       const { group, value, headers } = decodeMessage(bytes, 0, bytes.length);
       const offset = (range.runOffsets[run] ?? 0) + inRun;
       const sequence = (range.runSequences[run] ?? 0) + inRun;
-      return { partition: replica.partition, offset, group, sequence, value: `${value}`, headers };
+      const routeEpoch = range.runRouteEpochs[run] ?? 0;
+      return {
+        partition: replica.partition,
+        offset,
+        group,
+        routeEpoch,
+        sequence,
+        value: `${value}`,
+        headers,
+      };
     }),
   );
 }

@@ -1,5 +1,6 @@
 /** What applications and operators do. An action may be refused; the run then goes on. */
 
+import { SAFEGUARDS_LEVEL } from '@seriatim/broker/internal';
 import type { SubscriptionChanges } from '@seriatim/client';
 import { backUp } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
@@ -137,7 +138,7 @@ export function resume(scene: Scene, group: string | null): Promise<void> {
 export async function resolve(scene: Scene, group: string, type: Resolution): Promise<void> {
   const head = await parkedHead(scene, group);
   if (head === undefined) return;
-  const messages = scene.ledger.of(group);
+  const behind = discardedWith(scene, head);
   const asked = scene.now;
   await scene.command({ type, group, head }, () =>
     listed(scene, group, (why) =>
@@ -147,8 +148,16 @@ export async function resolve(scene: Scene, group: string, type: Resolution): Pr
       }),
     ),
   );
-  const settled = { retry: [], replace: [], skip: [head], discard: messages.slice(messages.indexOf(head)) };
+  const settled = { retry: [], replace: [], skip: [head], discard: behind };
   for (const message of settled[type]) scene.checker.settled(message, asked);
+}
+
+/** At early feature levels, a discard ends where the group has moved away. */
+function discardedWith({ ledger, world }: Scene, head: Stored): readonly Stored[] {
+  const all = ledger.of(head.group);
+  const messages = all.slice(all.indexOf(head));
+  if ((world.olderLevel ?? SAFEGUARDS_LEVEL) >= SAFEGUARDS_LEVEL) return messages;
+  return messages.filter(({ routeEpoch }) => routeEpoch === head.routeEpoch);
 }
 
 /** A group's list has each action, while the last message before that action is stored. */
