@@ -1,5 +1,6 @@
 // For simulations and the test broker: the parts of a node that run without gRPC, disk and process.
 
+export { REPORT } from './api/admin/node-report.ts';
 export { BackupDirectory } from './backup/backup-directory.ts';
 export { createBackup } from './backup/create.ts';
 export { readPartition } from './backup/partition-reading.ts';
@@ -33,6 +34,7 @@ export { ReplicaDispatch } from './partition/replica-dispatch.ts';
 export { COMMANDS } from './partition/state/command-table.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
+export { FLAG_PARKED } from './partition/state/subscription-rows.ts';
 export { isPending } from './partition/state/timers/timer-list.ts';
 export { callPeer } from './peer/call.ts';
 export { FRAME_BEACON, FRAME_DETOUR } from './peer/path-frames.ts';

@@ -1,10 +1,9 @@
-import { RefusalError } from '@seriatim/protocol';
 import { type Clients, REPORTED_EVENTS } from '../operations/clients.ts';
 import { DEAD_LETTERS, ORDERS, TIMEOUT } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
+import { atEachNode } from './node-views.ts';
 
 export const COUNTERS = 'counters';
-const READ_MILLISECONDS = 2_000;
 
 /** A subscription with steps. Its states only rise, so a stale read shows. */
 export class Counters {
@@ -48,21 +47,14 @@ export class Counters {
   #readEverywhere(group: string): void {
     const scene = this.#scene;
     const least = this.#seen.get(group) ?? 0;
-    for (const { answer, node, process } of scene.world.nodes.values()) {
-      process.clock.soon(async () => {
-        try {
-          const deadline = process.clock.now() + READ_MILLISECONDS;
-          const { state } = await answer('GetState', { topic: ORDERS, name: COUNTERS, group }, deadline);
-          const count = Number(Buffer.from(state).toString());
-          if (count < least)
-            scene.world.faults.push(`stale state: node ${node} gives ${count} for ${group}, after ${least}`);
-          this.#seen.set(group, Math.max(count, this.#seen.get(group) ?? 0));
-          scene.count('statesRead');
-        } catch (error) {
-          if (!(error instanceof RefusalError) || error.code === 'INTERNAL') throw error;
-        }
-      });
-    }
+    atEachNode(scene, async ({ answer, node }, deadline) => {
+      const { state } = await answer('GetState', { topic: ORDERS, name: COUNTERS, group }, deadline);
+      const count = Number(Buffer.from(state).toString());
+      if (count < least)
+        scene.world.faults.push(`stale state: node ${node} gives ${count} for ${group}, after ${least}`);
+      this.#seen.set(group, Math.max(count, this.#seen.get(group) ?? 0));
+      scene.count('statesRead');
+    });
   }
 
   #work({ cluster }: Clients): void {

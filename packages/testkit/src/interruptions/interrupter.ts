@@ -7,8 +7,6 @@ import type { Places } from './places.ts';
 const SHORT_REST_MILLISECONDS = 5;
 /** Enough for a term to end, and for the next leader to put a group to sleep. */
 const LONG_REST_MILLISECONDS = 3_000;
-/** Long rests of the other kinds would mostly keep a run from doing anything. */
-const RESTING_KINDS: readonly WalkKind[] = ['lists', 'background'];
 /** Some slices last until their walks end. */
 const WHOLE_SLICE_CHANCE = 0.1;
 /** More looks than this without another event: a walk never ends. */
@@ -22,7 +20,8 @@ export class Interrupter {
   readonly #random: Random;
   readonly #places: Places | undefined;
   readonly #yieldChance: number;
-  readonly #longRestChance: number;
+  /** Long rests of further kinds would mostly keep a run from doing anything. */
+  readonly #longRestChances: Readonly<Partial<Record<WalkKind, number>>>;
   #looks = { event: 0, count: 0, isWhole: false };
 
   constructor(scene: Scene, random: Random, places: Places | undefined) {
@@ -30,7 +29,7 @@ export class Interrupter {
     this.#random = random;
     this.#places = places;
     this.#yieldChance = random.pick([0.1, 0.3, 0.6]);
-    this.#longRestChance = random.pick([0.02, 0.1, 0.2]);
+    this.#longRestChances = { lists: random.pick([0.05, 0.2]), background: random.pick([0.01, 0.05, 0.2]) };
   }
 
   /** Takes over the walks of the node that has this clock. */
@@ -57,7 +56,7 @@ export class Interrupter {
   }
 
   #restMilliseconds(kind: WalkKind): number {
-    const isLong = !this.isCalm && RESTING_KINDS.includes(kind) && this.#random.chance(this.#longRestChance);
+    const isLong = !this.isCalm && this.#random.chance(this.#longRestChances[kind] ?? 0);
     this.#scene.count(isLong ? 'longRests' : 'shortRests');
     return this.#random.between(0, isLong ? LONG_REST_MILLISECONDS : SHORT_REST_MILLISECONDS);
   }

@@ -3,11 +3,9 @@ import type { Action } from '../operations/actions.ts';
 import { SUBSCRIPTION } from '../operations/clients.ts';
 import { isRemoved, ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
+import { checkParkedAtLeaders, checkReports } from './node-views.ts';
 
 const WORK = [ORDERS, SUBSCRIPTION] as const;
-/** An overview asks no quorum, and callers share it. So it may miss the messages of this time. */
-const OVERVIEW_AGE_MILLISECONDS = 8_000;
-const NO_GENERATION = -1;
 
 export const VIEWS: Readonly<Record<string, Action>> = {
   listParked: (scene) => checkParked(scene),
@@ -22,7 +20,9 @@ export const VIEWS: Readonly<Record<string, Action>> = {
     const failed = partitions.find(({ code }) => code === 'INTERNAL');
     if (failed !== undefined) world.faults.push(`internal: the lag is ${JSON.stringify(failed)}`);
   },
-  overview: (scene) => checkOverview(scene),
+  overview: ({ clients }) => clients.admin.cluster.overview(),
+  nodeReports: checkReports,
+  parkedAtLeaders: checkParkedAtLeaders,
   previewReset: ({ clients, random }) =>
     clients.admin.subscriptions.reset(...WORK, random.pick(['earliest', 'latest'] as const), {
       dryRun: true,
@@ -50,31 +50,4 @@ async function checkParked({ clients, ledger, random, world }: Scene): Promise<v
     if (!heads.some((head) => head.offset >= headOffset || isRemoved(head)))
       world.faults.push(`list: ${group} is not parked with #${headSequence} at ${partition}/${headOffset}`);
   }
-}
-
-/** If each partition has answered once, the figures count each message once. */
-async function checkOverview(scene: Scene): Promise<void> {
-  const { checker, clients, ledger, now: asked, world } = scene;
-  const { nodes, subscriptions, topics } = await clients.admin.cluster.overview();
-  const answers = nodes.reduce((sum, { ledPartitions }) => sum + ledPartitions, 0);
-  const partitions = topics.reduce((sum, topic) => sum + topic.partitions, 0);
-  const figures = subscriptions.find(({ topic, name }) => topic === ORDERS && name === SUBSCRIPTION);
-  if (figures === undefined || answers !== partitions || topics.some((topic) => topic.silentPartitions > 0))
-    return;
-  const stored = ledger.all(ORDERS);
-  const { length: least } = scene.groups.flatMap((group) => {
-    const open = ledger
-      .of(group)
-      .filter(
-        (message) =>
-          message.storedAt < asked - OVERVIEW_AGE_MILLISECONDS && !checker.isDone(message, NO_GENERATION),
-      );
-    const blocking = open.findIndex(({ value }) => value.includes('poison'));
-    return blocking < 0 ? [] : open.slice(blocking);
-  });
-  if (figures.unsettled < least || figures.unsettled > stored.length)
-    world.faults.push(
-      `figures: ${figures.unsettled} messages are unsettled, not ${least} to ${stored.length}`,
-    );
-  scene.count('overviewsChecked');
 }
