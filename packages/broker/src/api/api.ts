@@ -141,7 +141,8 @@ export class Api {
         this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, controls);
       return this.heapGuard.admit(name, request, call);
     };
-    const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));
+    const isRead = CALL_TABLE[name].ifLate === 'harmless';
+    const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline), { isRead });
     if (audited) {
       const code = await answered.then(
         () => 'OK',

@@ -20,15 +20,20 @@ export class AbsentError extends RefusalError {
  * Runs `answer`. If something is absent, `catchUp` brings the meta state up to date and `answer`
  * runs once more. What is still absent does not exist. If `catchUp` rejects (NOT_READY), the caller
  * gets that error instead.
+ *
+ * A copy that is behind can also have an earlier subscription of the same name, which a partition
+ * then refuses. Only a call that `isRead` runs again for that: a change may have done a part.
  */
 export async function confirmAbsence<Result>(
   answer: () => Promise<Result>,
   catchUp: () => Promise<void>,
+  { isRead = false }: { readonly isRead?: boolean } = {},
 ): Promise<Result> {
   try {
     return await answer();
   } catch (error) {
-    if (!(error instanceof AbsentError)) throw error;
+    const mayBeReplaced = isRead && error instanceof RefusalError && error.code === 'UNKNOWN_SUBSCRIPTION';
+    if (!(error instanceof AbsentError || mayBeReplaced)) throw error;
   }
   await catchUp();
   return answer();
@@ -43,7 +48,7 @@ export async function* confirmAbsenceInStream<Response>(
     const stream = open();
     return { stream, first: await stream.next() };
   };
-  const { stream, first } = await confirmAbsence(begin, catchUp);
+  const { stream, first } = await confirmAbsence(begin, catchUp, { isRead: true });
   if (first.done === true) return;
   try {
     yield first.value;
