@@ -30,6 +30,7 @@ export const LATE_READERS: readonly string[] = [
   'sleep/idle-groups',
   'sleep/leader-keep-reasons',
   'sleep/sleep-reasons',
+  'steps/loaded-outbox',
   'steps/moved-states',
   'steps/state-page',
   'steps/step-cleaner',
