@@ -3,6 +3,7 @@ import { ACTIONS, type Action } from '../operations/actions.ts';
 import { FAULTS } from '../operations/faults.ts';
 import { ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
+import { subscribeBriefly } from './brief-subscription.ts';
 import { COUNTERS, type Counters } from './counters.ts';
 import { handOver, lagMeta, slowAnswers } from './replica-faults.ts';
 import { collect, VIEWS } from './views.ts';
@@ -26,6 +27,7 @@ export const CROWD_ACTIONS: Table = {
       if (scene.random.chance(0.5))
         scene.begin(Promise.resolve(view(scene, group)).then(() => scene.count(name)));
   },
+  subscribeBriefly,
   handOver,
   lagMeta,
   slowAnswers,

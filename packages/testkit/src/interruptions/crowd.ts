@@ -66,9 +66,9 @@ function drawActions({ random }: Scene, ofSteps: readonly string[]): string[] {
   const some = (names: readonly string[], part: number): string[] => names.filter(() => random.chance(part));
   const usual = [
     ...['send', 'look', 'look', 'handOver'],
-    ...some(['poison', 'move', 'reset', 'lagMeta'], 0.6),
+    ...some(['poison', 'move', 'reset', 'lagMeta', 'subscribeBriefly'], 0.6),
     ...some(Object.keys(CROWD_ACTIONS), 0.25),
-    ...(random.chance(0.5) ? some(ofSteps, 0.7) : []),
+    ...(ofSteps.length > 0 && random.chance(0.5) ? ['readState', ...some(ofSteps, 0.6)] : []),
   ];
   return [...usual, ...usual, ...some(Object.keys(CROWD_FAULTS), 0.3), ...some([REUSE_NAMES], 0.4)];
 }

@@ -23,7 +23,7 @@ export function lagMeta(scene: Scene): void {
   // Two deaf replicas would only stop the shard.
   if (active.has('lag')) return;
   const leader = world.leaderOf(META_SHARD)?.node;
-  const milliseconds = random.between(500, 5_000);
+  const milliseconds = random.between(1_000, 5_000);
   deafen(scene, random.pick(founders.filter((node) => node !== leader)), META_SHARD, milliseconds);
   active.add('lag');
   scene.begin(scene.sleep(milliseconds).then(() => active.delete('lag')));

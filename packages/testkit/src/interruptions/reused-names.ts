@@ -10,7 +10,9 @@ import { collect } from './views.ts';
 const FORBIDS_LATE_EFFECTS: boolean = false;
 const LATE_CUTS: Cuts = { answer: 0.02, request: 0.15, late: 1, lateMillisecondsMax: 8_000 };
 const GROUP = 'again';
-const PAUSE_MILLISECONDS = 150;
+/** The mean pause between two looks, and the chance of a change in it. */
+const PAUSE_MILLISECONDS = 100;
+const CHANGE_CHANCE = 0.6;
 
 /**
  * A client that deletes a topic, a subscription and a group, and uses their names again. Some of
@@ -52,7 +54,7 @@ export class ReusedNames {
     await this.#create();
     while (goesOn()) {
       this.#cuts = cuts;
-      await this.#change();
+      if (scene.random.chance(CHANGE_CHANCE)) await this.#change();
       this.#cuts = NO_CUTS;
       await scene.sleep(scene.random.exponential(PAUSE_MILLISECONDS));
       const effect = await this.#look().catch((error: SeriatimError) => this.#checkRefusal(error));

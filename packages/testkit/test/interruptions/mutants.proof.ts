@@ -36,7 +36,7 @@ const mutants: readonly OperationMutant[] = [
   {
     name: 'a leader denies a subscription of which its node has not heard',
     rule: 'denied',
-    actions: 'reuseNames,lagMeta,handOver',
+    actions: 'subscribeBriefly,lagMeta,handOver',
     seed: 2,
     edits: edit(
       `${LEADER}/dispatch/partition-subscriptions.ts`,
