@@ -1,5 +1,6 @@
 // For simulations and the test broker: the parts of a node that run without gRPC, disk and process.
 
+export { REPORT } from './api/admin/node-report.ts';
 export { BackupDirectory } from './backup/backup-directory.ts';
 export { createBackup } from './backup/create.ts';
 export { readPartition } from './backup/partition-reading.ts';
@@ -10,6 +11,7 @@ export type { LocalPartitions, Partition } from './contracts/partition.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';
+export { DELETE_GROUP_LEVEL, FEATURE_LEVEL, SAFEGUARDS_LEVEL, STEPS_LEVEL } from './meta/model.ts';
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
 export { NodeRemoved } from './node/known-members.ts';
@@ -29,12 +31,14 @@ export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts
 export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
 export type { Term, TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
+export { COMMANDS } from './partition/state/command-table.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
+export { FLAG_PARKED } from './partition/state/subscription-rows.ts';
 export { isPending } from './partition/state/timers/timer-list.ts';
 export { callPeer } from './peer/call.ts';
 export { FRAME_BEACON, FRAME_DETOUR } from './peer/path-frames.ts';
-export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';
+export { defaultPeerCallLimits, FRAME_REPLY, FramedPeerCalls } from './peer/peer-calls.ts';
 export { openLog } from './runtime/log.ts';
 export { shrinkSizes } from './runtime/sizes.ts';
 export { StopList } from './runtime/stop-list.ts';
