@@ -59,11 +59,20 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
     const { place } = await searchStays(stream, stays, ({ timestamp }) => timestamp >= timeMs);
     return { place, previous: null, removed: 0 };
   }
+  await requireCurrentRoute(stream, present);
   const last = await lastSequenceOf(stream, stays);
   const previous = sequenceBefore(request, stays, last);
   const { place, isFound } = await searchStays(stream, stays, ({ sequence }) => sequence > previous);
   if (isFound || last === null) return { place, previous, removed: 0 };
   return { place, previous: last, removed: missedBetween(previous, last + 1) };
+}
+
+/** A reader can know a later stay than the route does, if the group has left the route's stay. */
+async function requireCurrentRoute(stream: FetchStream, present: GroupStay): Promise<void> {
+  const { from, routeEpoch } = stream.request;
+  if (from === FETCH_FROM_LAST_MESSAGES || routeEpoch <= present.routeEpoch) return;
+  if ((await askAboutStay(stream, present))?.stay?.isOver !== true) return;
+  throw new RefusalError('NOT_READY', `the group has left route epoch ${present.routeEpoch}; try again`);
 }
 
 /** The sequence after which the read begins, in the group's present run of sequences. */
@@ -100,10 +109,13 @@ async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]):
   // The group is being moved, or has had no message yet.
   const recorded = (await askAboutStay(stream, present))?.stay?.lastSequence;
   if (recorded !== undefined) return recorded;
-  // The stay has no record, or its leader is of an earlier release.
+  // The stay has no record, or its leader is of an earlier release. Retention may have removed
+  // later messages than those found here, and the reader may have seen them.
+  const isOfThisLife = stays.some(({ routeEpoch }) => routeEpoch === request.routeEpoch);
+  const seen = isOfThisLife ? (request.afterSequence ?? 0) : 0;
   for (const stay of stays.toReversed()) {
     const { before } = await searchStay(stream, stay, () => false);
-    if (before !== null) return before.sequence;
+    if (before !== null) return Math.max(before.sequence, seen);
   }
   return null;
 }

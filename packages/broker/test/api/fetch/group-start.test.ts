@@ -1,5 +1,5 @@
-import { FETCH_FROM_AFTER_SEQUENCE } from '@seriatim/protocol';
-import { expect, it } from 'vitest';
+import { FETCH_FROM_AFTER_SEQUENCE, RefusalError } from '@seriatim/protocol';
+import { expect, it, vi } from 'vitest';
 import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import type { ApiContext } from '../../../src/api/context.ts';
 import type { FetchStream } from '../../../src/api/fetch/fetch-stream.ts';
@@ -60,4 +60,52 @@ it.each([
   };
   const start = await findStart(stream as FetchStream, { partition: 0, routeEpoch: 1 });
   expect(start).toMatchObject({ place: { offset: 17 }, previous: 17, removed: 0 });
+});
+
+/** Where a reader goes on that has seen sequence 9 in `routeEpoch`. The route has epoch 2. */
+function startAt(routeEpoch: number, overrides: object) {
+  const partition = { ...failingOver(true), ...overrides };
+  const context = {
+    node: 1,
+    clock: new ManualClock(),
+    state: { topic: () => ({ id: 1, partitions: [{ partition: 0, shard: 7 }] }) },
+    leaders: { leader: () => ({ node: 1 }) },
+    partitions: { get: () => partition },
+  };
+  const request = { topic: 't', group: 'g', from: FETCH_FROM_AFTER_SEQUENCE, afterSequence: 9, routeEpoch };
+  const stream = {
+    context,
+    followers: new Followers(context),
+    request,
+    signal: new AbortController().signal,
+  };
+  return findStart(stream, { partition: 0, routeEpoch: 2 });
+}
+
+it('a read goes on if its stay loses its record, and only an earlier stay has messages', async () => {
+  const stay = vi.fn(async () => ({ isOver: true, earlier: [] }));
+  stay.mockResolvedValueOnce({ earlier: [{ partition: 0, routeEpoch: 1 }], lastSequence: 9 });
+  const read = async (from: number, _bytes: number, _group: string, routeEpoch: number) => {
+    const runOffsets = routeEpoch === 1 && from === 0 ? [0] : [];
+    return { runOffsets, runSequences: [1], runTimestampsMs: [], nextOffset: END };
+  };
+  expect(await startAt(2, { stay, read })).toMatchObject({ previous: 9, removed: 0 });
+});
+
+it.each([
+  ['NOT_READY', 'has left', true],
+  ['OFFSET_OUT_OF_RANGE', 'is in', false],
+])('an epoch beyond the route gets %s if the group %s that stay', async (code, _where, isOver) => {
+  const stay = async () => ({ isOver, earlier: [], lastSequence: 5 });
+  await expect(startAt(3, { stay })).rejects.toMatchObject({ code });
+});
+
+it('a read goes on if retention overtakes a leader that does not try again by itself', async () => {
+  const removed = new RefusalError('OFFSET_OUT_OF_RANGE', 'removed');
+  const read = vi
+    .fn((from: number) => failingOver(true).read(from))
+    .mockRejectedValueOnce(removed)
+    .mockRejectedValueOnce(removed);
+  expect(await startAt(2, { read })).toMatchObject({ place: { offset: 9 }, previous: 9 });
+  await expect(startAt(2, { read: read.mockRejectedValue(removed) })).rejects.toBe(removed);
 });
