@@ -2,6 +2,7 @@
  * A request reaches its node after the client has given it up. This file runs alone, because a late
  * send waits only half a second for the end of its connection.
  */
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -93,4 +94,26 @@ it('after a pause, the node serves only the HTTP requests whose clients still wa
     expect((await waiting).status).toBe(200);
   }, 2);
   expect(await valuesOf('http')).toEqual(['new', '2']);
+});
+
+async function post(path: string, body: object, attempt: string): Promise<string> {
+  const headers = { 'content-type': 'application/json', 'seriatim-attempt': attempt };
+  const request = { method: 'POST', headers, body: JSON.stringify(body) };
+  return (await fetch(`http://127.0.0.1:${nodes.ports[0].http}${path}`, request)).text();
+}
+
+it.each([
+  ['/api/DeleteGroup', { topic: 'fenced', group: 'g' }],
+  ['/api/OrderedProduce', { topic: 'fenced', messages: [message] }],
+  ['/api/Call', { topic: 'fenced', name: 's', message, timeoutMs: 10 }],
+  ['/v1/topics/fenced/messages?group=g', {}],
+  ['/v1/topics/fenced/subscriptions/s/call?group=g&timeout=100ms', {}],
+])('a POST to %s fences the attempts that its header gives up', async (path, body) => {
+  const client = randomUUID();
+  await createWithMessage('fenced');
+  await post(path, body, `${client} 2 1`);
+  await createWithMessage('fenced');
+  const values = await valuesOf('fenced');
+  expect(await post(path, body, `${client} 1`)).toContain('has given up this attempt');
+  expect(await valuesOf('fenced')).toEqual(values);
 });

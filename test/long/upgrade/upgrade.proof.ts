@@ -40,6 +40,6 @@ test('nodes are upgraded, downgraded and restarted under load, and clients see n
   node.program = previous;
   node.start();
   await node.ended;
-  expect(node.logTail()).toContain('identity has version 3');
+  expect(node.logTail()).toContain('identity has version 4');
   expect(readFileSync(join(node.directory, 'identity'))).toEqual(identity);
 }, 600_000);

@@ -1,7 +1,9 @@
 import { type MethodName, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
+import type { Attempt } from '@seriatim/protocol/attempts';
 import type { WorkHost, WorkStreams } from '@seriatim/work';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
+import { givenUpIds } from '../meta/fence-table.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
@@ -72,13 +74,20 @@ export class Api {
     this.heapGuard = new HeapGuard(context);
     this.#produce = new ProduceHandler(context);
     this.produced = this.#produce.counters;
-    this.callHandler = new CallHandler(context, (caller, request, deadline) =>
-      this.produce('Call', caller, request, deadline),
+    this.callHandler = new CallHandler(context, (caller, request, deadline, attempt) =>
+      this.produce('Call', caller, request, deadline, attempt),
     );
     ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup, this.callHandler));
     servePartitionCalls(context);
-    servePeer(context.calls, FORWARDED_PRODUCE, async ({ origin, request }, deadline) =>
-      this.produce('OrderedProduce', await callerOf(context, origin, deadline), request, deadline, false),
+    servePeer(context.calls, FORWARDED_PRODUCE, async ({ origin, request, attempt }, deadline) =>
+      this.produce(
+        'OrderedProduce',
+        await callerOf(context, origin, deadline),
+        request,
+        deadline,
+        attempt,
+        false,
+      ),
     );
     servePeer(context.calls, FORWARDED_LIST, async ({ origin, name, request }, deadline) =>
       this.answer(name, await callerOf(context, origin, deadline), request, deadline, { mayForward: false }),
@@ -189,6 +198,7 @@ export class Api {
     caller: Caller | null,
     request: Buffer,
     deadline: number,
+    attempt?: Attempt,
     mayForward = true,
   ): Promise<Buffer> {
     this.#checkOpen();
@@ -204,15 +214,17 @@ export class Api {
     };
     const produce = () =>
       name === 'Produce'
-        ? this.#produce.produce(request, deadline, admit)
+        ? this.#produce.produce(request, deadline, admit, attempt)
         : this.#produce.orderedProduce(
             request,
             start,
             deadline,
             admit,
             mayForward ? caller?.origin : undefined,
+            attempt,
           );
     const answer = await confirmAbsence(produce, () => catchUp(deadline));
+    if (attempt?.givenUp.length) await this.#context.fences.commitSoon(givenUpIds(attempt), deadline);
     onProduced?.(clock.now() - start);
     return answer;
   }

@@ -44,6 +44,8 @@ export interface CallRule<Request> {
    * - `asks-client`: the node confirms before each change that the client still waits;
    * - `asks-client-once`: it confirms that only at the start, because the call must run to its end;
    * - `asks-quiet-client`: the transport confirms that, unless it has just heard the client.
+   *
+   * With the last three, a repeat also fences the attempts that its client has given up.
    */
   readonly ifLate: 'harmless' | 'fenced' | 'asks-client' | 'asks-client-once' | 'asks-quiet-client';
 }

@@ -4,9 +4,9 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import type { Methods, SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
+import { type ActionControls, runAction, runRecovery } from './action.ts';
 import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
 import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
@@ -24,7 +24,6 @@ import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
 import type { CallControls, CallHandler } from './call/call-handler.ts';
 import { CALL_TABLE, requestTypesAt } from './call-table.ts';
-import { confirmingContext } from './confirming-context.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { Followers } from './fetch/followers.ts';
 import { serveFetch } from './fetch/serve-fetch.ts';
@@ -39,10 +38,7 @@ const FIRST_EPOCH = 1;
 export const PAGE_MILLISECONDS = 30_000;
 
 /** How a transport takes part in a unary call. */
-export interface AnswerControls extends CallControls {
-  /** Absent where no request can be late, as in a test broker. */
-  readonly confirmWaiting?: ConfirmWaiting | undefined;
-}
+export type AnswerControls = CallControls & ActionControls;
 
 /** How calls are answered by `deadline`, monotonic milliseconds. */
 export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
@@ -103,13 +99,12 @@ export function callsOf(
 function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Handlers<Name>): Answers<Name> {
   const answers = {} as { -readonly [Call in Name]: Answers<Name>[Call] };
   for (const name of Object.keys(handlers) as Name[]) {
-    answers[name] = (request, deadline, caller, { confirmWaiting } = {}) => {
+    answers[name] = (request, deadline, caller, controls = {}) => {
       const answer = (own: ApiContext) => handlers[name](own, request, deadline, caller);
       const { ifLate } = CALL_TABLE[name];
-      if (confirmWaiting === undefined || !ifLate.startsWith('asks-client')) return answer(context);
-      return confirmWaiting().then(() =>
-        answer(ifLate === 'asks-client' ? confirmingContext(context, confirmWaiting) : context),
-      );
+      if (ifLate === 'asks-client') return runAction(context, controls, deadline, answer);
+      if (ifLate === 'asks-client-once') return runRecovery(context, controls, deadline, answer);
+      return answer(context);
     };
   }
   return answers;

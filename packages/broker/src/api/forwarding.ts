@@ -3,12 +3,25 @@
  * such news to the meta leader, for the sake of clients that know no other node. The leader checks
  * the caller's rights again, because the stalled node can't know of a revocation.
  */
+
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import { ERRORS, RefusalError, type SmallCalls } from '@seriatim/protocol';
+import type { Attempt } from '@seriatim/protocol/attempts';
 import type { Caller, Origin } from '../access/caller.ts';
 import type { NodeContext } from '../contracts/context.ts';
 import { CALL_KINDS, callPeer, type PeerCall } from '../peer/call.ts';
-import { binary, bytes, type Codec, json, jsonAnswer, record, text, varint } from '../peer/codec.ts';
+import {
+  binary,
+  bytes,
+  type Codec,
+  type Field,
+  json,
+  jsonAnswer,
+  list,
+  record,
+  text,
+  varint,
+} from '../peer/codec.ts';
 import type { ApiContext } from './context.ts';
 
 /** A call whose row has the freshness `list`. */
@@ -28,7 +41,15 @@ interface ForwardedProduce {
   readonly origin: Origin;
   /** An OrderedProduceRequest. */
   readonly request: Buffer;
+  readonly attempt?: Attempt | undefined;
 }
+
+const ATTEMPT = record<Attempt>({ client: text, number: varint, givenUp: list(varint) });
+/** It comes last, where a node of an earlier release neither writes nor reads it. */
+const trailingAttempt: Field<Attempt | undefined> = {
+  write: (writer, attempt) => attempt && ATTEMPT.write(writer, attempt),
+  read: (reader) => (reader.done ? undefined : ATTEMPT.read(reader)),
+};
 
 const response: Codec<Buffer> = {
   encode: (message) => [message],
@@ -41,6 +62,7 @@ export const FORWARDED_PRODUCE: PeerCall<ForwardedProduce, Buffer> = {
     record<ForwardedProduce>({
       origin: record<Origin>({ name: text, createdMs: varint, address: text }),
       request: bytes,
+      attempt: trailingAttempt,
     }),
   ),
   answer: response,

@@ -2,8 +2,10 @@
  * Sends commands to the meta shard from any node, and waits until the local replica shows their
  * effect.
  */
+
 import { type Fate, type NodeId, ownBytes, type Shard } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { Attempts } from '@seriatim/protocol/attempts';
 import type { Index, Pace, ProposeResult } from '@seriatim/raft';
 import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { NodeContext } from '../contracts/context.ts';
@@ -15,7 +17,8 @@ import {
   encodeCommand,
 } from '../meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../meta/execute.ts';
-import type { Refused } from '../meta/model.ts';
+import { attemptId, type Fencing, givenUpIds } from '../meta/fence-table.ts';
+import { FENCES_LEVEL, type Refused } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { opaque } from '../peer/codec.ts';
@@ -41,7 +44,7 @@ export interface MetaAccess extends Pick<NodeContext, 'node' | 'clock' | 'calls'
 }
 
 /** What the client needs of its node. */
-export interface MetaClientOptions extends MetaAccess {
+export interface MetaClientOptions extends MetaAccess, Pick<NodeContext, 'token'> {
   /** Most commands of this node that are under way (4,096). More are refused as OVERLOADED. */
   readonly commandsMax?: number;
 }
@@ -49,10 +52,21 @@ export interface MetaClientOptions extends MetaAccess {
 /** Pause before the leader is asked again when nothing changed meanwhile. */
 export const RETRY_MILLISECONDS = 50;
 
+/** These name their epochs, or leave only a route or an id unused. So they need no fence. */
+const HARMLESS_IF_LATE: ReadonlySet<MetaCommand['type']> = new Set([
+  'assignRoutes',
+  'sleepRoutes',
+  'removeRoutes',
+  'reserveProducerIds',
+  'fenceAttempts',
+]);
+
 /** How a command is proposed. */
 export interface Proposing {
   /** Called before each attempt. Its refusal must have the outcome unknown. */
   readonly confirmWaiting?: ConfirmWaiting | undefined;
+  /** The command is refused with DEADLINE if one of these attempts is fenced. */
+  readonly attempts?: readonly string[];
   /** Counts only if this node leads meta. Default: `all`. */
   readonly pace?: Pace;
   /** Called in the step in which the local replica accepts the command, for each attempt. */
@@ -67,17 +81,20 @@ type Attempt =
 /**
  * Proposes a command here if this node leads meta. Otherwise forwards it to the leader, which never
  * forwards it again. A command may be applied twice without harm. So an attempt with an
- * unknown outcome is repeated until the deadline, or until this node has a trouble.
+ * unknown outcome is repeated until the deadline, or until this node has a trouble. The repeat
+ * fences that attempt, which could otherwise undo a later command.
  */
 export class MetaClient {
   readonly #options: MetaClientOptions;
   readonly #commandsMax: number;
+  readonly #attempts: Attempts;
   #underWay = 0;
   #stopped = false;
 
   constructor(options: MetaClientOptions) {
     this.#options = options;
     this.#commandsMax = options.commandsMax ?? 4_096;
+    this.#attempts = new Attempts(options.token());
     options.fitness.onChange(() => options.leader.changes.wake());
     servePeer(options.calls, META_COMMAND, (data, deadline) => this.#answer(data, deadline));
   }
@@ -93,7 +110,7 @@ export class MetaClient {
     deadline: number,
     proposing: Proposing = {},
   ): Promise<MetaResult<Command>> {
-    const { index, result } = await this.#propose(encodeCommand(command), deadline, proposing);
+    const { index, result } = await this.#propose(command, deadline, proposing);
     await untilApplied(this.#options, index, deadline, () => {
       const { reason } = this.#options.fitness;
       const message = `applied by the cluster at ${index}, but ${reason ?? 'not on this node yet'}`;
@@ -109,8 +126,10 @@ export class MetaClient {
     proposing: Proposing = {},
   ): Promise<Exclude<MetaResult<Command>, Refused>> {
     const result = await this.submit(command, deadline, proposing);
-    if (result.type === 'refused') throw new RefusalError(result.code, result.message);
-    return result as Exclude<MetaResult<Command>, Refused>;
+    if (result.type !== 'refused') return result as Exclude<MetaResult<Command>, Refused>;
+    // A fenced attempt may have taken effect before its fence.
+    const outcome = result.code === 'DEADLINE' ? 'unknown' : 'not-applied';
+    throw new RefusalError(result.code, result.message, { outcome });
   }
 
   /**
@@ -122,7 +141,7 @@ export class MetaClient {
     this.#options.leader.changes.wake();
   }
 
-  async #propose(data: Uint8Array, deadline: number, proposing: Proposing): Promise<AppliedCommand> {
+  async #propose(command: MetaCommand, deadline: number, proposing: Proposing): Promise<AppliedCommand> {
     const { clock, fitness } = this.#options;
     if (this.#underWay >= this.#commandsMax) {
       throw new RefusalError(
@@ -138,7 +157,7 @@ export class MetaClient {
       while (mayAttempt()) {
         if (proposing.confirmWaiting !== undefined) await proposing.confirmWaiting();
         if (!mayAttempt()) break;
-        const attempt = await this.#attempt(data, deadline, proposing);
+        const attempt = await this.#numberedAttempt(command, deadline, proposing);
         if (attempt.type === 'applied') return attempt.applied;
         unknown ||= attempt.unknown;
         reason = attempt.reason;
@@ -162,6 +181,21 @@ export class MetaClient {
   /** No attempt may begin after the call has ended. It could undo the client's next call. */
   get #mayWait(): boolean {
     return !this.#stopped && this.#options.fitness.trouble === null;
+  }
+
+  async #numberedAttempt(command: MetaCommand, deadline: number, proposing: Proposing): Promise<Attempt> {
+    const { state } = this.#options;
+    if (state.featureLevel < FENCES_LEVEL || HARMLESS_IF_LATE.has(command.type))
+      return this.#attempt(encodeCommand(command), deadline, proposing);
+    const own = this.#attempts.begin(command.type);
+    const fencing: Fencing = {
+      attempts: [attemptId(own), ...(proposing.attempts ?? [])],
+      fences: own.givenUp.length === 0 ? undefined : givenUpIds(own),
+    };
+    const attempt = await this.#attempt(encodeCommand({ ...command, ...fencing }), deadline, proposing);
+    if (attempt.type === 'applied') this.#attempts.succeed(command.type, own);
+    else if (attempt.unknown) this.#attempts.giveUp(command.type, own);
+    return attempt;
   }
 
   async #attempt(data: Uint8Array, deadline: number, proposing: Proposing): Promise<Attempt> {

@@ -12,7 +12,6 @@
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
-import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { memberOf, wantedMembers } from '../meta/membership.ts';
@@ -23,9 +22,10 @@ import { MetaNodeAdmin } from './admin/nodes.ts';
 import { OperationAdmin } from './admin/operations.ts';
 import { MetaSubscriptionAdmin } from './admin/subscriptions.ts';
 import { MetaAdmin } from './admin/topics.ts';
+import { AttemptFences } from './attempt-fences.ts';
 import { AwakeGroups } from './awake-groups.ts';
 import { MetaCatchUp } from './catch-up.ts';
-import { MetaClient } from './client.ts';
+import { MetaClient, type Proposing } from './client.ts';
 import type { ControlContext } from './context.ts';
 import { Controller } from './leader/controller.ts';
 import type { GatheringOptions } from './leader/leader-gathering.ts';
@@ -82,6 +82,7 @@ type MetaActions = Pick<MetaService, 'admin' | 'subscriptions' | 'operations' | 
 /** Creates the parts of `control`, and starts and stops them. */
 export class MetaService {
   readonly context: ControlContext;
+  readonly fences: AttemptFences;
   readonly router: Router;
   readonly assigner: RouteAssigner;
   readonly awakeGroups: AwakeGroups;
@@ -91,7 +92,7 @@ export class MetaService {
   readonly access: MetaAccessAdmin;
   readonly nodes: MetaNodeAdmin;
   /** The parts that change the meta state, for the call of one client. They keep no state. */
-  readonly actions: (confirmWaiting?: ConfirmWaiting) => MetaActions;
+  readonly actions: (proposing?: Proposing) => MetaActions;
   readonly watcher: PlacementWatcher;
   readonly driver: OperationDriver;
   readonly #options: MetaServiceOptions;
@@ -134,6 +135,7 @@ export class MetaService {
     };
     this.context = context;
     const jobs = new OperationJobs(context);
+    this.fences = new AttemptFences(context, this.#stopping.signal);
     this.router = new Router(state);
     this.awakeGroups = new AwakeGroups(context);
     this.assigner = new RouteAssigner({
@@ -145,10 +147,10 @@ export class MetaService {
     this.driver = new OperationDriver({ ...context, jobsOf: jobs.of.bind(jobs) });
     const traffic = new TrafficBalancer(context);
     const nodes = new NodeBalancer(context);
-    this.actions = (confirmWaiting) => {
+    this.actions = (proposing) => {
       const own: ControlContext = {
         ...context,
-        submitChecked: (command, deadline) => client.submitChecked(command, deadline, { confirmWaiting }),
+        submitChecked: (command, deadline) => client.submitChecked(command, deadline, proposing),
       };
       return {
         submitChecked: own.submitChecked,

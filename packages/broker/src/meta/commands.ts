@@ -8,6 +8,7 @@
  */
 
 export * from './commands/access.ts';
+export * from './commands/fences.ts';
 export * from './commands/members.ts';
 export { groupsMoved, moveGroups, renewMove } from './commands/moves.ts';
 export * from './commands/nodes.ts';

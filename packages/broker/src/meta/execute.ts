@@ -1,7 +1,9 @@
 /** Derives the types of commands and answers from commands.ts, and applies commands. */
 import type { Index } from '@seriatim/raft';
 import * as commands from './commands.ts';
+import { FENCED_MESSAGE, type Fencing } from './fence-table.ts';
 import type { MetaTables } from './meta-tables.ts';
+import { refused } from './model.ts';
 
 type Commands = typeof commands;
 const COMMANDS: Commands = commands;
@@ -21,8 +23,10 @@ export const isCommandType = (type: string): boolean => Object.hasOwn(COMMANDS, 
  * Applies one command; the same command at the same state gives the same state and answer on every
  * replica.
  */
-export function executeCommand(tables: MetaTables, command: MetaCommand, index: Index): MetaResult {
-  const { type, ...fields } = command;
+export function executeCommand(tables: MetaTables, command: MetaCommand & Fencing, index: Index): MetaResult {
+  const { type, attempts, fences, ...fields } = command;
+  if (fences !== undefined) tables.fences.add(fences);
+  if (attempts !== undefined && tables.fences.hasAny(attempts)) return refused('DEADLINE', FENCED_MESSAGE);
   const execute = COMMANDS[type] as (tables: MetaTables, fields: object, index: Index) => MetaResult;
   return execute(tables, fields, (index + tables.next.epochOffset) as Index);
 }

@@ -4,10 +4,12 @@
  * 2. a JSON document with everything but routes, cut into chunks;
  * 3. the chunks of each topic's route table, in the order of the document's topics.
  */
+
 import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { checkVersion, MetaFormatError, parseJson, toJson } from '../runtime/json.ts';
 import { AccessTable } from './access-table.ts';
+import { FenceTable } from './fence-table.ts';
 import { fromLegacyDocument, isLegacyImage } from './legacy.ts';
 import { MetaTables } from './meta-tables.ts';
 import { SAFEGUARDS_LEVEL } from './model.ts';
@@ -109,6 +111,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     isRestored: tables.isRestored,
     next,
     access: tables.access.document(),
+    fences: tables.fences.document(),
     repairs: [...tables.repairs.values()],
     nodes: [...nodes.values()],
     // With their defaults, the image equals that of a node from before these settings.
@@ -147,6 +150,7 @@ function readDocument(document: Document): MetaTables {
   tables.membership = document.membership ?? null;
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
   tables.access = new AccessTable(document.access);
+  tables.fences = new FenceTable(document.fences);
   Object.assign(tables.next, document.next);
   for (const node of document.nodes) tables.nodes.set(node.id, node);
   for (const topic of document.topics) {

@@ -4,6 +4,7 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { ReplicaPlacement, TopicId } from '../contracts/cluster.ts';
 import { AccessTable } from './access-table.ts';
+import { FenceTable } from './fence-table.ts';
 import type { Member, Membership } from './membership.ts';
 import {
   ENDED_OPERATIONS_MAX,
@@ -93,6 +94,7 @@ export class MetaTables {
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly repairs: Map<number, Repair> = new Map();
   access: AccessTable = new AccessTable();
+  fences: FenceTable = new FenceTable();
 
   get members(): readonly Member[] {
     return this.membership?.members ?? [];

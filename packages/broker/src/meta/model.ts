@@ -27,7 +27,7 @@ import type { TrafficLoads } from './route-table.ts';
  * The newest format and behaviour that this program knows. A new cluster begins at this level. An
  * upgraded one gets it when an operator finishes the upgrade.
  */
-export const FEATURE_LEVEL = 9;
+export const FEATURE_LEVEL = 10;
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */
@@ -82,6 +82,8 @@ export const QUEUE_IDS_LEVEL = 9;
 export const IDS_LEVEL = 9;
 /** A new group's first messages are replicated together with its route. */
 export const AWAIT_ROUTE_LEVEL = 9;
+/** The meta shard fences attempts that were given up, and changes name their attempts. */
+export const FENCES_LEVEL = 10;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 export const LOST_IDS = 1_000_000;
 /** Most partitions of one topic. */

@@ -12,6 +12,7 @@ import type {
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
 import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
+import type { FenceTable } from './fence-table.ts';
 import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
@@ -42,6 +43,7 @@ const NOBODY: Leadership = {
 const QUIET: ReadonlySet<string> = new Set([
   'assignRoutes',
   'confirmTerms',
+  'fenceAttempts',
   'removeRoutes',
   'sleepRoutes',
   'openWriter',
@@ -320,6 +322,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Identities and audit events. A new image replaces the table, so don't keep it. */
   get access(): AccessTable {
     return this.#tables.access;
+  }
+  /** A new image replaces the table, so don't keep it. */
+  get fences(): FenceTable {
+    return this.#tables.fences;
   }
   /** Repairs, open and lately ended, by their ids. */
   get repairs(): ReadonlyMap<number, Repair> {

@@ -8,6 +8,7 @@ import { Quota } from '../access/quota.ts';
 import { handlerTimers } from '../api/admin/timers.ts';
 import { Api } from '../api/api.ts';
 import type { ApiContext } from '../api/context.ts';
+import { FencedCalls } from '../api/fenced-calls.ts';
 import { DeadLetterProducer } from '../api/produce/dead-letters.ts';
 import { emitWriter } from '../api/produce/emits.ts';
 import { type BackupPorts, serveBackups } from '../backup/service.ts';
@@ -114,13 +115,15 @@ export function openServices(foundation: Foundation): Services {
   const caller = new Caller(ANYBODY, '', new Quota(clock, ANYBODY), new AuditLog(node, clock, () => {}));
   const { admitRelayed = () => ({ caller, release: () => {} }) } = foundation;
   const shared = { ...foundation, administration, admitRelayed, catchUp, submitChecked, partitions, limits };
-  const { access, admin, assigner, awakeGroups, nodes, operations, router, subscriptions } = meta;
+  const { access, admin, assigner, awakeGroups, fences, nodes, operations, router, subscriptions } = meta;
   const context = {
     ...shared,
     access,
     admin,
     assigner,
     awakeGroups,
+    fences,
+    fencedCalls: new FencedCalls({ ...shared, fences }),
     metaActions: meta.actions,
     nodes,
     operations,

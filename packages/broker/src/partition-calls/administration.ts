@@ -10,7 +10,14 @@ import { RefusalError } from '@seriatim/protocol';
 import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { AdministrationCaller, PartitionAdministration } from '../contracts/subscription.ts';
 import { CALL_KINDS } from '../peer/call.ts';
-import { askLeader, type CallPorts, type LeaderCall, type ShardRequest, serveLeader } from './leader-call.ts';
+import {
+  type AskLeader,
+  askLeader,
+  type CallPorts,
+  type LeaderCall,
+  type ShardRequest,
+  serveLeader,
+} from './leader-call.ts';
 
 type Method = keyof PartitionAdministration;
 
@@ -114,13 +121,21 @@ export class LeaderAdministration implements AdministrationCaller {
   }
 }
 
-/** Calls `confirmWaiting` before each action of an operator. */
+/** Calls `confirmWaiting` before each action of an operator, which then goes through `askFenced`. */
 export function confirmingActions(
   leaders: AdministrationCaller,
   confirmWaiting: ConfirmWaiting,
+  askFenced?: AskLeader,
 ): AdministrationCaller {
   const call = async (shard: ShardId, method: Method, values: unknown[]): Promise<unknown> => {
-    if (ACTIONS.includes(method)) await confirmWaiting();
+    const isAction = ACTIONS.includes(method);
+    if (isAction) await confirmWaiting();
+    if (isAction && askFenced !== undefined)
+      return askFenced(
+        ADMINISTRATION,
+        { shard, method, values: values.slice(0, -1) },
+        values.at(-1) as number,
+      );
     const leader = leaders.at(shard);
     return Reflect.apply(leader[method], leader, values);
   };

@@ -26,6 +26,13 @@ export interface LeaderCall<Request, Answer, Ports = CallPorts> extends RemoteCa
   readonly handle: (ports: Ports, request: Request, deadline: number) => Promise<Answer>;
 }
 
+/** {@link askLeader} with its ports bound. */
+export type AskLeader = <Request extends ShardRequest, Answer>(
+  call: LeaderCall<Request, Answer>,
+  request: NoInfer<Request>,
+  deadline: number,
+) => Promise<Answer>;
+
 /**
  * Asks the leader once. `deadline` is in monotonic milliseconds. Rejects with the errors of the
  * call's handler and of {@link askRemoteLeader}.

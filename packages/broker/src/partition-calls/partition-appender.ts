@@ -8,7 +8,7 @@ import {
   encodeAppendAnswer,
   encodeAppendBatch,
 } from './append-codec.ts';
-import { askLeader, type CallPorts, type LeaderCall, replicaOf } from './leader-call.ts';
+import { type AskLeader, askLeader, type CallPorts, type LeaderCall, replicaOf } from './leader-call.ts';
 
 /** An answer, and the node that was asked. `leader` is 0 if this node knew no leader. */
 export interface Appended {
@@ -39,9 +39,11 @@ export async function appendToLeader(
   ports: CallPorts,
   batch: AppendBatch,
   deadline: number,
+  askFenced?: AskLeader,
 ): Promise<Appended> {
   const leader = ports.leaders.leader(batch.shard)?.node ?? 0;
-  return { answer: await askLeader(ports, APPEND, batch, deadline).catch(refusalOf), leader };
+  const asked = askFenced?.(APPEND, batch, deadline) ?? askLeader(ports, APPEND, batch, deadline);
+  return { answer: await asked.catch(refusalOf), leader };
 }
 
 function refusalOf(error: unknown): AppendRefusal {

@@ -41,11 +41,15 @@ export const CALL_KINDS = {
   askReplies: 118,
   tellReplies: 119,
   timerMessages: 122,
+  fencedAppend: 123,
+  fencedAdministration: 124,
+  fencedCancelTimer: 125,
 } as const;
 
 /** The kind of work of the calls that serve only one purpose. */
 export const WORK_OF_PEER_CALL: Readonly<Record<number, WorkKind>> = {
   [CALL_KINDS.append]: 'requests',
+  [CALL_KINDS.fencedAppend]: 'requests',
   [CALL_KINDS.readRange]: 'requests',
   [CALL_KINDS.openWriter]: 'requests',
   [CALL_KINDS.relay]: 'requests',
@@ -59,6 +63,7 @@ export const WORK_OF_PEER_CALL: Readonly<Record<number, WorkKind>> = {
   [CALL_KINDS.shardImage]: 'backup',
   [CALL_KINDS.partitionStatus]: 'admin',
   [CALL_KINDS.administration]: 'admin',
+  [CALL_KINDS.fencedAdministration]: 'admin',
   [CALL_KINDS.report]: 'admin',
   [CALL_KINDS.retentionPreview]: 'admin',
   [CALL_KINDS.listGroups]: 'admin',

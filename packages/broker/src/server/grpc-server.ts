@@ -21,6 +21,7 @@ import {
   streamHandler,
   unaryHandler,
 } from '@seriatim/protocol';
+import type { Attempt } from '@seriatim/protocol/attempts';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import type { Api, ProduceName } from '../api/api.ts';
@@ -30,6 +31,7 @@ import { workerHeadersOf } from '../api/consume/worker-headers.ts';
 import type { HostPort } from '../net/address.ts';
 import type { ConnectionLimits } from '../net/connection-table.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
+import { grpcAttempt } from './attempt-header.ts';
 import { methodAt } from './call-headers.ts';
 import { ClientPort, type SendCheck, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
@@ -91,6 +93,7 @@ export interface GrpcServerOptions {
 interface Sender {
   readonly caller: Caller;
   readonly check: SendCheck;
+  readonly attempt: Attempt | undefined;
 }
 
 /** A client gets this long to take the final status of a stream, milliseconds. */
@@ -261,7 +264,10 @@ export class GrpcServer {
       default:
         return unaryHandler<object, unknown>(async (request, call) => {
           const deadline = this.#deadline(call);
-          const controls = { confirmWaiting: this.#port.confirmationOf(call, deadline) };
+          const controls = {
+            confirmWaiting: this.#port.confirmationOf(call, deadline),
+            attempt: grpcAttempt(call),
+          };
           return this.#counted(api.answer(name, this.#port.callerOf(call), request, deadline, controls));
         }, onFailure);
     }
@@ -274,10 +280,13 @@ export class GrpcServer {
     if (call.cancelled) cancel();
     call.on('cancelled', cancel);
     try {
-      const { caller, check } = this.#senderOf(call);
+      const { caller, check, attempt } = this.#senderOf(call);
       const deadline = this.#deadline(call);
       await check(deadline);
-      return await this.#options.api.answer('Call', caller, request, deadline, { signal: controller.signal });
+      return await this.#options.api.answer('Call', caller, request, deadline, {
+        signal: controller.signal,
+        attempt,
+      });
     } finally {
       call.off('cancelled', cancel);
     }
@@ -319,10 +328,17 @@ export class GrpcServer {
   async #produceStream(stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const sender = this.#senderOf(stream);
     const path = stream.getPath();
-    const answer: AnswerRequest = async (request, timeout) => {
+    const answer: AnswerRequest = async (request, timeout, number) => {
+      // The header of a stream gives only the client. Each request has its own number.
+      const attempt = sender.attempt && { client: sender.attempt.client, number, givenUp: [] };
       const release = sender.caller.hold('OrderedProduce', 'requestsInFlight');
       try {
-        return await this.#produce('OrderedProduceStream', sender, request, this.#deadlineIn(timeout));
+        return await this.#produce(
+          'OrderedProduceStream',
+          { ...sender, attempt },
+          request,
+          this.#deadlineIn(timeout),
+        );
       } finally {
         release();
       }
@@ -334,7 +350,7 @@ export class GrpcServer {
   #senderOf(call: { readonly metadata: Metadata }): Sender {
     // Drain would not see a send that waits for a ping, and would overtake it.
     const check = this.#isTestNode ? () => undefined : this.#port.sendCheckOf(call);
-    return { caller: this.#port.callerOf(call), check };
+    return { caller: this.#port.callerOf(call), check, attempt: grpcAttempt(call) };
   }
 
   async #counted<Result>(work: Promise<Result>): Promise<Result> {
@@ -349,7 +365,7 @@ export class GrpcServer {
   /** Refuses a request when those being handled hold too much memory already. */
   async #produce(
     name: ProduceName,
-    { caller, check }: Sender,
+    { caller, check, attempt }: Sender,
     request: Buffer,
     deadline: number,
   ): Promise<Buffer> {
@@ -365,7 +381,7 @@ export class GrpcServer {
     try {
       const checked = check(deadline);
       if (checked !== undefined) await checked;
-      return await this.#options.api.produce(name, caller, request, deadline);
+      return await this.#options.api.produce(name, caller, request, deadline, attempt);
     } finally {
       this.#bytesInFlight -= request.length;
     }

@@ -13,6 +13,7 @@ import type { Api } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
 import { IDS_LEVEL } from '../meta/model.ts';
 import { pause } from '../runtime/deadline.ts';
+import { httpAttempt } from './attempt-header.ts';
 import { discardBody, readBody, valueBytesOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
 import { produceWithKey } from './http-keyed-produce.ts';
@@ -86,7 +87,10 @@ export class HttpApi {
       const confirmWaiting = this.#presence.confirmationOf(request.socket);
       const answer = await (name === 'OrderedProduce'
         ? this.#produce(caller, request, response, { json, bytes: given as Buffer }, deadline)
-        : api.answer(name, caller, given as never, deadline, { confirmWaiting }));
+        : api.answer(name, caller, given as never, deadline, {
+            confirmWaiting,
+            attempt: httpAttempt(request),
+          }));
       sendAnswer(response, name, answer);
     });
   }
@@ -192,7 +196,7 @@ export class HttpApi {
     const given = await this.#readBody(request, response).then((body) =>
       requestFromJson('Call', textOf(body)),
     );
-    const controls = { signal: signalOf(response), onStored };
+    const controls = { signal: signalOf(response), onStored, attempt: httpAttempt(request) };
     const answer = await api.answer(
       'Call',
       caller,
@@ -211,7 +215,8 @@ export class HttpApi {
     deadline: number,
   ): Promise<Buffer> {
     const { api } = this.#options;
-    const produce = (request: Buffer) => api.produce('OrderedProduce', caller, request, deadline);
+    const attempt = httpAttempt({ headers });
+    const produce = (request: Buffer) => api.produce('OrderedProduce', caller, request, deadline, attempt);
     const key = String(headers['idempotency-key'] ?? '');
     if (key === '') return produce(bytes);
     // Until an upgrade is finished, the header has no effect, as on the older nodes.

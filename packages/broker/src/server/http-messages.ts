@@ -1,4 +1,5 @@
 /** The routes that send a message, call a step, and read a state. */
+
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
@@ -18,6 +19,7 @@ import {
   WireWriter,
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
+import { httpAttempt } from './attempt-header.ts';
 import { HttpRefusal, invalid, quoted } from './http-refusal.ts';
 import { RETRY_WINDOW_MILLISECONDS, withRetries } from './http-retry.ts';
 import type { HttpExchange } from './http-routes.ts';
@@ -44,11 +46,14 @@ type ReadValue = () => Promise<Buffer>;
 export async function serveSend(exchange: HttpExchange, readValue: ReadValue): Promise<void> {
   const { api, caller, clock, group, request, response, topic } = exchange;
   const key = idempotencyKeyOf(request);
+  const attempt = httpAttempt(request);
   const bytes = produceRequest(topic, messageOf(exchange, await readValue()), key);
   const deadline = clock.now() + REQUEST_MILLISECONDS;
   const retries = { isRepeatable: key !== null, milliseconds: RETRY_WINDOW_MILLISECONDS };
   const stored = await withRetries(exchange, retries, async () => {
-    const answer = decodeOrderedProduceResponse(await api.produce('OrderedProduce', caller, bytes, deadline));
+    const answer = decodeOrderedProduceResponse(
+      await api.produce('OrderedProduce', caller, bytes, deadline, attempt),
+    );
     const [error] = answer.partitionErrors;
     if (error === undefined) return answer;
     const outcome = error.notApplied ? 'not-applied' : 'unknown';
@@ -73,6 +78,7 @@ export async function serveCall(
   const { api, caller, clock, parameters, request, response, subscription: name, topic } = exchange;
   const milliseconds = timeoutOf(parameters.get('timeout'));
   const key = idempotencyKeyOf(request);
+  const attempt = httpAttempt(request);
   const message = messageOf(exchange, await readValue());
   const id = key ?? randomUUID();
   response.setHeader('idempotency-key', id);
@@ -86,6 +92,7 @@ export async function serveCall(
       return api.answer('Call', caller, call, end + STORE_MILLISECONDS, {
         signal: exchange.signal,
         onStored,
+        attempt,
       });
     },
   ).catch((error: unknown) => throwExplained(error, id));

@@ -10,7 +10,7 @@ import type { Outlet, StreamControl } from './unsent-bytes.ts';
 const CALLS_MAX = 1_024;
 
 /** Answers one request. Rejects with a RefusalError; any other error is a bug. */
-export type AnswerRequest = (request: Buffer, timeoutMilliseconds: number) => Promise<Buffer>;
+export type AnswerRequest = (request: Buffer, timeoutMilliseconds: number, call: number) => Promise<Buffer>;
 
 /** What a stream needs. When it is aborted, it first answers the requests that it has taken. */
 export interface ProduceStreamOptions extends StreamControl {
@@ -70,7 +70,7 @@ class ProduceStream {
     try {
       const read = decodeProduceCall(bytes);
       call = read.call;
-      work = this.#options.answer(read.request, read.timeoutMs);
+      work = this.#options.answer(read.request, read.timeoutMs, call);
     } catch (error) {
       // The number of the call is unknown, so the request can't be answered.
       this.#end(error);

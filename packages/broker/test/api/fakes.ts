@@ -290,6 +290,8 @@ export class FakeCluster {
       catchUp: () => this.catchUp(),
       limits,
       token: () => 'token',
+      // Fences need a meta log, so whole nodes test them.
+      fences: { isEnabled: false, add: () => {} },
       // Only overviews, repairs, identities and nodes need these.
       ...({ nodes: {}, metaActions: () => ({}) } as Pick<
         ApiContext,

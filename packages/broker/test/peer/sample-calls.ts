@@ -2,10 +2,12 @@
  * Samples of every call between nodes, with the bytes that released nodes send for them. Clusters
  * of mixed versions rely on these bytes: add samples, but never change one.
  */
+
 import { CATCH_UP } from '../../src/api/admin/catch-up-all.ts';
 import { REPORT } from '../../src/api/admin/node-report.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
 import { LATER_STREAM } from '../../src/api/consume/worker-succession.ts';
+import { stamped } from '../../src/api/fenced-calls.ts';
 import { FORWARDED_LIST, FORWARDED_PRODUCE } from '../../src/api/forwarding.ts';
 import { HEAP_USE } from '../../src/api/heap-guard.ts';
 import { ImagePages } from '../../src/backup/image-pages.ts';
@@ -103,8 +105,7 @@ const range = {
 const frame = (type: string, body = '', taken = 0) => ({ stream: 's', type, taken, body: utf8(body) });
 const sealed = { groups: ['a'], records: Uint8Array.of(1, 2) };
 
-/** The calls by their numbers on the wire. */
-export const SAMPLE_CALLS = {
+const PLAIN_CALLS = {
   1: samples(
     APPEND,
     [
@@ -318,7 +319,17 @@ export const SAMPLE_CALLS = {
   69: samples(LATER_STREAM, [[{ worker: 'a', number: 2 }, hex('01016102')]], [[null, hex('')]]),
   70: samples(
     FORWARDED_PRODUCE,
-    [[{ origin: { name: 'a', createdMs: 2, address: 'b' }, request: utf8('c') }, hex('0101610201620163')]],
+    [
+      [{ origin: { name: 'a', createdMs: 2, address: 'b' }, request: utf8('c') }, hex('0101610201620163')],
+      [
+        {
+          origin: { name: 'a', createdMs: 2, address: 'b' },
+          request: utf8('c'),
+          attempt: { client: 'd', number: 3, givenUp: [1] },
+        },
+        hex('01016102016201630164030101'),
+      ],
+    ],
     [unchanged('response')],
   ),
   71: samples(
@@ -400,4 +411,22 @@ export const SAMPLE_CALLS = {
       ],
     ],
   ),
+};
+
+const withStamp = ({ call, requests, answers }) =>
+  samples(
+    stamped(call),
+    requests.map(([request, bytes]) => [
+      { attempts: ['a'], knownFences: 3, shard, request },
+      Buffer.concat([hex('0101016103'), bytes]),
+    ]),
+    answers,
+  );
+
+/** The calls by their numbers on the wire. */
+export const SAMPLE_CALLS = {
+  ...PLAIN_CALLS,
+  123: withStamp(PLAIN_CALLS[1]),
+  124: withStamp(PLAIN_CALLS[7]),
+  125: withStamp(PLAIN_CALLS[67]),
 };

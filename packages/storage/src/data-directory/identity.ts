@@ -10,8 +10,9 @@ import type { FileSystem } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
 
 const IDENTITY_FILE = 'identity';
-const IDENTITY_VERSION = 3;
-/** These two are written until an upgrade is finished, so that earlier programs can still start. */
+const IDENTITY_VERSION = 4;
+/** These are written until an upgrade is finished, so that earlier programs can still start. */
+const VERSION_BELOW_LEVEL_10 = 3;
 const VERSION_WITHOUT_LEVEL = 2;
 const VERSION_WITHOUT_MEMBERSHIP = 1;
 
@@ -77,7 +78,11 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
   const read = await readSmallFile(files, join(directory, IDENTITY_FILE));
   if (read.type !== 'found') return read;
   const { version, ...known } = JSON.parse(read.text) as Identity & { readonly version: number };
-  if (![IDENTITY_VERSION, VERSION_WITHOUT_LEVEL, VERSION_WITHOUT_MEMBERSHIP].includes(version))
+  if (
+    ![IDENTITY_VERSION, VERSION_BELOW_LEVEL_10, VERSION_WITHOUT_LEVEL, VERSION_WITHOUT_MEMBERSHIP].includes(
+      version,
+    )
+  )
     throw new Error(
       `identity has version ${version}, this program reads version ${IDENTITY_VERSION}: upgrade this node`,
     );
@@ -88,10 +93,13 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
 
 /** Replaces the identity; durable when it resolves. */
 export function writeIdentity(files: FileSystem, directory: string, identity: Identity): Promise<void> {
-  const mayGoBack = identity.membership === undefined && !identity.isConverted;
-  const earlier = mayGoBack ? VERSION_WITHOUT_MEMBERSHIP : VERSION_WITHOUT_LEVEL;
-  const version = identity.featureLevel === undefined ? earlier : IDENTITY_VERSION;
+  const version = versionOf(identity);
   return writeSmallFile(files, join(directory, IDENTITY_FILE), JSON.stringify({ version, ...identity }));
+}
+
+function versionOf({ featureLevel, isConverted, membership }: Identity): number {
+  if (featureLevel !== undefined) return featureLevel < 10 ? VERSION_BELOW_LEVEL_10 : IDENTITY_VERSION;
+  return membership === undefined && !isConverted ? VERSION_WITHOUT_MEMBERSHIP : VERSION_WITHOUT_LEVEL;
 }
 
 /**

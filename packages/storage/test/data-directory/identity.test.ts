@@ -41,6 +41,16 @@ describe('IdentityKeeper', () => {
     expect(await readIdentity(files, directory)).toEqual({ type: 'found', identity: fresh });
   });
 
+  test.each([
+    [9, 3],
+    [10, 4],
+  ])('at feature level %i, the file has version %i', async (featureLevel, version) => {
+    const directory = temporaryDirectory();
+    await new IdentityKeeper(files, directory, fresh).update({ featureLevel });
+    expect(readFileSync(join(directory, 'identity'), 'utf8')).toContain(`"version":${version}`);
+    expect(await readIdentity(files, directory)).toMatchObject({ identity: { featureLevel } });
+  });
+
   test('belongs to one cluster', async () => {
     const keeper = new IdentityKeeper(files, temporaryDirectory(), fresh);
     await keeper.joinCluster('c-1');

@@ -10,7 +10,7 @@ const WAIT_MILLISECONDS_MAX = 2_000;
  * with the refusal in that case, and otherwise with null.
  */
 export async function catchUpIfPossible(
-  { catchUp, clock }: ApiContext,
+  { catchUp, clock }: Pick<ApiContext, 'catchUp' | 'clock'>,
   deadline: number,
 ): Promise<RefusalError | null> {
   const now = clock.now();

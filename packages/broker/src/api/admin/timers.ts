@@ -50,9 +50,12 @@ export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'Cance
     const only = dueMs > 0 ? { only: { dueMs, subscription } } : {};
     const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
     await context.confirmWaiting?.();
-    return place === undefined
-      ? { cancelled: false }
-      : askLeader(context, CANCEL_TIMER, { ...place, name, ...only }, deadline);
+    if (place === undefined) return { cancelled: false };
+    const cancel = { ...place, name, ...only };
+    return (
+      context.askFenced?.(CANCEL_TIMER, cancel, deadline) ??
+      askLeader(context, CANCEL_TIMER, cancel, deadline)
+    );
   },
 };
 

@@ -10,6 +10,7 @@ import {
   type CallResponse,
   RefusalError,
 } from '@seriatim/protocol';
+import type { Attempt } from '@seriatim/protocol/attempts';
 import type { Caller } from '../../access/caller.ts';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { type MessagePlace, type ReplySink, unreplied, withOwnBytes } from '../../contracts/replies.ts';
@@ -46,7 +47,7 @@ const NO_ROOM = unreplied(
 );
 
 /** Answers an encoded OrderedProduceRequest. */
-type Produce = (caller: Caller, request: Buffer, deadline: number) => Promise<Buffer>;
+type Produce = (caller: Caller, request: Buffer, deadline: number, attempt?: Attempt) => Promise<Buffer>;
 
 /** How a server takes part in a Call. */
 export interface CallControls {
@@ -54,6 +55,7 @@ export interface CallControls {
   readonly signal?: AbortSignal;
   /** Called when the wait begins. Until it ends, the message counts for {@link CALL_BYTES_MAX}. */
   readonly onStored?: () => void;
+  readonly attempt?: Attempt | undefined;
 }
 
 /** Where a request waits. */
@@ -94,7 +96,7 @@ export class CallHandler {
     request: CallRequest,
     deadline: number,
     caller: Caller,
-    { signal, onStored }: CallControls = {},
+    { signal, onStored, attempt }: CallControls = {},
   ): Promise<CallResponse> {
     const { clock, limits, token } = this.#context;
     const { id, message } = request;
@@ -109,7 +111,7 @@ export class CallHandler {
     this.#admit(1, send.length);
     this.bytes += send.length;
     try {
-      const sent = receiptOf(message.messageGroup, await this.#produce(caller, send, deadline));
+      const sent = receiptOf(message.messageGroup, await this.#produce(caller, send, deadline, attempt));
       onStored?.();
       const times = { until, latest: Math.min(until + EXPLAIN_MILLISECONDS, deadline) };
       const found = await this.#awaitOne(subscription, sent.receipt, times, signal);

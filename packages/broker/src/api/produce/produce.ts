@@ -1,4 +1,5 @@
 /** The produce RPCs, from a request's bytes to a response's bytes. */
+
 import {
   type ErrorCode,
   encodeProduceResponse,
@@ -7,12 +8,20 @@ import {
   type WalkedOrderedProduce,
   type WalkedProduce,
 } from '@seriatim/protocol';
+import type { Attempt } from '@seriatim/protocol/attempts';
 import type { Origin } from '../../access/caller.ts';
-import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
+import {
+  type AppendBatch,
+  type AppendReceipt,
+  RUN_REFUSED,
+  RUN_STORED,
+  type TopicView,
+} from '../../contracts/cluster.ts';
+import { attemptId } from '../../meta/fence-table.ts';
 import { hasVotersOfMeta } from '../../meta/membership.ts';
 import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import type { NextRoute } from '../../meta/next-route.ts';
-import { appendToLeader } from '../../partition-calls/partition-appender.ts';
+import { type Appended, appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
@@ -57,6 +66,7 @@ interface Sending {
   readonly retries: Retries | null;
   readonly answer: ProduceAnswer;
   readonly deadline: number;
+  readonly attempt: Attempt | undefined;
 }
 
 /** Serves OrderedProduce and Produce. */
@@ -84,6 +94,7 @@ export class ProduceHandler {
     deadline: number,
     admit: AdmitProduce,
     origin?: Origin,
+    attempt?: Attempt,
   ): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
@@ -92,7 +103,7 @@ export class ProduceHandler {
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
     const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
     if (target !== undefined && origin !== undefined) {
-      const forwarded = { origin, request: bytes };
+      const forwarded = { origin, request: bytes, attempt };
       const response = await forward(this.#context, target, FORWARDED_PRODUCE, forwarded, deadline);
       if (response !== null) return withRetryable(response);
     }
@@ -103,6 +114,7 @@ export class ProduceHandler {
     const retries = list?.length
       ? { list, unconfirmed: await catchUpIfPossible(this.#context, deadline) }
       : null;
+    this.#requireUnfenced(attempt);
     const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
     const plain = this.#runs.build(walked, topic);
@@ -131,7 +143,7 @@ export class ProduceHandler {
       else routed.push(run);
     }
     if (unrouted.length > 0) this.#requireDisk(unrouted.length);
-    const sending = { walked, runs, retries, answer, deadline };
+    const sending = { walked, runs, retries, answer, deadline, attempt };
     const known = this.#appendRuns(sending, routed, topic);
     if (unrouted.length > 0) await this.#assignAndAppend(sending, unrouted, topic);
     await known;
@@ -145,16 +157,17 @@ export class ProduceHandler {
   /**
    * Handles a ProduceRequest: messages without a group go to the partition that it names, in order.
    */
-  async produce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
+  async produce(bytes: Buffer, deadline: number, admit: AdmitProduce, attempt?: Attempt): Promise<Buffer> {
     const walked = this.#walker.produce(bytes);
     admit(walked.topic, walked.count);
+    this.#requireUnfenced(attempt);
     const topic = readyTopic(this.#context.state, walked.topic);
     const partition = requirePartition(topic, walked.partition);
     this.#count(walked.count, bytes.length);
     const stamp = { producerId: 0, producerEpoch: 0 };
     const [planned] = planBatches(walked, oneRun(walked), [0], topic.partitions, stamp);
     if (planned === undefined) throw new RefusalError('INTERNAL', 'a request without a batch');
-    const { answer, leader } = await appendToLeader(this.#context, planned.batch, deadline);
+    const { answer, leader } = await this.#appendBatch(planned.batch, attempt, deadline);
     if (answer.type === 'refusal') {
       throw new RefusalError(answer.code, answer.message, {
         outcome: answer.notApplied ? 'not-applied' : 'unknown',
@@ -167,6 +180,31 @@ export class ProduceHandler {
       baseOffset: answer.firstOffset[0] ?? 0,
       messages: walked.count,
       timestampMs: answer.timestamp,
+    });
+  }
+
+  /**
+   * Call it in the step that looks up the topic or the routes. The meta state may be behind. But if
+   * it has a topic or a route from after a fence, it has that fence too.
+   */
+  #fenceOf(attempt: Attempt | undefined): RefusalError | null {
+    return attempt === undefined ? null : this.#context.fences.refusalOf([attemptId(attempt)]);
+  }
+
+  #requireUnfenced(attempt: Attempt | undefined): void {
+    const refusal = this.#fenceOf(attempt);
+    if (refusal !== null) throw refusal;
+  }
+
+  /** With a producer, the sequence and the route's epoch stop a late batch. Others need a fence. */
+  #appendBatch(batch: AppendBatch, attempt: Attempt | undefined, deadline: number): Promise<Appended> {
+    const { fencedCalls, fences, token } = this.#context;
+    if (batch.producerId !== 0 || !fences.isEnabled) return appendToLeader(this.#context, batch, deadline);
+    const own = token();
+    const askFenced = fencedCalls.asking(attempt === undefined ? [own] : [own, attemptId(attempt)]);
+    return appendToLeader(this.#context, batch, deadline, askFenced).then((appended) => {
+      if (appended.answer.type === 'refusal' && !appended.answer.notApplied) fences.add([own]);
+      return appended;
     });
   }
 
@@ -199,6 +237,7 @@ export class ProduceHandler {
     let ahead = null as Promise<void> | null;
     try {
       await this.#context.assigner.assign(topic.id, names, deadline, (route) => {
+        if (this.#fenceOf(sending.attempt) !== null) return;
         ahead = this.#appendAhead(sending, unrouted, topic, route);
       });
     } catch (error) {
@@ -206,6 +245,8 @@ export class ProduceHandler {
     }
     // Only the partition knows the outcome of these runs, whatever became of the route.
     if (ahead !== null) return ahead;
+    const fenced = this.#fenceOf(sending.attempt);
+    if (fenced !== null) return answer.unrouted(unrouted, fenced);
     // Look even after a failure. Some groups may have a route by now, from this or another request.
     const routed = routeAgain(this.#context.state, walked, topic, runs, unrouted);
     // A new route may lead to a partition that the topic has got meanwhile.
@@ -262,11 +303,11 @@ export class ProduceHandler {
   }
 
   async #append(
-    { answer, deadline }: Sending,
+    { answer, attempt, deadline }: Sending,
     planned: PlannedBatch,
     probes: ReadonlyMap<number, ProbeMiss> | undefined,
   ): Promise<void> {
-    answer.add(planned, await appendToLeader(this.#context, planned.batch, deadline), probes);
+    answer.add(planned, await this.#appendBatch(planned.batch, attempt, deadline), probes);
   }
 
   /**

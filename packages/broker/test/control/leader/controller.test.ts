@@ -36,7 +36,7 @@ describe('controller', () => {
       '2 c2',
       '3 c3',
     ]);
-    expect(state.featureLevel).toBe(9);
+    expect(state.featureLevel).toBe(10);
     expect(cluster.services.every(({ ready }) => ready)).toBe(true);
   });
 
@@ -53,7 +53,7 @@ describe('controller', () => {
     upgraded.startServices();
     await upgraded.clock.pass(5_000);
     const state = upgraded.meta.state(2);
-    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([9, 9, 9]);
+    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([10, 10, 10]);
     expect(state.featureLevel).toBe(7);
   });
 

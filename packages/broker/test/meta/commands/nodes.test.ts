@@ -47,10 +47,10 @@ describe('nodes', () => {
       peerAddress: '',
       pid: 1,
       bootNumber: 9,
-      featureLevel: 10,
+      featureLevel: 11,
     });
     for (const id of ids(3)) run(register(id));
-    expect(() => meta.apply({ type: 'raiseFeatureLevel', level: 10 })).toThrow(MetaFormatError);
+    expect(() => meta.apply({ type: 'raiseFeatureLevel', level: 11 })).toThrow(MetaFormatError);
   });
 
   test('a producer id is handed out once', () => {

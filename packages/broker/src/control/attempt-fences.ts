@@ -1,0 +1,88 @@
+import { RefusalError } from '@seriatim/protocol';
+import { FENCED_MESSAGE, FENCES_MAX } from '../meta/fence-table.ts';
+import { FENCES_LEVEL } from '../meta/model.ts';
+import { pauseUnless, Waiters } from '../runtime/deadline.ts';
+import type { ControlContext } from './context.ts';
+
+const COMMAND_IDS_MAX = 1_024;
+/** A command that is held up on its way is repeated after this time. */
+const COMMAND_MILLISECONDS = 1_000;
+const PAUSE_MILLISECONDS = 100;
+const SHORT_WAIT_MILLISECONDS_MAX = 250;
+
+type Context = Pick<ControlContext, 'clock' | 'fitness' | 'state' | 'submit'>;
+
+/** Writes fences into the meta log. It keeps trying also when no caller waits any more. */
+export class AttemptFences {
+  readonly #context: Context;
+  readonly #stopping: AbortSignal;
+  /** At most {@link FENCES_MAX}; further ones are dropped. `#write` runs while there are any. */
+  readonly #pending = new Set<string>();
+  readonly #progress = new Waiters();
+
+  constructor(context: Context, stopping: AbortSignal) {
+    this.#context = context;
+    this.#stopping = stopping;
+  }
+
+  /** False until the cluster has the feature level for fences. */
+  get isEnabled(): boolean {
+    return this.#context.state.featureLevel >= FENCES_LEVEL;
+  }
+
+  /** Null unless this node knows that one of the attempts is fenced. */
+  refusalOf(ids: readonly string[]): RefusalError | null {
+    if (!this.#context.state.fences.hasAny(ids)) return null;
+    return new RefusalError('DEADLINE', FENCED_MESSAGE, { outcome: 'unknown' });
+  }
+
+  /** Begins to fence the attempts. */
+  add(ids: readonly string[]): void {
+    if (!this.isEnabled) return;
+    const isWriting = this.#pending.size > 0;
+    for (const id of this.#missing(ids).slice(0, FENCES_MAX - this.#pending.size)) this.#pending.add(id);
+    if (!isWriting) void this.#write();
+  }
+
+  /**
+   * Like {@link add}, and resolves with true when this node has applied the fences. Resolves with
+   * false at `deadline`, or as soon as this node has a trouble.
+   */
+  async commit(ids: readonly string[], deadline: number): Promise<boolean> {
+    const { clock, fitness } = this.#context;
+    this.add(ids);
+    while (this.isEnabled && this.#missing(ids).length > 0) {
+      const left = deadline - clock.now();
+      if (left <= 0 || fitness.trouble !== null || this.#stopping.aborted) return false;
+      await this.#progress.wait(clock, left);
+    }
+    return true;
+  }
+
+  /** Like {@link commit} with a short wait, for a call that must work without the meta shard. */
+  async commitSoon(ids: readonly string[], deadline: number): Promise<void> {
+    const now = this.#context.clock.now();
+    await this.commit(ids, now + Math.min(SHORT_WAIT_MILLISECONDS_MAX, (deadline - now) / 2));
+  }
+
+  #missing(ids: readonly string[]): string[] {
+    return ids.filter((id) => !this.#context.state.fences.has(id));
+  }
+
+  async #write(): Promise<void> {
+    const { clock, submit } = this.#context;
+    while (this.#pending.size > 0 && !this.#stopping.aborted) {
+      const ids = [...this.#pending].slice(0, COMMAND_IDS_MAX);
+      try {
+        // An attempt that ran out of time may have been applied since.
+        if (this.#missing(ids).length > 0)
+          await submit({ type: 'fenceAttempts', ids }, clock.now() + COMMAND_MILLISECONDS);
+        for (const id of ids) this.#pending.delete(id);
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+        await pauseUnless(clock, PAUSE_MILLISECONDS, this.#stopping);
+      }
+      this.#progress.wake();
+    }
+  }
+}

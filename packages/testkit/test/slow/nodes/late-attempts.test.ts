@@ -1,0 +1,293 @@
+/** Attempts that arrive after their repeat, where no ping can show that their client has left. */
+import { GROUP_RESOLUTION_SKIP, type MethodName, RefusalError } from '@seriatim/protocol';
+import { describe, expect, test, vi } from 'vitest';
+import { CALL_TABLE } from '../../../../broker/src/api/call-table.ts';
+import { causeOf } from '../../../../broker/src/contracts/causes.ts';
+import { FENCED_MESSAGE } from '../../../../broker/src/meta/fence-table.ts';
+import { CALL_KINDS } from '../../../../broker/src/peer/call.ts';
+import { FIRST, LateScene, REPEAT } from './late-scene.ts';
+
+type Step = (scene: LateScene) => Promise<unknown>;
+
+interface Case {
+  readonly fields: object;
+  /** Before the first attempt. */
+  readonly before?: readonly Step[];
+  /** After the repeat, it uses the name again. Null: there is no way to do that. */
+  readonly again: Step | null;
+  /** The answer of the repeat, if the scene has nothing for it to change. */
+  readonly refusal?: string;
+}
+
+const GROUP = { topic: 't', group: 'g' };
+const SUBSCRIPTION = { topic: 't', name: 's' };
+const HANDLED = { ...SUBSCRIPTION, group: 'g' };
+const NEW_TOPIC = { name: 'n', partitions: 1 };
+const NEW_NODE = { id: 4, peerAddress: 'broker4:7201' };
+const IDENTITY = { name: 'ann', grants: ['produce:t'] };
+const REPAIR = { ...SUBSCRIPTION, cause: causeOf('bad', 'g').id, resolution: GROUP_RESOLUTION_SKIP };
+const message = { messageGroup: 'g', value: btoa('late') };
+const SEND = { topic: 't', messages: [message] };
+const KEEP_STATE = 1;
+const FENCED = { outcome: 'unknown', message: expect.stringContaining(FENCED_MESSAGE) };
+const lost = (): RefusalError => new RefusalError('PEER_UNREACHABLE', 'lost', { outcome: 'unknown' });
+
+const call =
+  (name: MethodName, fields: object): Step =>
+  (scene) =>
+    scene.call(name, fields);
+const send =
+  (value: string): Step =>
+  (scene) =>
+    scene.send(value).then(() => scene.sleep(1_000));
+const subscribe: Step = (scene) => scene.subscribe().then(() => scene.sleep(1_000));
+const grow = call('AlterTopic', { name: 't', partitions: 2 });
+const retention = (value: number) => ({ name: 't', settings: [{ name: 'retention_ms', value }] });
+const lease = (leaseMs: number) => ({ subscription: { ...SUBSCRIPTION, leaseMs }, changed: ['lease_ms'] });
+const setTimer = call('OrderedProduce', {
+  ...SEND,
+  timers: [{ group: 'g', name: 'due', afterMs: 3_600_000, message: { value: message.value } }],
+});
+const deleteWithEmit: Step = async (scene) => {
+  await scene.cluster.admin.topics.create(NEW_TOPIC);
+  await scene.subscribe('n');
+  await scene.send('emit', 'n');
+  await scene.sleep(1_000);
+  await scene.cluster.admin.topics.delete('n');
+};
+const parkOthers: Step = async (scene) => {
+  const messages = [...'abcdefghijklmnop'].map((messageGroup) => ({ messageGroup, value: btoa('bad') }));
+  await scene.call('OrderedProduce', { topic: 't', messages });
+  await scene.sleep(1_000);
+};
+/** A call that undoes `step`. */
+const undoing = (fields: object, step: Step, ...first: Step[]): Case => ({
+  fields,
+  before: [...first, step],
+  again: step,
+});
+
+const CASES: Partial<Record<MethodName, Case>> = {
+  CreateTopic: { fields: NEW_TOPIC, again: call('DeleteTopic', { name: 'n' }) },
+  AlterTopic: undoing(retention(3_600_000), call('AlterTopic', retention(7_200_000))),
+  DeleteTopic: undoing({ name: 'n' }, call('CreateTopic', NEW_TOPIC)),
+  DiscardEmits: undoing({ name: 'n' }, deleteWithEmit),
+  OrderedProduce: { fields: SEND, again: call('DeleteGroup', GROUP) },
+  OrderedProduceStream: { fields: SEND, again: call('DeleteGroup', GROUP) },
+  Produce: { fields: { topic: 't', messages: [{ value: btoa('late') }] }, again: send('x') },
+  Call: { fields: { ...SUBSCRIPTION, message }, before: [subscribe], again: call('DeleteGroup', GROUP) },
+  MoveGroups: undoing(
+    { topic: 't', groups: ['g'], toPartition: 1 },
+    call('MoveGroups', { topic: 't', groups: ['g'] }),
+    grow,
+  ),
+  PinGroup: { fields: GROUP, again: call('PinGroup', { ...GROUP, unpin: true }) },
+  DeleteGroup: undoing(GROUP, send('x')),
+  DiscardDamagedGroups: { fields: { topic: 't', entry: 1 }, again: null, refusal: 'nothing was discarded' },
+  CancelTimer: undoing({ ...GROUP, name: 'due' }, setTimer),
+  CreateSubscription: { fields: SUBSCRIPTION, again: call('DeleteSubscription', SUBSCRIPTION) },
+  AlterSubscription: undoing(lease(5_000), call('AlterSubscription', lease(9_000)), subscribe),
+  DeleteSubscription: undoing(SUBSCRIPTION, call('CreateSubscription', SUBSCRIPTION)),
+  ResetSubscription: undoing({ ...SUBSCRIPTION, state: KEEP_STATE }, send('x'), subscribe),
+  PauseSubscription: {
+    fields: SUBSCRIPTION,
+    before: [subscribe],
+    again: call('ResumeSubscription', SUBSCRIPTION),
+  },
+  ResumeSubscription: undoing(HANDLED, call('PauseSubscription', HANDLED), subscribe),
+  RewindGroup: undoing({ ...HANDLED, sequence: 1, state: KEEP_STATE }, send('x'), subscribe),
+  ResolveGroup: undoing({ ...HANDLED, resolution: GROUP_RESOLUTION_SKIP }, send('bad'), subscribe),
+  DiscardSends: undoing(HANDLED, (scene) => scene.send('emit').then(() => scene.sleep(20_000)), subscribe),
+  SetState: undoing(
+    { ...HANDLED, state: btoa('old') },
+    call('SetState', { ...HANDLED, state: btoa('new') }),
+    subscribe,
+    send('bad'),
+  ),
+  StartRepair: undoing(REPAIR, (scene) => scene.sleep(5_000).then(() => send('bad')(scene)), subscribe),
+  ControlRepair: undoing(
+    { topic: 't', id: 1, state: 'running' },
+    call('ControlRepair', { topic: 't', id: 1, state: 'paused' }),
+    subscribe,
+    parkOthers,
+    call('StartRepair', { ...REPAIR, groupsPerSecond: 1 }),
+  ),
+  AddNode: { fields: NEW_NODE, again: call('RemoveNode', { id: 4 }) },
+  DrainNode: {
+    fields: { id: 4 },
+    before: [call('AddNode', NEW_NODE)],
+    again: call('DrainNode', { id: 4, cancel: true }),
+  },
+  RemoveNode: { fields: { id: 4 }, before: [call('AddNode', NEW_NODE)], again: null },
+  FinishUpgrade: { fields: {}, again: null },
+  RecoverCluster: {
+    fields: { lostNodes: [4] },
+    before: [call('AddNode', NEW_NODE)],
+    again: null,
+  },
+  CreateIdentity: { fields: IDENTITY, again: call('RevokeIdentity', { name: 'ann' }) },
+  RevokeIdentity: undoing({ name: 'ann' }, call('CreateIdentity', IDENTITY)),
+};
+
+const CHANGES = (Object.keys(CALL_TABLE) as MethodName[]).filter((name) =>
+  CALL_TABLE[name].ifLate.startsWith('asks'),
+);
+/** In a cluster that is upgraded and whole, these pass no change on. */
+const LOCAL: readonly MethodName[] = ['FinishUpgrade', 'RecoverCluster'];
+
+test.each(CHANGES)('a %s that was held up before its node or behind it changes nothing', (name) =>
+  LateScene.run(async (scene) => {
+    const { fields, before = [], again, refusal } = CASES[name];
+    for (const step of before) await step(scene);
+    await scene.sleep(200);
+    const { follower } = scene;
+    const attempt = (number: number): Promise<unknown> =>
+      scene.call(name, fields, { ...FIRST, number }, follower).catch((error: unknown) => error);
+    const deliver = LOCAL.includes(name) ? null : scene.holdChange(follower);
+    const behind = deliver && attempt(1);
+    await scene.sleep(500);
+
+    const repeat = scene.call(name, fields, { ...FIRST, number: 3, givenUp: [1, 2] });
+    await (refusal === undefined ? repeat : expect(repeat).rejects.toThrow(refusal));
+    await again?.(scene);
+    await scene.sleep(2_000);
+    const contents = await scene.contents();
+
+    await deliver?.();
+    const answers = await Promise.all(behind ? [behind, attempt(2)] : [attempt(2)]);
+    expect(await scene.contents()).toEqual(contents);
+    expect(answers).toMatchObject(answers.map(() => FENCED));
+  }),
+);
+
+describe('the first send of a producer', () => {
+  const ends: Step = async (scene) => {
+    const { state } = scene.metaLeader;
+    while (state.routeCount(state.topic('n').id) > 0) await scene.sleep(1_000);
+    await scene.sleep(5_000);
+  };
+  const SHORT = { ...NEW_TOPIC, retentionMs: 2_000, groupTtlMs: 4_000, cleanupIntervalMs: 1_000 };
+  const isReplaced: Step = (scene) =>
+    scene.call('DeleteTopic', { name: 'n' }).then(() => scene.call('CreateTopic', SHORT));
+
+  test.each([
+    ['its group has ended', 'before its node', ends],
+    ['its group has ended', 'while it asks for a route', ends],
+    ['its group has ended', 'on its way to the partition', ends],
+    ['its group was deleted', 'on its way to the partition', call('DeleteGroup', { topic: 'n', group: 'g' })],
+    ['its topic was replaced', 'before its node', isReplaced],
+  ])('is not stored again after %s, if it was held up %s', (_what, where, change) =>
+    LateScene.run(async (scene) => {
+      await scene.call('CreateTopic', SHORT);
+      if (where.includes('partition')) await scene.send('x', 'n');
+      const { producerId } = await scene.call('InitProducer', {});
+      await scene.sleep(200);
+      const { state, partitions, context } = scene.metaLeader;
+      const shard = (): number => state.topic('n').partitions[0].shard;
+      const node = [...scene.world.nodes.values()].find(
+        (one) => one !== scene.metaLeader && one.node !== context.leaders.leader(shard()).node,
+      );
+      const fields = {
+        ...SEND,
+        topic: 'n',
+        producerId,
+        producerEpoch: 1,
+        runLengths: [1],
+        runSequences: [1],
+      };
+      const first = (): Promise<unknown> =>
+        scene.call('OrderedProduce', fields, FIRST, node).catch(() => null);
+      const deliver = where === 'before its node' ? first : scene.holdChange(node);
+      if (deliver !== first) void first();
+      await scene.sleep(200);
+      await scene.call('OrderedProduce', fields, REPEAT);
+      await change(scene);
+      const stored = partitions.get(shard()).highWatermark;
+      await deliver();
+      await scene.sleep(1_000);
+      expect(partitions.get(shard()).highWatermark).toBe(stored);
+    }),
+  );
+});
+
+describe('for a client that numbers no attempts', () => {
+  test('a node fences the command that it repeats', () =>
+    LateScene.run(async (scene) => {
+      await scene.call('CreateTopic', NEW_TOPIC);
+      const deliver = scene.holdChange(scene.follower, lost());
+      await scene.call('AlterTopic', retention(60_000), undefined, scene.follower);
+      await scene.call('AlterTopic', retention(7_200_000));
+      await deliver();
+      expect(scene.metaLeader.state.topic('t').retentionMs).toBe(7_200_000);
+    }));
+
+  test.each(['DeleteGroup', 'OrderedProduce'] as const)(
+    'a node fences a %s whose outcome it reports as unknown',
+    (name) =>
+      LateScene.run(async (scene) => {
+        const deliver = scene.holdChange(scene.follower, lost());
+        await expect(scene.call(name, CASES[name].fields, undefined, scene.follower)).rejects.toMatchObject({
+          outcome: 'unknown',
+        });
+        await scene.call(name, CASES[name].fields);
+        await scene.send('new');
+        const contents = await scene.contents();
+        await deliver();
+        expect(await scene.contents()).toEqual(contents);
+      }),
+  );
+});
+
+test('a repeat does not overtake an attempt that waits inside the leader', () =>
+  LateScene.run(async (scene) => {
+    await setTimer(scene);
+    const { timers } = scene.partitionLeader.partitions.get(scene.shard);
+    const cancel = timers.cancel.bind(timers);
+    timers.cancel = (...given) => {
+      timers.cancel = cancel;
+      return scene.sleep(3_000).then(() => cancel(...given));
+    };
+    const first = scene.call('CancelTimer', CASES.CancelTimer.fields, FIRST);
+    await scene.sleep(500);
+    await scene.call('CancelTimer', CASES.CancelTimer.fields, REPEAT);
+    await setTimer(scene);
+    await first;
+    expect(await scene.call('ListTimers', GROUP)).toMatchObject({ total: 1 });
+  }));
+
+test('a fence spares the other attempts of its client, and the same number of another client', () =>
+  LateScene.run(async (scene) => {
+    await scene.call('DeleteGroup', GROUP, { ...FIRST, number: 3, givenUp: [2] });
+    for (const attempt of [FIRST, { client: 'other', number: 2, givenUp: [] }])
+      expect(await scene.call('DeleteGroup', GROUP, attempt)).toMatchObject({ existed: true });
+  }));
+
+test('while its fence is not committed, a repeated send succeeds and a repeated action does not', () =>
+  LateScene.run(async (scene) => {
+    const { follower, metaLeader, world } = scene;
+    const { calls } = follower.context;
+    const pass = calls.call.bind(calls);
+    calls.call = (to, kind, ...rest) =>
+      kind === CALL_KINDS.metaCommand ? Promise.reject(lost()) : pass(to, kind, ...rest);
+    const start = world.scheduler.now;
+    await scene.call('OrderedProduce', SEND, REPEAT, follower);
+    expect(world.scheduler.now - start).toBeLessThan(500);
+    await expect(scene.call('DeleteGroup', GROUP, REPEAT, follower)).rejects.toMatchObject({
+      code: 'NO_META_LEADER',
+      outcome: 'not-applied',
+    });
+    calls.call = pass;
+    await scene.sleep(500);
+    await expect(scene.call('OrderedProduce', SEND, FIRST, metaLeader)).rejects.toMatchObject(FENCED);
+  }));
+
+test('below feature level 10, nodes write no fences and send no stamps', () =>
+  LateScene.run(async (scene) => {
+    const { follower } = scene;
+    const sent = vi.spyOn(follower.context.calls, 'call');
+    for (const name of ['OrderedProduce', 'DeleteGroup', 'CancelTimer', 'CreateTopic'] as const)
+      await scene.call(name, CASES[name].fields, REPEAT, follower);
+    const bodies = sent.mock.calls.map(([, , parts]) => Buffer.concat(parts)).join();
+    expect(bodies).toContain('createTopic');
+    expect(bodies).not.toMatch(/attempts|fence|client \d/);
+  }, 9));
