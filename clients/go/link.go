@@ -20,6 +20,8 @@ type link struct {
 	*grpc.ClientConn
 	endpoint string
 	silence  *silenceCheck
+	attempts *attempts
+	sockets  *socketKeeper
 	users    sync.WaitGroup
 	forget   func() bool   // Stops waiting for Client.Close.
 	answers  atomic.Uint64 // Responses and refusals of a node.
@@ -33,7 +35,9 @@ type link struct {
 
 // dial makes a link. Its first call connects.
 func (t *transport) dial(endpoint string) (*link, error) {
+	sockets := &socketKeeper{TransportCredentials: t.security.transport}
 	options := append(t.security.dialOptions(endpoint),
+		grpc.WithTransportCredentials(sockets),
 		grpc.WithDisableRetry(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)))
 	conn, err := grpc.NewClient("passthrough:///"+endpoint, options...)
@@ -41,7 +45,14 @@ func (t *transport) dial(endpoint string) (*link, error) {
 		return nil, refusal(ErrInvalidArgument, "%v", err)
 	}
 	forget := context.AfterFunc(t.ctx, func() { conn.Close() })
-	return &link{ClientConn: conn, endpoint: endpoint, silence: t.silence, forget: forget}, nil
+	return &link{
+		ClientConn: conn,
+		endpoint:   endpoint,
+		silence:    t.silence,
+		attempts:   t.attempts,
+		sockets:    sockets,
+		forget:     forget,
+	}, nil
 }
 
 func (l *link) close() {
@@ -49,19 +60,25 @@ func (l *link) close() {
 	l.Close()
 }
 
-// Invoke gives the unary calls of the stubs an *Error.
+// Invoke numbers the unary calls of the stubs, and gives them an *Error.
 func (l *link) Invoke(ctx context.Context, method string, in, out any, options ...grpc.CallOption) error {
 	var trailers metadata.MD
 	var reached peer.Peer
 	options = append(options, grpc.Trailer(&trailers), grpc.Peer(&reached))
+	attempt := l.attempts.begin(method)
+	ctx = metadata.AppendToOutgoingContext(ctx, attemptHeader, l.attempts.header(attempt))
 	err := l.ClientConn.Invoke(ctx, method, in, out, options...)
 	if err == nil {
+		l.attempts.succeed(attempt)
 		l.heard()
 		return nil
 	}
 	failure := l.failure(err, trailers)
 	if reached.Addr == nil { // The call got no connection, so nothing has left this process.
 		failure.Outcome = NotApplied
+	}
+	if failure.Outcome == Unknown {
+		l.attempts.giveUp(attempt)
 	}
 	return failure
 }

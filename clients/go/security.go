@@ -83,7 +83,7 @@ func (s *security) mayRenew(err *Error) bool { return s.rotates && err.Code == E
 
 // dialOptions allows no proxy from the environment for loopback, where a token needs no TLS.
 func (s *security) dialOptions(endpoint string) []grpc.DialOption {
-	options := []grpc.DialOption{grpc.WithTransportCredentials(s.transport)}
+	var options []grpc.DialOption
 	if isLoopback(endpoint) {
 		options = append(options, grpc.WithNoProxy())
 	}

@@ -42,7 +42,7 @@ func TestOnlyTrafficToAnotherHostMayUseAProxy(t *testing.T) {
 			Endpoints: []string{endpoint}, TLS: config, Token: token, AllowPlainToken: true,
 		})
 		must(t, err)
-		return len(client.security.dialOptions(endpoint)) == 2
+		return len(client.security.dialOptions(endpoint)) == 1
 	}
 	got := []bool{
 		refusesProxy(nil, local, "t"), refusesProxy(&tls.Config{}, local, ""),

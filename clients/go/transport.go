@@ -31,6 +31,7 @@ type transport struct {
 	cluster   atomic.Pointer[string] // The id of the first cluster that has answered.
 	silence   *silenceCheck
 	outage    outageLog
+	attempts  *attempts
 
 	mu        sync.Mutex // Guards the fields below.
 	current   int        // The index of the endpoint in use.
@@ -48,6 +49,7 @@ func newTransport(endpoints []string, security *security, log *slog.Logger) *tra
 		security:  security,
 		log:       log,
 		outage:    outageLog{log: log},
+		attempts:  newAttempts(),
 		current:   rand.N(len(endpoints)),
 		failOvers: rateLimit{interval: failOverInterval, burst: len(endpoints) + failOversSpare},
 	}
@@ -131,6 +133,9 @@ func (t *transport) failOver(l *link, failure *Error) bool {
 	t.current = (t.current + 1) % len(t.endpoints)
 	go func() {
 		l.users.Wait()
+		if failure.Outcome == Unknown {
+			l.sockets.resetAtClose()
+		}
 		l.close()
 	}()
 	return true

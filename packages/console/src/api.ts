@@ -1,6 +1,7 @@
 /** Calls the node that has served this page. */
 import { signal } from '@preact/signals';
 import type * as api from '@seriatim/protocol';
+import { ATTEMPT_HEADER, Attempts, attemptHeader } from '@seriatim/protocol/attempts';
 import { visible } from './bytes.ts';
 
 /** A message of the API as JSON: bytes are Base64. */
@@ -41,6 +42,9 @@ export class CallError extends Error {
 const noAnswer = (): CallError =>
   new CallError({ code: 'PEER_UNREACHABLE', message: 'the node does not answer', outcome: 'unknown' });
 
+// A page that is served without TLS has no `randomUUID`.
+const attempts = new Attempts(crypto.getRandomValues(new Uint16Array(9)).join('-'));
+
 /** A node answers within 30 s. */
 const CALL_MILLISECONDS = 35_000;
 
@@ -50,10 +54,18 @@ export async function call<Name extends keyof Calls>(
   request: Request<Name>,
   signal = AbortSignal.timeout(CALL_MILLISECONDS),
 ): Promise<Response<Name>> {
-  let answer: Response<Name> | undefined;
-  for await (const response of stream(name, request, signal)) answer = response;
-  if (answer === undefined) throw noAnswer();
-  return answer;
+  const attempt = attempts.begin(name);
+  const headers = { [ATTEMPT_HEADER]: attemptHeader(attempt) };
+  try {
+    let answer: Response<Name> | undefined;
+    for await (const response of stream(name, request, signal, headers)) answer = response;
+    if (answer === undefined) throw noAnswer();
+    attempts.succeed(name, attempt);
+    return answer;
+  } catch (error) {
+    if (error instanceof CallError && error.outcome === 'unknown') attempts.giveUp(name, attempt);
+    throw error;
+  }
 }
 
 /** Yields each response of a call. Throws a {@link CallError}. */
@@ -61,8 +73,10 @@ export async function* stream<Name extends keyof Calls>(
   name: Name,
   request: Request<Name>,
   signal: AbortSignal,
+  ownHeaders: Readonly<Record<string, string>> = {},
 ): AsyncGenerator<Response<Name>> {
   const headers = {
+    ...ownHeaders,
     'content-type': 'application/json',
     ...(token.peek() && { authorization: `Bearer ${token.peek()}` }),
   };

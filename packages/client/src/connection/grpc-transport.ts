@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { randomBytes } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
 import {
   type Client,
@@ -29,6 +30,7 @@ import {
   type SmallCalls,
   subscriptionsService,
 } from '@seriatim/protocol';
+import { ATTEMPT_HEADER, type Attempt, Attempts, attemptHeader } from '@seriatim/protocol/attempts';
 import { UnreachableError } from '../contracts/error.ts';
 import type {
   BrokerConnection,
@@ -64,7 +66,8 @@ const READ_OPENING_MILLISECONDS = 250;
 /** Connects over gRPC. Throws INVALID_ARGUMENT if the token or a file can't be used. */
 export function grpcTransport(options: SuppliedSecurity): BrokerTransport {
   const credentials = credentialsOf(options);
-  return { connect: (address, cluster) => new GrpcConnection(address, credentials, cluster) };
+  const attempts = new Attempts(randomBytes(12).toString('base64url'));
+  return { connect: (address, cluster) => new GrpcConnection(address, credentials, attempts, cluster) };
 }
 
 /** Where one long-lived stream runs. */
@@ -77,6 +80,7 @@ interface StreamPlace {
 
 class GrpcConnection implements BrokerConnection {
   readonly #address: string;
+  readonly #attempts: Attempts;
   readonly #channel: NodeChannel;
   readonly #cluster: ExpectedCluster | undefined;
   readonly #metadata: Metadata;
@@ -97,8 +101,14 @@ class GrpcConnection implements BrokerConnection {
   /** Why the last connection failed, if DNS or TLS said so. It also explains a later timeout. */
   #reason = '';
 
-  constructor(address: string, credentials: Credentials, cluster: ExpectedCluster | undefined) {
+  constructor(
+    address: string,
+    credentials: Credentials,
+    attempts: Attempts,
+    cluster: ExpectedCluster | undefined,
+  ) {
     this.#address = address;
+    this.#attempts = attempts;
     this.#cluster = cluster;
     this.#metadata = credentials.metadata.clone();
     this.#callOptions = credentials.call;
@@ -106,11 +116,15 @@ class GrpcConnection implements BrokerConnection {
     this.#pool = new ConnectionPool<GrpcConnection>({
       address,
       first: this,
-      connect: () => new GrpcConnection(address, credentials, cluster),
+      connect: () => new GrpcConnection(address, credentials, attempts, cluster),
       callsMax: () => this.#channel.callsMax,
     });
     this.#produceStream = new ProduceStream({
-      open: () => this.#duplex(brokerService.OrderedProduceStream),
+      open: () =>
+        this.#duplex(
+          brokerService.OrderedProduceStream,
+          this.#headersOf({ client: attempts.client, number: 0, givenUp: [] }),
+        ),
       translate: (error) => this.#translate(error),
     });
   }
@@ -126,10 +140,15 @@ class GrpcConnection implements BrokerConnection {
   }
 
   orderedProduce(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
-    if (!this.#streams || !this.#produceStream.takes(request.length) || !this.#usable) {
+    const { path } = brokerService.OrderedProduce;
+    // Only a call of its own has a header that can name the attempts that were given up.
+    const mayShare = this.#streams && !this.#attempts.hasGivenUp(path);
+    if (!mayShare || !this.#produceStream.takes(request.length) || !this.#usable) {
       return this.#unary(brokerService.OrderedProduce, request, timeoutMilliseconds);
     }
-    return this.#produceStream.call(request, timeoutMilliseconds).catch((error: unknown) => {
+    const attempt = this.#attempts.begin(path);
+    return this.#produceStream.call(request, timeoutMilliseconds, attempt.number).catch((error: unknown) => {
+      if (error instanceof RefusalError && error.outcome === 'unknown') this.#attempts.giveUp(path, attempt);
       if (!(error instanceof RefusalError) || error.code !== 'UNSUPPORTED') throw error;
       // An older node does not support the stream. It has not seen the request, so a retry is safe.
       this.#streams = false;
@@ -200,6 +219,12 @@ class GrpcConnection implements BrokerConnection {
     return this.#metadata;
   }
 
+  #headersOf(attempt: Attempt): Metadata {
+    const headers = this.#headers.clone();
+    headers.set(ATTEMPT_HEADER, attemptHeader(attempt));
+    return headers;
+  }
+
   /**
    * Connects, and asks the node behind a new socket for its cluster. So the client sends no message
    * to another cluster, even if that cluster's nodes are too old to check the header. Every error
@@ -258,19 +283,30 @@ class GrpcConnection implements BrokerConnection {
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
       const bytes = serialize(method, request);
-      const abort = (): void => call.cancel();
+      const attempt = this.#attempts.begin(method.path);
+      const abort = (): void => {
+        // The caller can repeat the call before gRPC reports its end.
+        this.#attempts.giveUp(method.path, attempt);
+        call.cancel();
+      };
       const call = this.#channel.start((client) =>
         client.makeUnaryRequest(
           method.path,
           () => bytes,
           method.responseDeserialize,
           request,
-          this.#headers,
+          this.#headersOf(attempt),
           { deadline, ...this.#callOptions },
           (error, response) => {
             signal?.removeEventListener('abort', abort);
-            if (error === null && response !== undefined) resolve(response);
-            else reject(this.#translate(error));
+            if (error === null && response !== undefined) {
+              this.#attempts.succeed(method.path, attempt);
+              resolve(response);
+              return;
+            }
+            const refusal = this.#translate(error);
+            if (refusal.outcome === 'unknown') this.#attempts.giveUp(method.path, attempt);
+            reject(refusal);
           },
         ),
       );
@@ -281,16 +317,11 @@ class GrpcConnection implements BrokerConnection {
 
   #duplex<Request, Response>(
     method: MethodDefinition<Request, Response>,
+    headers: Metadata = this.#headers,
   ): ClientDuplexStream<Request, Response> {
     const { path, requestSerialize, responseDeserialize } = method;
     return this.#startStream((client) =>
-      client.makeBidiStreamRequest(
-        path,
-        requestSerialize,
-        responseDeserialize,
-        this.#headers,
-        this.#callOptions,
-      ),
+      client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, headers, this.#callOptions),
     );
   }
 

@@ -209,7 +209,7 @@ export class NodeChannel {
     }
     for (const watch of this.#sockets) {
       if (watch.look(this.#patience)) continue;
-      watch.socket.destroy();
+      reset(watch.socket);
       this.#givenUp = this.socketCount;
       this.#gaveUpAt = now;
     }
@@ -227,6 +227,17 @@ export class NodeChannel {
       this.#redial();
     }
   }
+}
+
+/** The socket on which HTTP/2 runs, by its TCP socket. With TLS, the two differ. */
+const carriers = new WeakMap<Socket, Socket>();
+
+/** After an ordinary close, the system would go on sending the requests that it has queued. */
+function reset(socket: Socket): void {
+  // Node.js can reset only a TCP socket, and only before its end has begun.
+  const canReset = socket.remotePort !== undefined && carriers.get(socket)?.writable === true;
+  if (canReset) socket.resetAndDestroy();
+  else socket.destroy();
 }
 
 /** All channels share one timer, because waking the process costs more than a look does. */
@@ -299,9 +310,11 @@ function observeSockets(
   credentials._createSecureConnector = (...given) => {
     const connector = createConnector(...given);
     const connect = connector.connect.bind(connector);
-    connector.connect = (socket) => {
+    connector.connect = async (socket) => {
       onSocket(socket);
-      return connect(socket);
+      const connected = await connect(socket);
+      carriers.set(socket, connected.socket);
+      return connected;
     };
     return connector;
   };

@@ -48,7 +48,6 @@ export class ProduceStream {
   readonly #options: ProduceStreamOptions;
   #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
   #calls = new Map<number, OpenCall>();
-  #nextCall = 1;
   /** When the first call after the last answer was sent; null if there is none. */
   #silentSince: number | null = null;
   #sweep: NodeJS.Timeout | null = null;
@@ -62,11 +61,13 @@ export class ProduceStream {
     return bytes <= (this.#calls.size === 0 ? ALONE_BYTES_MAX : SMALL_BYTES_MAX);
   }
 
-  /** Resolves with an OrderedProduceResponse. The request is copied before this returns. */
-  call(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
+  /**
+   * Resolves with an OrderedProduceResponse. The request is copied before this returns. `call` is
+   * the number of the attempt.
+   */
+  call(request: Buffer, timeoutMilliseconds: number, call: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const stream = this.#stream ?? this.#open();
-      const call = this.#nextCall++;
       const expiresAt = performance.now() + timeoutMilliseconds + GRACE_MILLISECONDS;
       this.#calls.set(call, { resolve, reject, expiresAt });
       this.#silentSince ??= performance.now();

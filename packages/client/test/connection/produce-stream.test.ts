@@ -39,7 +39,8 @@ function opened() {
       (answer) => answer.toString(),
       ({ code, outcome }: RefusalError) => `${code} ${outcome}`,
     );
-  const send = (text: string, timeout = 1_000) => outcome(stream.call(Buffer.from(text), timeout));
+  let calls = 0;
+  const send = (text: string, timeout = 1_000) => outcome(stream.call(Buffer.from(text), timeout, ++calls));
   return { stream, streams, send };
 }
 

@@ -15,6 +15,7 @@ from .._errors import SeriatimError, require
 from .._threads import ThreadPool
 from .._time import chance, pause_seconds
 from ..v1 import broker_pb2 as api
+from .attempts import Attempts
 from .credentials import Credentials
 from .outage import Outage
 from .silence import PROBE_LIFE_SECONDS, SilenceCheck, SilentNodeError
@@ -45,6 +46,7 @@ class Link:
         self.is_closed = False
         self._endpoints = itertools.islice(itertools.cycle(endpoints), first_endpoint(len(endpoints)), None)
         self._cluster = ""
+        self._attempts = Attempts()
         self._lock = threading.RLock()  # A log handler can call the client.
         self._current: Connection | None = None
 
@@ -80,7 +82,8 @@ class Link:
     def ask(self, node: Connection, method: Callable[..., Out], request: object, timeout: float) -> Out:
         """Makes one call inside `connect`. Gives it up if the node is silent."""
         metadata = node.metadata
-        return self.silence.watch(node.endpoint, lambda: method(request, timeout, metadata))
+        with self._attempts.numbered(request) as header:
+            return self.silence.watch(node.endpoint, lambda: method(request, timeout, (*metadata, header)))
 
     def retry(
         self,

@@ -61,6 +61,18 @@ const outcomeOf = (connection: BrokerConnection, timeout = 60_000): Promise<unkn
   );
 
 describe('a connection', () => {
+  it('resets the socket of a silent node, so that no queued request leaves later', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const accepted = once(server, 'connection');
+    const connection = open(`127.0.0.1:${await listen(server)}`);
+    expect(await outcomeOf(connection)).toBe('ok');
+    const [near] = await accepted;
+    freeze();
+    const end = once(near.resume(), 'close').catch(({ code }) => code);
+    expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
+    expect(await end).toBe('ECONNRESET');
+  });
+
   it('ends its attempt to connect when it is closed, so that the process can end', async () => {
     const connection = open(`127.0.0.1:${await listen(createServer())}`);
     const state = await new Promise((resolve) => {

@@ -12,13 +12,16 @@ import io.grpc.MethodDescriptor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives the calls of one attempt their deadline, and notices if one of them reaches a connection.
+ * Gives the calls of one attempt their deadline and their numbers, and notices if one of them
+ * reaches a connection.
  */
 final class Attempt implements ClientInterceptor {
   private final Deadline deadline;
+  private final AttemptNumbers numbers;
   private volatile boolean sent;
 
-  Attempt(long timeoutMs) {
+  Attempt(long timeoutMs, AttemptNumbers numbers) {
+    this.numbers = numbers;
     deadline = Deadline.after(timeoutMs, TimeUnit.MILLISECONDS);
   }
 
@@ -43,6 +46,8 @@ final class Attempt implements ClientInterceptor {
             };
           }
         };
-    return next.newCall(method, options.withDeadline(deadline).withStreamTracerFactory(tracers));
+    ClientCall<Q, R> call =
+        next.newCall(method, options.withDeadline(deadline).withStreamTracerFactory(tracers));
+    return numbers.number(method.getFullMethodName(), call, this::mayBeSent);
   }
 }

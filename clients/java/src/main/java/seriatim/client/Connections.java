@@ -35,6 +35,7 @@ final class Connections {
   private final Credentials credentials;
   private final Set<ManagedChannel> channels = new HashSet<>();
   private final AtomicReference<String> clusterId = new AtomicReference<>("");
+  private final AttemptNumbers numbers = new AttemptNumbers();
   private final int firstIndex;
   private Link shared;
   private boolean closed;
@@ -119,7 +120,7 @@ final class Connections {
 
   /** Makes one attempt, which ends early if the node is silent. */
   <T> T attempt(Link link, long timeoutMs, Function<Channel, T> call) {
-    var attempt = new Attempt(timeoutMs);
+    var attempt = new Attempt(timeoutMs, numbers);
     return watch(
         link,
         attempt,
@@ -128,7 +129,7 @@ final class Connections {
 
   /** Returns a channel without a deadline, for one stream. */
   Channel forStream(Link link, long timeoutMs) {
-    return watch(link, new Attempt(timeoutMs), () -> authorize(link, timeoutMs));
+    return watch(link, new Attempt(timeoutMs, numbers), () -> authorize(link, timeoutMs));
   }
 
   /** Notes why a call or a stream has failed. Call it before you close the connection. */

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 final class Headers {
   static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   static final Metadata.Key<String> CONTENT_TYPE = key("content-type");
+  static final Metadata.Key<String> ATTEMPT = key("seriatim-attempt");
   static final Metadata.Key<String> CLUSTER = key("seriatim-cluster");
   static final Metadata.Key<String> CODE = key("seriatim-code");
   static final Metadata.Key<String> OUTCOME = key("seriatim-outcome");
