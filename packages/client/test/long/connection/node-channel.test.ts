@@ -18,7 +18,11 @@ afterEach(() => {
 });
 
 async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<number> {
-  server.on('connection', (socket: Socket) => ends.push(() => socket.on('error', () => {}).destroy()));
+  server.on('connection', (socket: Socket) => {
+    // The client resets a connection that it gives up.
+    socket.on('error', () => {});
+    ends.push(() => socket.destroy());
+  });
   await once(server.listen(port, host), 'listening');
   ends.push(() => server.close());
   return (server.address() as AddressInfo).port;

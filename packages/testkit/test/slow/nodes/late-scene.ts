@@ -103,9 +103,10 @@ export class LateScene {
   async subscribe(topic = 't'): Promise<void> {
     const { subscriptions, topics } = this.cluster.admin;
     await topics.create({ name: 'full', partitions: 1, groupsMax: 1 });
-    // An unread message keeps its group from making room.
     await subscriptions.create({ topic: 'full', name: 'idle' });
     await this.send('x', 'full');
+    // A paused group does not go to sleep, which would make room.
+    await this.call('PauseSubscription', { topic: 'full', name: 'idle', group: 'g' });
     await subscriptions.create({ topic, name: 's', steps: true, maxDeliveries: 1, emitsTo: ['full'] });
     const consumer = this.cluster.consumer({ topic, subscription: 's', steps: true });
     for (const name of ['connected', 'disconnected', 'failed', 'parked'] as const)
