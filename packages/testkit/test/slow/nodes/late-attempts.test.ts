@@ -202,6 +202,7 @@ describe('the first send of a producer', () => {
       await scene.sleep(200);
       await scene.call('OrderedProduce', fields, REPEAT);
       await change(scene);
+      await scene.sleep(500);
       const stored = partitions.get(shard()).highWatermark;
       await deliver();
       await scene.sleep(1_000);
