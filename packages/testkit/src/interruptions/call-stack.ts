@@ -12,6 +12,8 @@ export interface Frame {
   readonly line: number;
   /** The function without its class. Empty if it has no name. */
   readonly name: string;
+  /** True for a function that only awaits the inner ones. */
+  readonly isWaiting: boolean;
 }
 
 /** The source file of each line, by the URL of a bundle. */
@@ -27,7 +29,9 @@ export function callStack(): Frame[] {
     const [, called = '', url = '', line] = FRAME.exec(text) ?? [];
     const file = productFile(url.endsWith('/bundle.mjs') ? (sourcesOf(url)[Number(line) - 1] ?? '') : url);
     const name = called.replace(/ \[as .*/, '').replace(/.*[. ]/, '');
-    return file === undefined ? [] : { file, line: Number(line), name };
+    return file === undefined
+      ? []
+      : { file, line: Number(line), name, isWaiting: text.includes(' at async ') };
   });
 }
 

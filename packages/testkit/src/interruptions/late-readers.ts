@@ -1,43 +1,19 @@
 /**
- * The code that may read a partition's state after its term. An entry is a file in the broker's
- * `partition/leader` without its ending, or such a file, a space and a function.
+ * The tasks that may read a partition's state after their term. Each has waited for the outcome of
+ * an entry in flight. An entry is a file in the broker's `partition/leader`, and a function if the
+ * task has a name.
  */
 export const LATE_READERS: readonly string[] = [
-  'append/pending-timers',
-  'dispatch/backlog',
-  'dispatch/kept-runs',
-  'dispatch/partition-subscriptions',
-  'dispatch/uncommitted-effects',
-  'expiry/group-expiry',
-  'history/step-page',
-  'moves/later-stays',
-  'moves/remainders',
-  'operator/group-administration',
-  'operator/group-explanation',
-  'operator/group-operator',
-  'operator/group-outcome',
-  'operator/group-standing',
-  'operator/parked-groups',
-  'operator/position-preview',
-  'operator/subscription-lag',
-  'operator/subscription-meter',
-  'operator/waiting-list',
-  'retention/retention-check',
-  'retention/waiting-groups',
-  'routes/unused-routes',
-  'sleep/awake-count',
-  'sleep/group-sleep',
-  'sleep/idle-groups',
-  'sleep/leader-keep-reasons',
-  'sleep/sleep-reasons',
-  'steps/loaded-outbox',
-  'steps/moved-states',
-  'steps/state-page',
-  'steps/step-cleaner',
-  'term/future-stamps',
-  'timers/sleeping-timers',
-  'timers/timer-administration',
-  'timers/timer-batch',
-  'timers/timer-clearings',
-  'timers/timer-firing',
+  // They answer a caller.
+  'append/appender',
+  'operator/group-administration #changePosition',
+  'operator/group-administration #install',
+  'operator/group-administration #seal',
+  'operator/group-deletion #propose',
+  'operator/group-operator #act',
+  'operator/group-operator #decide',
+  // They remove routes.
+  'expiry/group-expiry #end',
+  'routes/unused-routes close',
+  'sleep/idle-groups #propose',
 ];

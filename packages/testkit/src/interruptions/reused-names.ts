@@ -6,8 +6,6 @@ import { REUSED } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
 import { collect } from './views.ts';
 
-/** True: at the newest feature level, a late effect fails the run. Otherwise it is only counted. */
-const FORBIDS_LATE_EFFECTS: boolean = false;
 const LATE_CUTS: Cuts = { answer: 0.02, request: 0.15, late: 1, lateMillisecondsMax: 8_000 };
 const GROUP = 'again';
 /** The mean pause between two looks, and the chance of a change in it. */
@@ -61,8 +59,7 @@ export class ReusedNames {
       if (effect === undefined) continue;
       scene.count('lateEffects');
       scene.world.note(`late effect: ${effect}`);
-      if (FORBIDS_LATE_EFFECTS && this.#level === FEATURE_LEVEL)
-        scene.world.faults.push(`late effect: ${effect}`);
+      if (this.#level === FEATURE_LEVEL) scene.world.faults.push(`late effect: ${effect}`);
       return;
     }
   }

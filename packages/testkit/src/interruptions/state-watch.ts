@@ -1,5 +1,5 @@
 import type { PartitionState, Term } from '@seriatim/broker/internal';
-import { callStack } from './call-stack.ts';
+import { callStack, type Frame } from './call-stack.ts';
 import { LATE_READERS } from './late-readers.ts';
 
 const LEADER = 'broker/partition/leader/';
@@ -49,13 +49,16 @@ export function watchState(
 
 function lateRead(field: string): LateRead {
   const frames = callStack();
-  const frame = frames.find(({ file }) => file.startsWith(LEADER)) ?? frames[0];
+  // The outermost function that runs is the task that has gone on.
+  const isTask = ({ file, isWaiting }: Frame): boolean =>
+    !isWaiting && file.startsWith(LEADER) && !file.startsWith(`${LEADER}term/`);
+  const frame = frames.findLast(isTask) ?? frames[0];
   const file = frame?.file.replace(LEADER, '') ?? 'unknown code';
   const reader = `${file} ${frame?.name ?? ''}`.trim();
   const stack = frames.map(({ file, line, name }) => `\n    at ${file}:${line} ${name}`).join('');
   return {
     reader,
-    allowedBy: LATE_READERS.find((entry) => entry === file || entry === reader),
+    allowedBy: LATE_READERS.find((entry) => entry === reader),
     details: `${reader} reads "${field}" after its term${stack}`,
   };
 }

@@ -153,28 +153,30 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   changePosition(change: PositionChange, deadline: number): Promise<PinnedStart> {
-    return this.#byGoingBack(deadline, async () => {
-      const { state, log, clock, subscriptions } = this.#options;
-      const { subscription, generation, operation, type } = change;
-      const before = state.subscriptions.get(subscription);
-      const isThere = before !== undefined && before.generation >= generation;
-      if (type === 'pin' && isThere) return pinned(before.generation, before.start);
-      if (type === 'drop' && before === undefined) return pinned(generation, 0);
-      // This node does not know the subscription: it may be new, or deleted. The caller repeats the
-      // call.
-      if (type === 'pin' && !subscriptions.isDefined(subscription)) {
-        const message = `subscription ${subscription} is not known on this node yet; try again`;
-        throw new RefusalError('NOT_READY', message);
-      }
-      const floor = type === 'drop' ? 0 : await startOffset(change.start, log);
-      const time = clock.wallTime();
-      // What lies before the start counts as done.
-      const position = { type, time, subscription, generation, operation, floor, done: floor };
-      const command = encodePosition({ ...position, clearsState: change.start.clearsState });
-      await this.#options.term.commitForCaller(command);
-      const after = state.subscriptions.get(subscription);
-      return pinned(after?.generation ?? generation, after?.start ?? floor);
-    });
+    return this.#byGoingBack(deadline, () => this.#changePosition(change));
+  }
+
+  async #changePosition(change: PositionChange): Promise<PinnedStart> {
+    const { state, log, clock, subscriptions } = this.#options;
+    const { subscription, generation, operation, type } = change;
+    const before = state.subscriptions.get(subscription);
+    const isThere = before !== undefined && before.generation >= generation;
+    if (type === 'pin' && isThere) return pinned(before.generation, before.start);
+    if (type === 'drop' && before === undefined) return pinned(generation, 0);
+    // This node does not know the subscription: it may be new, or deleted. The caller repeats the
+    // call.
+    if (type === 'pin' && !subscriptions.isDefined(subscription)) {
+      const message = `subscription ${subscription} is not known on this node yet; try again`;
+      throw new RefusalError('NOT_READY', message);
+    }
+    const floor = type === 'drop' ? 0 : await startOffset(change.start, log);
+    const time = clock.wallTime();
+    // What lies before the start counts as done.
+    const position = { type, time, subscription, generation, operation, floor, done: floor };
+    const command = encodePosition({ ...position, clearsState: change.start.clearsState });
+    await this.#options.term.commitForCaller(command);
+    const after = state.subscriptions.get(subscription);
+    return pinned(after?.generation ?? generation, after?.start ?? floor);
   }
 
   preview(subscription: SubscriptionId, start: StartPosition, deadline: number): Promise<PositionPreview> {
@@ -331,34 +333,38 @@ export class GroupAdministration implements PartitionAdministration {
 
   seal(routes: readonly GroupRoute[], deadline: number): Promise<SealedGroups> {
     const leaving = routes.map(({ group }) => group);
-    return this.#byAwake(leaving, deadline, async () => {
-      const { appender, partition, state } = this.#options;
-      const groups = sealableGroups(this.#options, routes);
-      const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
-      await committed((settle) =>
-        appender.changeGroups(
-          (planner) => ({ data: encodeSeal(groups), change: planner.leaving(names) }),
-          settle,
-        ),
-      );
-      return sealedRecords(state, partition, groups, (group) => this.#isStayNeeded(group));
-    });
+    return this.#byAwake(leaving, deadline, () => this.#seal(routes));
+  }
+
+  async #seal(routes: readonly GroupRoute[]): Promise<SealedGroups> {
+    const { appender, partition, state } = this.#options;
+    const groups = sealableGroups(this.#options, routes);
+    const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
+    await committed((settle) =>
+      appender.changeGroups(
+        (planner) => ({ data: encodeSeal(groups), change: planner.leaving(names) }),
+        settle,
+      ),
+    );
+    return sealedRecords(state, partition, groups, (group) => this.#isStayNeeded(group));
   }
 
   install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void> {
-    return this.#byAwake(sealed.groups, deadline, async () => {
-      const { appender, state } = this.#options;
-      await committed((settle) =>
-        appender.changeGroups((planner) => {
-          const arriving = planner.takeNumbers(sealed.groups.length);
-          const installation = installationOf(state, routeEpoch, sealed, arriving);
-          const closingNames = sealed.groups.map((group) => nameKey(Buffer.from(group, 'utf8')));
-          const change = { closing: [], closingNames, arriving, fences: installation.fences };
-          return { data: encodeInstall(installation), change };
-        }, settle),
-      );
-      requireInstalled(state, routeEpoch, sealed.groups);
-    });
+    return this.#byAwake(sealed.groups, deadline, () => this.#install(routeEpoch, sealed));
+  }
+
+  async #install(routeEpoch: number, sealed: SealedGroups): Promise<void> {
+    const { appender, state } = this.#options;
+    await committed((settle) =>
+      appender.changeGroups((planner) => {
+        const arriving = planner.takeNumbers(sealed.groups.length);
+        const installation = installationOf(state, routeEpoch, sealed, arriving);
+        const closingNames = sealed.groups.map((group) => nameKey(Buffer.from(group, 'utf8')));
+        const change = { closing: [], closingNames, arriving, fences: installation.fences };
+        return { data: encodeInstall(installation), change };
+      }, settle),
+    );
+    requireInstalled(state, routeEpoch, sealed.groups);
   }
 
   remainders(
