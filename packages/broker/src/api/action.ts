@@ -1,11 +1,13 @@
 /** Keeps an administrative action from taking effect after its caller has given it up. */
-import { RefusalError, toRefusal } from '@seriatim/protocol';
+import { toRefusal } from '@seriatim/protocol';
 import type { Attempt } from '@seriatim/protocol/attempts';
 import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import { laterStage } from '../control/admin/later-stage.ts';
-import { attemptId, givenUpIds } from '../meta/fence-table.ts';
+import { attemptId, givenUpIds, type Stamp, stampOf } from '../meta/fence-table.ts';
+import { FENCES_LEVEL } from '../meta/model.ts';
 import { confirmingActions } from '../partition-calls/administration.ts';
 import type { ApiContext } from './context.ts';
+import { hasFeatureLevel } from './feature-level.ts';
 
 /** What a transport knows of the caller of an action. */
 export interface ActionControls {
@@ -24,21 +26,15 @@ export async function runAction<Answer>(
 ): Promise<Answer> {
   const { fences } = context;
   const { attempt, confirmWaiting } = controls;
+  if (attempt !== undefined) await hasFeatureLevel(context, FENCES_LEVEL, deadline);
   await requireWanted(context, controls);
-  if (attempt !== undefined && !(await fences.commit(givenUpIds(attempt), deadline))) {
-    const reason = context.fitness.reason ?? 'try again';
-    throw new RefusalError(
-      'NO_META_LEADER',
-      `the earlier attempts of this call are not fenced yet; ${reason}`,
-    );
-  }
-  // The node has an id of its own, because the client may name none, or never come back.
-  const own = fences.isEnabled ? [context.token()] : [];
-  const attempts = attempt === undefined ? own : [...own, attemptId(attempt)];
+  const own = context.token();
+  const stamp = stampOf(own, attempt);
+  if (stamp.fences.length > 0) await fences.commit(stamp.fences, deadline, 'action');
   try {
-    return await action(actionContext(context, attempts, confirmWaiting));
+    return await action(actionContext(context, stamp, confirmWaiting));
   } catch (error) {
-    if (toRefusal(error).outcome === 'unknown') fences.add(own);
+    if (toRefusal(error).outcome === 'unknown') fences.add([own]);
     throw error;
   }
 }
@@ -52,7 +48,8 @@ export async function runRecovery<Answer>(
 ): Promise<Answer> {
   await requireWanted(context, controls);
   const answer = await action(context);
-  if (controls.attempt !== undefined) await context.fences.commitSoon(givenUpIds(controls.attempt), deadline);
+  if (controls.attempt !== undefined)
+    await context.fences.commit(givenUpIds(controls.attempt), deadline, 'action');
   return answer;
 }
 
@@ -69,14 +66,10 @@ async function requireWanted(
  * An action can wait for seconds, and its client can leave meanwhile. So each command for the meta
  * shard or a partition is confirmed first, and names the attempts.
  */
-function actionContext(
-  context: ApiContext,
-  attempts: readonly string[],
-  confirm?: ConfirmWaiting,
-): ApiContext {
+function actionContext(context: ApiContext, stamp: Stamp, confirm?: ConfirmWaiting): ApiContext {
   const confirmWaiting = async (): Promise<void> => confirm && laterStage(confirm());
-  const askFenced = context.fences.isEnabled ? context.fencedCalls.asking(attempts) : undefined;
+  const askFenced = context.fencedCalls.asking(stamp);
   const administration = confirmingActions(context.administration, confirmWaiting, askFenced);
-  const meta = context.metaActions({ attempts, confirmWaiting });
+  const meta = context.metaActions({ ...stamp, confirmWaiting });
   return { ...context, ...meta, administration, confirmWaiting, askFenced };
 }

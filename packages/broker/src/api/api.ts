@@ -3,7 +3,7 @@ import type { Attempt } from '@seriatim/protocol/attempts';
 import type { WorkHost, WorkStreams } from '@seriatim/work';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import { givenUpIds } from '../meta/fence-table.ts';
+import { givenUpIds, sendId } from '../meta/fence-table.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
@@ -207,11 +207,14 @@ export class Api {
     clock.work?.begin('requests');
     const start = clock.now();
     let isCounted = false;
+    const givenUp = attempt?.givenUp.length ? givenUpIds(attempt).map(sendId) : null;
     const admit = (topic: string, messages: number): void => {
       if (caller === null) return;
       this.#check(name, caller, { topic });
       if (!isCounted) caller.produce(name, messages, request.length);
       isCounted = true;
+      // One group of the request can end while another still waits for its partition.
+      if (givenUp !== null) this.#context.fences.add(givenUp);
     };
     const produce = () =>
       name === 'Produce'
@@ -225,7 +228,7 @@ export class Api {
             attempt,
           );
     const answer = await confirmAbsence(produce, () => catchUp(deadline));
-    if (attempt?.givenUp.length) await this.#context.fences.commitSoon(givenUpIds(attempt), deadline);
+    if (givenUp !== null) await this.#context.fences.commit(givenUp, deadline, 'send');
     onProduced?.(clock.now() - start);
     return answer;
   }

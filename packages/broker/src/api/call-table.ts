@@ -40,14 +40,14 @@ export interface CallRule<Request> {
   /**
    * What protects the call if it arrives after its client has given it up:
    * - `harmless`: it changes nothing that others rely on;
-   * - `fenced`: it names an epoch or a lease, which the state machine checks;
+   * - `names-epoch`: it names an epoch or a lease, which the state machine checks;
    * - `asks-client`: the node confirms before each change that the client still waits;
    * - `asks-client-once`: it confirms that only at the start, because the call must run to its end;
    * - `asks-quiet-client`: the transport confirms that, unless it has just heard the client.
    *
    * With the last three, a repeat also fences the attempts that its client has given up.
    */
-  readonly ifLate: 'harmless' | 'fenced' | 'asks-client' | 'asks-client-once' | 'asks-quiet-client';
+  readonly ifLate: 'harmless' | 'names-epoch' | 'asks-client' | 'asks-client-once' | 'asks-quiet-client';
 }
 
 interface OnTopic {
@@ -73,7 +73,7 @@ const rowsWith =
   });
 
 const harmless = rowsWith({ ifLate: 'harmless' });
-const fenced = rowsWith({ ifLate: 'fenced', work: 'requests' });
+const withEpoch = rowsWith({ ifLate: 'names-epoch', work: 'requests' });
 const send = rowsWith({ ifLate: 'asks-quiet-client', work: 'requests' });
 const action = rowsWith({ ifLate: 'asks-client', audited: true });
 
@@ -109,7 +109,7 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   DiscardEmits: action(onNamedTopic('admin'), { level: STUCK_SENDS_LEVEL, needsOpenNode: true }),
   InitProducer: harmless(() => need(null, 'produce'), { work: 'requests', needsOpenNode: true }),
   // Opening a name fences its producer in all topics. So a name belongs to its first topic.
-  OpenWriter: fenced(
+  OpenWriter: withEpoch(
     ({ topic, producerName }, view) => [
       ...need(topic, 'produce'),
       ...need(view.writer(producerName)?.topic ?? topic, 'produce'),
@@ -133,8 +133,8 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   GetTimerMessages: harmless(onTopic('read'), { level: TIMER_MESSAGES_LEVEL }),
   CancelTimer: action(onTopic('produce', 'resolve'), { level: TIMERS_LEVEL }),
 
-  Consume: fenced(onTopic('consume')),
-  Work: fenced(onTopic('consume'), { level: RELAY_LEVEL }),
+  Consume: withEpoch(onTopic('consume')),
+  Work: withEpoch(onTopic('consume'), { level: RELAY_LEVEL }),
   CreateSubscription: action(subscriptionAdmin, { freshness: 'level' }),
   AlterSubscription: action(({ subscription }) => subscriptionAdmin(subscription)),
   ListSubscriptions: harmless(({ topic }) => (topic === '' ? [] : need(topic, ...RIGHTS)), {

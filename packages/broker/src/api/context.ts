@@ -4,6 +4,7 @@ import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { NodeContext } from '../contracts/context.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { MetaService } from '../control/service.ts';
+import type { Stamp } from '../meta/fence-table.ts';
 import type { AskLeader } from '../partition-calls/leader-call.ts';
 import type { NodeHealth } from './admin/node-report.ts';
 
@@ -22,11 +23,11 @@ export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 
   readonly nodes: Part<'nodes'>;
   readonly fences: Part<'fences'>;
   /** See FencedCalls. */
-  readonly fencedCalls: { asking(attempts: readonly string[]): AskLeader };
+  readonly fencedCalls: { asking(stamp: Stamp): AskLeader };
   readonly metaActions: MetaService['actions'];
   /** Set in the context of an action. Call it before a change that takes none of the ways above. */
   readonly confirmWaiting?: ConfirmWaiting;
-  /** Set in the context of an action while fences are enabled. Such a change goes through it. */
+  /** Set in the context of an action. Such a change goes through it. */
   readonly askFenced?: AskLeader | undefined;
   readonly limits: ProduceLimits;
   readonly admitRelayed: AdmitRelayed;

@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
-import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { FenceTable, fencedRefusal, type Stamp } from '../meta/fence-table.ts';
 import { ADMINISTRATION } from '../partition-calls/administration.ts';
 import {
   type AskLeader,
@@ -13,7 +14,7 @@ import {
 import { APPEND } from '../partition-calls/partition-appender.ts';
 import { CANCEL_TIMER } from '../partition-calls/timers.ts';
 import { CALL_KINDS, type PeerCall } from '../peer/call.ts';
-import { list, readVersion, record, text, varint } from '../peer/codec.ts';
+import { list, readVersion, record, text } from '../peer/codec.ts';
 import { before } from '../runtime/deadline.ts';
 import { invariant } from '../runtime/invariant.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
@@ -21,24 +22,16 @@ import type { ApiContext } from './context.ts';
 
 type Ports = CallPorts & Pick<ApiContext, 'catchUp' | 'fences' | 'state'>;
 
-interface Stamp {
-  readonly attempts: readonly string[];
-  /** The `total` of the sender's fence table. */
-  readonly knownFences: number;
-}
-
 interface Stamped<Request> extends ShardRequest, Stamp {
   readonly request: Request;
 }
 
-interface RunningAction {
-  readonly shard: ShardId;
-  readonly attempts: readonly string[];
+interface RunningAction extends Stamped<unknown> {
   readonly answer: Promise<unknown>;
 }
 
 const VERSION = 1;
-const STAMP = record<Stamp>({ attempts: list(text), knownFences: varint });
+const STAMP = record<Stamp>({ attempts: list(text), fences: list(text) });
 /** The kind of each call that can carry a stamp, and its kind with one. */
 const STAMPED_KINDS: Readonly<Record<number, PeerCall<never, never>['kind']>> = {
   [CALL_KINDS.append]: CALL_KINDS.fencedAppend,
@@ -76,6 +69,8 @@ export function stamped<Request extends ShardRequest, Answer>(
 export class FencedCalls {
   readonly #ports: Ports;
   readonly #running = new Set<RunningAction>();
+  /** The fences that repeats have brought. They hold here before the meta state has them. */
+  readonly #told = new FenceTable();
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -84,17 +79,12 @@ export class FencedCalls {
     this.#serve(CANCEL_TIMER);
   }
 
-  /** Takes the place of `askLeader` for these attempts. Use it only while fences are enabled. */
-  asking(attempts: readonly string[]): AskLeader {
-    return (call, request, deadline) => {
-      const stamp = { attempts, knownFences: this.#ports.state.fences.total };
-      return askLeader(
-        this.#ports,
-        this.#fenced(call),
-        { ...stamp, shard: request.shard, request },
-        deadline,
-      );
-    };
+  /** Takes the place of `askLeader` for these attempts. Below feature level 10 it adds nothing. */
+  asking(stamp: Stamp): AskLeader {
+    return (call, request, deadline) =>
+      this.#ports.fences.isEnabled
+        ? askLeader(this.#ports, this.#fenced(call), { ...stamp, shard: request.shard, request }, deadline)
+        : askLeader(this.#ports, call, request, deadline);
   }
 
   #serve<Request extends ShardRequest, Answer>(call: LeaderCall<Request, Answer>): void {
@@ -108,8 +98,10 @@ export class FencedCalls {
     return {
       ...stamped(call),
       isAction,
-      handle: (_ports, value, deadline) =>
-        isAction(value) ? this.#act(call, value, deadline) : this.#unlessFenced(call, value, deadline),
+      handle: (_ports, value, deadline) => {
+        this.#told.add(value.fences);
+        return isAction(value) ? this.#act(call, value, deadline) : this.#unlessFenced(call, value, deadline);
+      },
     };
   }
 
@@ -119,9 +111,12 @@ export class FencedCalls {
     { attempts, request }: Stamped<Request>,
     deadline: number,
   ): Promise<Answer> {
-    const refusal = this.#ports.fences.refusalOf(attempts);
-    if (refusal !== null) throw refusal;
+    if (this.#isFenced(attempts)) throw fencedRefusal();
     return call.handle(this.#ports, request, deadline);
+  }
+
+  #isFenced(attempts: readonly string[]): boolean {
+    return this.#told.hasAny(attempts) || this.#ports.state.fences.hasAny(attempts);
   }
 
   async #act<Request, Answer>(
@@ -129,22 +124,21 @@ export class FencedCalls {
     value: Stamped<Request>,
     deadline: number,
   ): Promise<Answer> {
-    const { shard, attempts, knownFences } = value;
-    // An action also works without the meta shard, unless this node is known to miss a fence.
-    const unconfirmed = await catchUpIfPossible(this.#ports, deadline);
-    if (unconfirmed !== null && this.#ports.state.fences.total < knownFences) throw unconfirmed;
-    await this.#outlastFenced(shard, deadline);
-    const action = { shard, attempts, answer: this.#unlessFenced(call, value, deadline) };
+    await catchUpIfPossible(this.#ports, deadline);
+    await this.#outlastEarlier(value, deadline);
+    const action = { ...value, answer: this.#unlessFenced(call, value, deadline) };
     this.#running.add(action);
     return action.answer.finally(() => this.#running.delete(action));
   }
 
   /** An action can wait in the leader after its check. Its repeat must not overtake it. */
-  async #outlastFenced(shard: ShardId, deadline: number): Promise<void> {
-    const { clock, state } = this.#ports;
-    const fenced = [...this.#running].filter(
-      (one) => one.shard === shard && state.fences.hasAny(one.attempts),
-    );
+  async #outlastEarlier(repeat: Stamped<unknown>, deadline: number): Promise<void> {
+    const { clock } = this.#ports;
+    // A client that numbers no attempts can't name the one that it repeats.
+    const isRepeated = ({ attempts, request }: RunningAction): boolean =>
+      attempts.some((id) => repeat.fences.includes(id)) ||
+      (this.#isFenced(attempts) && isDeepStrictEqual(request, repeat.request));
+    const fenced = [...this.#running].filter((one) => one.shard === repeat.shard && isRepeated(one));
     if (fenced.length === 0) return;
     const late = (): RefusalError =>
       new RefusalError('NOT_READY', 'an action that its caller has given up still runs; try again');

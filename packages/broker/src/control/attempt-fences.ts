@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import { FENCED_MESSAGE, FENCES_MAX } from '../meta/fence-table.ts';
+import { FENCES_MAX, fencedRefusal } from '../meta/fence-table.ts';
 import { FENCES_LEVEL } from '../meta/model.ts';
 import { pauseUnless, Waiters } from '../runtime/deadline.ts';
 import type { ControlContext } from './context.ts';
@@ -8,7 +8,7 @@ const COMMAND_IDS_MAX = 1_024;
 /** A command that is held up on its way is repeated after this time. */
 const COMMAND_MILLISECONDS = 1_000;
 const PAUSE_MILLISECONDS = 100;
-const SHORT_WAIT_MILLISECONDS_MAX = 250;
+const WAIT_MILLISECONDS_MAX = { send: 250, action: 2_000 };
 
 type Context = Pick<ControlContext, 'clock' | 'fitness' | 'state' | 'submit'>;
 
@@ -32,8 +32,7 @@ export class AttemptFences {
 
   /** Null unless this node knows that one of the attempts is fenced. */
   refusalOf(ids: readonly string[]): RefusalError | null {
-    if (!this.#context.state.fences.hasAny(ids)) return null;
-    return new RefusalError('DEADLINE', FENCED_MESSAGE, { outcome: 'unknown' });
+    return this.#context.state.fences.hasAny(ids) ? fencedRefusal() : null;
   }
 
   /** Begins to fence the attempts. */
@@ -45,24 +44,17 @@ export class AttemptFences {
   }
 
   /**
-   * Like {@link add}, and resolves with true when this node has applied the fences. Resolves with
-   * false at `deadline`, or as soon as this node has a trouble.
+   * Like {@link add}, and waits until this node has applied the fences. Many calls must work
+   * without the meta shard. So the wait is short, and ends when this node has a trouble.
    */
-  async commit(ids: readonly string[], deadline: number): Promise<boolean> {
+  async commit(ids: readonly string[], deadline: number, kind: 'send' | 'action'): Promise<void> {
     const { clock, fitness } = this.#context;
-    this.add(ids);
+    const end = clock.now() + Math.min(WAIT_MILLISECONDS_MAX[kind], (deadline - clock.now()) / 2);
     while (this.isEnabled && this.#missing(ids).length > 0) {
-      const left = deadline - clock.now();
-      if (left <= 0 || fitness.trouble !== null || this.#stopping.aborted) return false;
-      await this.#progress.wait(clock, left);
+      this.add(ids);
+      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) return;
+      await this.#progress.wait(clock, end - clock.now());
     }
-    return true;
-  }
-
-  /** Like {@link commit} with a short wait, for a call that must work without the meta shard. */
-  async commitSoon(ids: readonly string[], deadline: number): Promise<void> {
-    const now = this.#context.clock.now();
-    await this.commit(ids, now + Math.min(SHORT_WAIT_MILLISECONDS_MAX, (deadline - now) / 2));
   }
 
   #missing(ids: readonly string[]): string[] {

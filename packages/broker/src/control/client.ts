@@ -62,18 +62,16 @@ const HARMLESS_IF_LATE: ReadonlySet<MetaCommand['type']> = new Set([
 ]);
 
 /** How a command is proposed. */
-export interface Proposing {
+export interface Proposing extends Fencing {
   /** Called before each attempt. Its refusal must have the outcome unknown. */
   readonly confirmWaiting?: ConfirmWaiting | undefined;
-  /** The command is refused with DEADLINE if one of these attempts is fenced. */
-  readonly attempts?: readonly string[];
   /** Counts only if this node leads meta. Default: `all`. */
   readonly pace?: Pace;
   /** Called in the step in which the local replica accepts the command, for each attempt. */
   readonly onAccepted?: (index: Index) => void;
 }
 
-type Attempt =
+type AttemptOutcome =
   | { readonly type: 'applied'; readonly applied: AppliedCommand }
   /** `unknown`: the command may still be applied. Otherwise it certainly was not. */
   | { readonly type: 'failed'; readonly unknown: boolean; readonly reason: string };
@@ -183,14 +181,19 @@ export class MetaClient {
     return !this.#stopped && this.#options.fitness.trouble === null;
   }
 
-  async #numberedAttempt(command: MetaCommand, deadline: number, proposing: Proposing): Promise<Attempt> {
+  async #numberedAttempt(
+    command: MetaCommand,
+    deadline: number,
+    proposing: Proposing,
+  ): Promise<AttemptOutcome> {
     const { state } = this.#options;
     if (state.featureLevel < FENCES_LEVEL || HARMLESS_IF_LATE.has(command.type))
       return this.#attempt(encodeCommand(command), deadline, proposing);
     const own = this.#attempts.begin(command.type);
+    const fences = [...givenUpIds(own), ...(proposing.fences ?? [])];
     const fencing: Fencing = {
       attempts: [attemptId(own), ...(proposing.attempts ?? [])],
-      fences: own.givenUp.length === 0 ? undefined : givenUpIds(own),
+      fences: fences.length === 0 ? undefined : fences,
     };
     const attempt = await this.#attempt(encodeCommand({ ...command, ...fencing }), deadline, proposing);
     if (attempt.type === 'applied') this.#attempts.succeed(command.type, own);
@@ -198,7 +201,7 @@ export class MetaClient {
     return attempt;
   }
 
-  async #attempt(data: Uint8Array, deadline: number, proposing: Proposing): Promise<Attempt> {
+  async #attempt(data: Uint8Array, deadline: number, proposing: Proposing): Promise<AttemptOutcome> {
     const { state, node } = this.#options;
     if (state.leadership.leads) return this.#proposeHere(data, deadline, proposing);
     const leader = this.#options.leader.node;
@@ -212,12 +215,12 @@ export class MetaClient {
    * Forwards a command to the leader. Gives up, outcome unknown, if that node ceases to lead before
    * it answers.
    */
-  async #forward(leader: NodeId, data: Uint8Array, deadline: number): Promise<Attempt> {
+  async #forward(leader: NodeId, data: Uint8Array, deadline: number): Promise<AttemptOutcome> {
     const answered = callPeer(this.#options.calls, leader, META_COMMAND, data, deadline)
-      .then((applied): Attempt => ({ type: 'applied', applied }))
+      .then((applied): AttemptOutcome => ({ type: 'applied', applied }))
       .catch((error: unknown) => forwardFailed(leader, error));
     let look = (): void => {};
-    const replaced = new Promise<Attempt>((resolve) => {
+    const replaced = new Promise<AttemptOutcome>((resolve) => {
       look = () => {
         if (this.#options.leader.node === leader && this.#mayWait) this.#options.leader.changes.add(look);
         else resolve({ type: 'failed', unknown: true, reason: `node ${leader} does not lead meta any more` });
@@ -230,13 +233,13 @@ export class MetaClient {
   }
 
   /** Proposes a command in one synchronous step, then waits for its outcome. */
-  async #proposeHere(data: Uint8Array, deadline: number, proposing: Proposing): Promise<Attempt> {
+  async #proposeHere(data: Uint8Array, deadline: number, proposing: Proposing): Promise<AttemptOutcome> {
     const { clock, state, shard } = this.#options;
     const replica = shard();
     if (replica === undefined)
       return { type: 'failed', unknown: false, reason: 'the meta replica is not open' };
     let at: ProposeResult | null = null;
-    const fate = new Promise<Attempt>((resolve) => {
+    const fate = new Promise<AttemptOutcome>((resolve) => {
       const settle = (settled: Fate): void => {
         const result = at?.type === 'accepted' ? state.takeResult(at.index, at.term) : null;
         if (settled.type === 'applied' && result !== null) {
@@ -256,7 +259,7 @@ export class MetaClient {
       proposing.onAccepted?.(proposed.index);
     });
     return before(clock, deadline, fate, () => new RefusalError('NOT_COMMITTED', 'no quorum in time')).catch(
-      (): Attempt => ({ type: 'failed', unknown: true, reason: 'no quorum confirmed it in time' }),
+      (): AttemptOutcome => ({ type: 'failed', unknown: true, reason: 'no quorum confirmed it in time' }),
     );
   }
 
@@ -301,7 +304,7 @@ export async function untilApplied(
   }
 }
 
-function forwardFailed(leader: NodeId, error: unknown): Attempt {
+function forwardFailed(leader: NodeId, error: unknown): AttemptOutcome {
   if (!(error instanceof RefusalError)) throw error;
   const unknown = error.outcome === 'unknown' || error.code === 'DEADLINE';
   return { type: 'failed', unknown, reason: `node ${leader}: ${error.message}` };

@@ -1,8 +1,10 @@
+import { RefusalError } from '@seriatim/protocol';
 import type { Attempt } from '@seriatim/protocol/attempts';
 
-/** Most fences that the cluster keeps. Each further one displaces the oldest. */
+/** Most fences of sends that the cluster keeps, and of actions. The oldest go first. */
 export const FENCES_MAX = 16_384;
 export const FENCED_MESSAGE = 'the caller has given up this attempt';
+const SEND_PREFIX = 'send ';
 
 /** What any command in JSON can carry beside its own fields, from feature level 10 on. */
 export interface Fencing {
@@ -12,29 +14,25 @@ export interface Fencing {
   readonly fences?: readonly string[] | undefined;
 }
 
-interface FenceDocument {
-  readonly total: number;
-  readonly ids: readonly string[];
-}
+/** The same for a change that goes to the leader of a partition. */
+export type Stamp = { readonly [Field in keyof Fencing]-?: readonly string[] };
+
+/** The attempt may have taken effect before its fence. */
+export const fencedRefusal = (): RefusalError =>
+  new RefusalError('DEADLINE', FENCED_MESSAGE, { outcome: 'unknown' });
 
 /** The ids of the attempts that their callers have given up. These must change nothing any more. */
 export class FenceTable {
-  /** Counts the displaced fences too, so it tells which of two replicas is behind. */
-  #total: number;
-  /** The oldest first. */
-  readonly #ids: Set<string>;
+  // The oldest first. An outage fences many sends, which must not displace the actions.
+  readonly #actions = new Set<string>();
+  readonly #sends = new Set<string>();
 
-  constructor({ total, ids }: FenceDocument = { total: 0, ids: [] }) {
-    this.#total = total;
-    this.#ids = new Set(ids);
-  }
-
-  get total(): number {
-    return this.#total;
+  constructor(ids: readonly string[] = []) {
+    this.add(ids);
   }
 
   has(id: string): boolean {
-    return this.#ids.has(id);
+    return this.#setOf(id).has(id);
   }
 
   hasAny(ids: readonly string[]): boolean {
@@ -42,22 +40,36 @@ export class FenceTable {
   }
 
   add(ids: readonly string[]): void {
-    const before = this.#ids.size;
-    for (const id of ids) this.#ids.add(id);
-    this.#total += this.#ids.size - before;
-    for (const oldest of this.#ids) {
-      if (this.#ids.size <= FENCES_MAX) return;
-      this.#ids.delete(oldest);
+    for (const id of ids) this.#setOf(id).add(id);
+    for (const set of [this.#actions, this.#sends]) {
+      for (const oldest of set) {
+        if (set.size <= FENCES_MAX) break;
+        set.delete(oldest);
+      }
     }
   }
 
   /** Undefined until the first fence, so that images below feature level 10 keep their bytes. */
-  document(): FenceDocument | undefined {
-    return this.#total === 0 ? undefined : { total: this.#total, ids: [...this.#ids] };
+  document(): readonly string[] | undefined {
+    const ids = [...this.#actions, ...this.#sends];
+    return ids.length === 0 ? undefined : ids;
+  }
+
+  #setOf(id: string): Set<string> {
+    return id.startsWith(SEND_PREFIX) ? this.#sends : this.#actions;
   }
 }
+
+/** Marks an id as that of a send. */
+export const sendId = (id: string): string => SEND_PREFIX + id;
 
 export const attemptId = ({ client, number }: Omit<Attempt, 'givenUp'>): string => `${client} ${number}`;
 
 export const givenUpIds = ({ client, givenUp }: Attempt): string[] =>
   givenUp.map((number) => attemptId({ client, number }));
+
+/** `own` is the node's id for the attempt: the client may name none, or never come back. */
+export const stampOf = (own: string, attempt: Attempt | undefined): Stamp =>
+  attempt === undefined
+    ? { attempts: [own], fences: [] }
+    : { attempts: [own, attemptId(attempt)], fences: givenUpIds(attempt) };

@@ -292,6 +292,8 @@ export class FakeCluster {
       token: () => 'token',
       // Fences need a meta log, so whole nodes test them.
       fences: { isEnabled: false, add: () => {} },
+      // Without it, actions reach the fake administration.
+      fencedCalls: { asking: () => undefined },
       // Only overviews, repairs, identities and nodes need these.
       ...({ nodes: {}, metaActions: () => ({}) } as Pick<
         ApiContext,

@@ -11,5 +11,4 @@ it('keeps the newest fences, and their order survives an image', () => {
   const { fences } = restored;
   fences.add(['5', 'new']);
   expect(['0', '1', '2', 'new'].filter((id) => fences.has(id))).toEqual(['2', 'new']);
-  expect(fences.total).toBe(FENCES_MAX + 2);
 });

@@ -417,8 +417,8 @@ const withStamp = ({ call, requests, answers }) =>
   samples(
     stamped(call),
     requests.map(([request, bytes]) => [
-      { attempts: ['a'], knownFences: 3, shard, request },
-      Buffer.concat([hex('0101016103'), bytes]),
+      { attempts: ['a'], fences: ['b'], shard, request },
+      Buffer.concat([hex('01010161010162'), bytes]),
     ]),
     answers,
   );

@@ -17,7 +17,7 @@ import {
   RUN_STORED,
   type TopicView,
 } from '../../contracts/cluster.ts';
-import { attemptId } from '../../meta/fence-table.ts';
+import { attemptId, sendId, stampOf } from '../../meta/fence-table.ts';
 import { hasVotersOfMeta } from '../../meta/membership.ts';
 import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import type { NextRoute } from '../../meta/next-route.ts';
@@ -186,7 +186,7 @@ export class ProduceHandler {
    * it has a topic or a route from after a fence, it has that fence too.
    */
   #fenceOf(attempt: Attempt | undefined): RefusalError | null {
-    return attempt === undefined ? null : this.#context.fences.refusalOf([attemptId(attempt)]);
+    return attempt === undefined ? null : this.#context.fences.refusalOf([sendId(attemptId(attempt))]);
   }
 
   #requireUnfenced(attempt: Attempt | undefined): void {
@@ -199,9 +199,14 @@ export class ProduceHandler {
     const { fencedCalls, fences, token } = this.#context;
     if (batch.producerId !== 0 || !fences.isEnabled) return appendToLeader(this.#context, batch, deadline);
     const own = token();
-    const askFenced = fencedCalls.asking(attempt === undefined ? [own] : [own, attemptId(attempt)]);
-    return appendToLeader(this.#context, batch, deadline, askFenced).then((appended) => {
-      if (appended.answer.type === 'refusal' && !appended.answer.notApplied) fences.add([own]);
+    const stamp = stampOf(own, attempt);
+    const askFenced = fencedCalls.asking({
+      attempts: stamp.attempts.map(sendId),
+      fences: stamp.fences.map(sendId),
+    });
+    return appendToLeader(this.#context, batch, deadline, askFenced).then(async (appended) => {
+      if (appended.answer.type === 'refusal' && !appended.answer.notApplied)
+        await fences.commit([sendId(own)], deadline, 'send');
       return appended;
     });
   }

@@ -3,7 +3,7 @@ import { GROUP_RESOLUTION_SKIP, type MethodName, RefusalError } from '@seriatim/
 import { describe, expect, test, vi } from 'vitest';
 import { CALL_TABLE } from '../../../../broker/src/api/call-table.ts';
 import { causeOf } from '../../../../broker/src/contracts/causes.ts';
-import { FENCED_MESSAGE } from '../../../../broker/src/meta/fence-table.ts';
+import { FENCED_MESSAGE, FENCES_MAX } from '../../../../broker/src/meta/fence-table.ts';
 import { CALL_KINDS } from '../../../../broker/src/peer/call.ts';
 import { FIRST, LateScene, REPEAT } from './late-scene.ts';
 
@@ -263,23 +263,67 @@ test('a fence spares the other attempts of its client, and the same number of an
       expect(await scene.call('DeleteGroup', GROUP, attempt)).toMatchObject({ existed: true });
   }));
 
-test('while its fence is not committed, a repeated send succeeds and a repeated action does not', () =>
+/** Returns a function that lets the node's commands reach the meta leader again. */
+function loseCommands({ context: { calls } }: LateScene['follower']): () => void {
+  const pass = calls.call.bind(calls);
+  let isLosing = true;
+  calls.call = (to, kind, ...rest) =>
+    isLosing && kind === CALL_KINDS.metaCommand ? Promise.reject(lost()) : pass(to, kind, ...rest);
+  return () => {
+    isLosing = false;
+  };
+}
+
+test.each([
+  ['OrderedProduce', 500],
+  ['DeleteGroup', 2_500],
+] as const)('a repeated %s needs no meta command, and its leader refuses the first attempt', (name, most) =>
   LateScene.run(async (scene) => {
-    const { follower, metaLeader, world } = scene;
-    const { calls } = follower.context;
-    const pass = calls.call.bind(calls);
-    calls.call = (to, kind, ...rest) =>
-      kind === CALL_KINDS.metaCommand ? Promise.reject(lost()) : pass(to, kind, ...rest);
+    const { follower, world } = scene;
+    const { fields } = CASES[name];
+    const deliver = scene.holdChange(follower);
+    const first = scene.call(name, fields, FIRST, follower).catch((error: unknown) => error);
+    await scene.sleep(200);
+    const stopLosing = loseCommands(follower);
     const start = world.scheduler.now;
-    await scene.call('OrderedProduce', SEND, REPEAT, follower);
-    expect(world.scheduler.now - start).toBeLessThan(500);
-    await expect(scene.call('DeleteGroup', GROUP, REPEAT, follower)).rejects.toMatchObject({
-      code: 'NO_META_LEADER',
-      outcome: 'not-applied',
-    });
-    calls.call = pass;
+    await scene.call(name, fields, REPEAT, follower);
+    expect(world.scheduler.now - start).toBeLessThan(most);
+    await deliver();
+    expect(await first).toMatchObject(FENCED);
+    stopLosing();
     await scene.sleep(500);
-    await expect(scene.call('OrderedProduce', SEND, FIRST, metaLeader)).rejects.toMatchObject(FENCED);
+    const elsewhere = { ...fields, topic: 'n' };
+    await expect(scene.call(name, elsewhere, FIRST)).rejects.toMatchObject(FENCED);
+  }),
+);
+
+test('a repeated send fences its first attempt while it still waits for a partition', () =>
+  LateScene.run(async (scene) => {
+    const partition = scene.partitionLeader.partitions.get(scene.shard);
+    vi.spyOn(partition, 'append').mockReturnValueOnce(new Promise(() => {}));
+    void scene.call('OrderedProduce', SEND, REPEAT).catch(() => {});
+    await scene.sleep(500);
+    await expect(scene.call('OrderedProduce', { ...SEND, topic: 'n' }, FIRST)).rejects.toMatchObject(FENCED);
+  }));
+
+test('an action that was given up and still runs holds up no other action', () =>
+  LateScene.run(async (scene) => {
+    const { timers } = scene.partitionLeader.partitions.get(scene.shard);
+    vi.spyOn(timers, 'cancel').mockReturnValueOnce(new Promise(() => {}));
+    for (const attempt of [FIRST, REPEAT]) {
+      void scene.call('CancelTimer', CASES.CancelTimer.fields, attempt).catch(() => {});
+      await scene.sleep(500);
+    }
+    expect(await scene.call('CancelTimer', { ...GROUP, name: 'other' })).toEqual({ cancelled: false });
+  }));
+
+test('the fences of many sends do not displace that of an action', () =>
+  LateScene.run(async (scene) => {
+    await scene.call('CreateTopic', NEW_TOPIC, REPEAT);
+    const givenUp = Array.from({ length: FENCES_MAX }, (_, at) => at + 2);
+    await scene.call('OrderedProduce', SEND, { client: 'other', number: 1, givenUp });
+    await scene.sleep(2_000);
+    await expect(scene.call('CreateTopic', NEW_TOPIC, FIRST)).rejects.toMatchObject(FENCED);
   }));
 
 test('below feature level 10, nodes write no fences and send no stamps', () =>
