@@ -26,11 +26,14 @@ export async function runAction<Answer>(
 ): Promise<Answer> {
   const { fences } = context;
   const { attempt, confirmWaiting } = controls;
+  // A node that has missed the upgrade would neither check fences nor write them.
   if (attempt !== undefined) await hasFeatureLevel(context, FENCES_LEVEL, deadline);
   await requireWanted(context, controls);
   const own = context.token();
-  const stamp = stampOf(own, attempt);
-  if (stamp.fences.length > 0) await fences.commit(stamp.fences, deadline, 'action');
+  const { attempts, fences: givenUp } = stampOf(own, attempt);
+  await fences.commit(givenUp, deadline, 'action');
+  // The client names a number only until any call of that method succeeds.
+  const stamp = { attempts, fences: [...new Set([...givenUp, ...fences.uncommitted])] };
   try {
     return await action(actionContext(context, stamp, confirmWaiting));
   } catch (error) {

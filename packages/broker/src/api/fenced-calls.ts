@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
 import { FenceTable, fencedRefusal, type Stamp } from '../meta/fence-table.ts';
@@ -26,7 +25,10 @@ interface Stamped<Request> extends ShardRequest, Stamp {
   readonly request: Request;
 }
 
-interface RunningAction extends Stamped<unknown> {
+interface RunningAction {
+  /** The shard and the group. */
+  readonly target: string;
+  readonly attempts: readonly string[];
   readonly answer: Promise<unknown>;
 }
 
@@ -125,20 +127,17 @@ export class FencedCalls {
     deadline: number,
   ): Promise<Answer> {
     await catchUpIfPossible(this.#ports, deadline);
-    await this.#outlastEarlier(value, deadline);
-    const action = { ...value, answer: this.#unlessFenced(call, value, deadline) };
+    const target = `${value.shard} ${call.groupOf?.(value.request) ?? ''}`;
+    await this.#outlastFenced(target, deadline);
+    const action = { target, attempts: value.attempts, answer: this.#unlessFenced(call, value, deadline) };
     this.#running.add(action);
     return action.answer.finally(() => this.#running.delete(action));
   }
 
   /** An action can wait in the leader after its check. Its repeat must not overtake it. */
-  async #outlastEarlier(repeat: Stamped<unknown>, deadline: number): Promise<void> {
+  async #outlastFenced(target: string, deadline: number): Promise<void> {
     const { clock } = this.#ports;
-    // A client that numbers no attempts can't name the one that it repeats.
-    const isRepeated = ({ attempts, request }: RunningAction): boolean =>
-      attempts.some((id) => repeat.fences.includes(id)) ||
-      (this.#isFenced(attempts) && isDeepStrictEqual(request, repeat.request));
-    const fenced = [...this.#running].filter((one) => one.shard === repeat.shard && isRepeated(one));
+    const fenced = [...this.#running].filter((one) => one.target === target && this.#isFenced(one.attempts));
     if (fenced.length === 0) return;
     const late = (): RefusalError =>
       new RefusalError('NOT_READY', 'an action that its caller has given up still runs; try again');

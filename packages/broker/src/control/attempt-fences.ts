@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
-import { FENCES_MAX, fencedRefusal } from '../meta/fence-table.ts';
+import { GIVEN_UP_MAX } from '@seriatim/protocol/attempts';
+import { FenceTable, fencedRefusal } from '../meta/fence-table.ts';
 import { FENCES_LEVEL } from '../meta/model.ts';
 import { pauseUnless, Waiters } from '../runtime/deadline.ts';
 import type { ControlContext } from './context.ts';
@@ -16,8 +17,8 @@ type Context = Pick<ControlContext, 'clock' | 'fitness' | 'state' | 'submit'>;
 export class AttemptFences {
   readonly #context: Context;
   readonly #stopping: AbortSignal;
-  /** At most {@link FENCES_MAX}; further ones are dropped. `#write` runs while there are any. */
-  readonly #pending = new Set<string>();
+  /** `#write` runs while there are any. */
+  readonly #pending = new FenceTable();
   readonly #progress = new Waiters();
 
   constructor(context: Context, stopping: AbortSignal) {
@@ -30,6 +31,11 @@ export class AttemptFences {
     return this.#context.state.featureLevel >= FENCES_LEVEL;
   }
 
+  /** The newest fences of actions that this node has not committed yet. */
+  get uncommitted(): readonly string[] {
+    return this.#pending.actions.slice(-GIVEN_UP_MAX);
+  }
+
   /** Null unless this node knows that one of the attempts is fenced. */
   refusalOf(ids: readonly string[]): RefusalError | null {
     return this.#context.state.fences.hasAny(ids) ? fencedRefusal() : null;
@@ -38,8 +44,8 @@ export class AttemptFences {
   /** Begins to fence the attempts. */
   add(ids: readonly string[]): void {
     if (!this.isEnabled) return;
-    const isWriting = this.#pending.size > 0;
-    for (const id of this.#missing(ids).slice(0, FENCES_MAX - this.#pending.size)) this.#pending.add(id);
+    const isWriting = !this.#pending.isEmpty;
+    this.#pending.add(this.#missing(ids));
     if (!isWriting) void this.#write();
   }
 
@@ -50,8 +56,8 @@ export class AttemptFences {
   async commit(ids: readonly string[], deadline: number, kind: 'send' | 'action'): Promise<void> {
     const { clock, fitness } = this.#context;
     const end = clock.now() + Math.min(WAIT_MILLISECONDS_MAX[kind], (deadline - clock.now()) / 2);
+    this.add(ids);
     while (this.isEnabled && this.#missing(ids).length > 0) {
-      this.add(ids);
       if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) return;
       await this.#progress.wait(clock, end - clock.now());
     }
@@ -63,8 +69,8 @@ export class AttemptFences {
 
   async #write(): Promise<void> {
     const { clock, submit } = this.#context;
-    while (this.#pending.size > 0 && !this.#stopping.aborted) {
-      const ids = [...this.#pending].slice(0, COMMAND_IDS_MAX);
+    while (!this.#pending.isEmpty && !this.#stopping.aborted) {
+      const ids = this.#pending.all.slice(0, COMMAND_IDS_MAX);
       try {
         // An attempt that ran out of time may have been applied since.
         if (this.#missing(ids).length > 0)

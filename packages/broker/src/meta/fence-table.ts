@@ -15,7 +15,10 @@ export interface Fencing {
 }
 
 /** The same for a change that goes to the leader of a partition. */
-export type Stamp = { readonly [Field in keyof Fencing]-?: readonly string[] };
+export interface Stamp {
+  readonly attempts: readonly string[];
+  readonly fences: readonly string[];
+}
 
 /** The attempt may have taken effect before its fence. */
 export const fencedRefusal = (): RefusalError =>
@@ -49,10 +52,26 @@ export class FenceTable {
     }
   }
 
+  delete(id: string): void {
+    this.#setOf(id).delete(id);
+  }
+
+  get isEmpty(): boolean {
+    return this.#actions.size + this.#sends.size === 0;
+  }
+
+  get actions(): readonly string[] {
+    return [...this.#actions];
+  }
+
+  /** The actions come first. */
+  get all(): readonly string[] {
+    return [...this.#actions, ...this.#sends];
+  }
+
   /** Undefined until the first fence, so that images below feature level 10 keep their bytes. */
   document(): readonly string[] | undefined {
-    const ids = [...this.#actions, ...this.#sends];
-    return ids.length === 0 ? undefined : ids;
+    return this.isEmpty ? undefined : this.all;
   }
 
   #setOf(id: string): Set<string> {

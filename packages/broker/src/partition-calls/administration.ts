@@ -76,6 +76,12 @@ export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   request: { encode: encodeCall, decode: decodeCall },
   answer: { encode: (result) => [Uint8Array.of(VERSION), toJson(result)], decode: decodeResult },
   isAction: ({ method }) => ACTIONS.includes(method),
+  groupOf({ method, values }) {
+    if (method === 'act') return (values as Parameters<PartitionAdministration['act']>)[1];
+    if (method === 'deleteStay')
+      return (values as Parameters<PartitionAdministration['deleteStay']>)[0].group;
+    return undefined;
+  },
   async handle({ partitions }, { shard, method, values }, deadline) {
     const administration = partitions.get(shard)?.administration;
     if (administration === undefined) {

@@ -19,6 +19,8 @@ export interface ShardRequest {
 interface RemoteCall<Request, Answer> extends PeerCall<Request, Answer> {
   /** True for an operator's action, whose result the next leader can't give. */
   readonly isAction?: (request: Request) => boolean;
+  /** The group that such an action changes, if it is about one. */
+  readonly groupOf?: (request: Request) => string | undefined;
 }
 
 /** A call that a shard's leader answers. One handler serves both local and remote callers. */

@@ -27,6 +27,7 @@ export const CANCEL_TIMER: LeaderCall<CancelRequest, CancelTimerResponse> = {
   request: json('a timer to cancel'),
   answer: json('the result of a cancel'),
   isAction: () => true,
+  groupOf: ({ route }) => route.group,
   handle: async (ports, { shard, route, name, only }, deadline) => ({
     cancelled: await replicaOf(ports, shard).timers.cancel(route, name, deadline, only),
   }),

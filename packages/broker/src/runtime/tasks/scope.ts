@@ -11,7 +11,7 @@ export class ScopeEnded extends Error {
 
 /**
  * Owns the timers and tasks of something that ends. At the end each wait rejects with
- * {@link ScopeEnded}, so a task needs no flag and no check, and its `finally` blocks run.
+ * {@link ScopeEnded}, so a task needs no stop flag, and its `finally` blocks run.
  */
 export class Scope {
   readonly #clock: Pick<Clock, 'after' | 'soon'>;

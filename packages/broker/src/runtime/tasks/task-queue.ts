@@ -23,7 +23,7 @@ export class TaskQueue<Item> {
     return this.#running.includes(item);
   }
 
-  /** Queues an item, unless it waits already. Call {@link start} afterwards. */
+  /** Queues an item unless it waits, even if its task runs. Call {@link start} afterwards. */
   add(item: Item): void {
     this.#waiting.add(item);
   }

@@ -297,6 +297,19 @@ test.each([
   }),
 );
 
+test('a repeat carries a fence that another call has named, and that is not committed', () =>
+  LateScene.run(async (scene) => {
+    const { follower } = scene;
+    const deliver = scene.holdChange(follower);
+    const first = scene.call('DeleteGroup', GROUP, FIRST, follower).catch((error: unknown) => error);
+    await scene.sleep(200);
+    loseCommands(follower);
+    await scene.call('DeleteGroup', { ...GROUP, group: 'unknown' }, REPEAT, follower);
+    await scene.call('DeleteGroup', GROUP, { ...FIRST, number: 3 }, follower);
+    await deliver();
+    expect(await first).toMatchObject(FENCED);
+  }));
+
 test('a repeated send fences its first attempt while it still waits for a partition', () =>
   LateScene.run(async (scene) => {
     const partition = scene.partitionLeader.partitions.get(scene.shard);
@@ -306,15 +319,18 @@ test('a repeated send fences its first attempt while it still waits for a partit
     await expect(scene.call('OrderedProduce', { ...SEND, topic: 'n' }, FIRST)).rejects.toMatchObject(FENCED);
   }));
 
-test('an action that was given up and still runs holds up no other action', () =>
+test('an action that was given up and still runs holds up no other group', () =>
   LateScene.run(async (scene) => {
     const { timers } = scene.partitionLeader.partitions.get(scene.shard);
+    await scene.cluster.producer().send('t', { group: 'h', value: 'x' });
     vi.spyOn(timers, 'cancel').mockReturnValueOnce(new Promise(() => {}));
     for (const attempt of [FIRST, REPEAT]) {
       void scene.call('CancelTimer', CASES.CancelTimer.fields, attempt).catch(() => {});
       await scene.sleep(500);
     }
-    expect(await scene.call('CancelTimer', { ...GROUP, name: 'other' })).toEqual({ cancelled: false });
+    expect(
+      await scene.call('CancelTimer', { topic: 't', group: 'h', name: 'due' }, { ...REPEAT, number: 3 }),
+    ).toEqual({ cancelled: false });
   }));
 
 test('the fences of many sends do not displace that of an action', () =>

@@ -189,7 +189,7 @@ export class RecordScan {
     const { groups, positions, onLost, state, window, progress } = this.#options;
     const { lowWatermark } = state;
     for (const group of groups.active.values()) if (!group.empty) positions.markBehind(group);
-    const lost = await this.#attempt(countRemoved(this.#options));
+    const lost = await this.#readOrNull(countRemoved(this.#options));
     if (lost === null) await this.#pause();
     // If retention has removed more meanwhile, the next step counts again.
     if (lost !== null && lowWatermark === state.lowWatermark) {
@@ -203,7 +203,9 @@ export class RecordScan {
   /** Makes a step of the scan that has to wait: for the disk, or for groups that sleep. */
   async #scanLater(offset: number): Promise<void> {
     const { limits, log } = this.#options;
-    const found = await this.#attempt(log.read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax));
+    const found = await this.#readOrNull(
+      log.read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax),
+    );
     const left = [...(found?.entries ?? [])];
     let canGoOn = found !== null;
     // If retention has removed these records meanwhile, their groups might have ended, and new
@@ -256,8 +258,7 @@ export class RecordScan {
     return true;
   }
 
-  /** Null: the read has failed. */
-  #attempt<Result>(read: Promise<Result>): Promise<Result | null> {
+  #readOrNull<Result>(read: Promise<Result>): Promise<Result | null> {
     return this.#options.term.wait(read).catch(orElse(null));
   }
 
@@ -297,7 +298,7 @@ export class RecordScan {
     // Settlements wait for the messages of a resumed lease. The backlog must not delay them.
     const isAwaited = group.missingMessages > 0 && group.missingMessages <= NEAR_MESSAGES;
     const bytesMax = isNear || isAwaited ? ONE_ENTRY : limits.deliveryBytesMax;
-    const found = await this.#attempt(kept.read(group.key, from, bytesMax));
+    const found = await this.#readOrNull(kept.read(group.key, from, bytesMax));
     this.#groupsReading--;
     if (found === null) await this.#pause();
     if (groups.active.get(group.key) === group) {
