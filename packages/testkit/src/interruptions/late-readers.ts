@@ -3,6 +3,7 @@
  * `partition/leader` without its ending, or such a file, a space and a function.
  */
 export const LATE_READERS: readonly string[] = [
+  'append/entry-planner',
   'append/pending-timers',
   'dispatch/backlog',
   'dispatch/kept-runs',
@@ -26,6 +27,7 @@ export const LATE_READERS: readonly string[] = [
   'retention/waiting-groups',
   'routes/unused-routes',
   'sleep/awake-count',
+  'sleep/group-memory',
   'sleep/group-sleep',
   'sleep/idle-groups',
   'sleep/leader-keep-reasons',
