@@ -2,6 +2,7 @@ import { interruptWalks, type WalkKind } from '@seriatim/broker/internal';
 import type { Clock } from '@seriatim/multiraft';
 import type { Scene } from '../operations/scene.ts';
 import type { Random } from '../simulation/random.ts';
+import { callStack } from './call-stack.ts';
 import type { Places } from './places.ts';
 
 const SHORT_REST_MILLISECONDS = 5;
@@ -11,6 +12,12 @@ const LONG_REST_MILLISECONDS = 3_000;
 const WHOLE_SLICE_CHANCE = 0.1;
 /** More looks than this without another event: a walk never ends. */
 const LOOKS_MAX = 20_000;
+const LOG_READER = 'broker/partition/read/log-reader';
+
+const searchRests = new WeakMap<Clock, number>();
+
+/** The sum of rests that searches for parked heads have begun on the node with this clock. */
+export const searchRestMilliseconds = (clock: Clock): number => searchRests.get(clock) ?? 0;
 
 /** Decides for all nodes of a run when their walks yield, and how long they rest. */
 export class Interrupter {
@@ -36,7 +43,12 @@ export class Interrupter {
   attach(clock: Clock): void {
     interruptWalks(clock, (kind) => ({
       isOver: () => this.#isOver(),
-      rest: (resume) => void clock.after(this.#restMilliseconds(kind), resume),
+      rest: (resume) => {
+        const milliseconds = this.#restMilliseconds(kind);
+        if (kind === 'lists' && searchesParkedHead())
+          searchRests.set(clock, searchRestMilliseconds(clock) + milliseconds);
+        clock.after(milliseconds, resume);
+      },
     }));
   }
 
@@ -60,4 +72,9 @@ export class Interrupter {
     this.#scene.count(isLong ? 'longRests' : 'shortRests');
     return this.#random.between(0, isLong ? LONG_REST_MILLISECONDS : SHORT_REST_MILLISECONDS);
   }
+}
+
+function searchesParkedHead(): boolean {
+  const frames = callStack();
+  return frames.some(({ file }) => file === LOG_READER) && frames.some(({ name }) => /parked/i.test(name));
 }

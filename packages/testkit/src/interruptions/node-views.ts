@@ -5,10 +5,11 @@ import type { ServingNode } from '../nodes/simulated-cluster.ts';
 import { SUBSCRIPTION } from '../operations/clients.ts';
 import { ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
+import { searchRestMilliseconds } from './interrupter.ts';
 
 const ANSWER_MILLISECONDS = 10_000;
 const SAMPLE_MILLISECONDS = 100;
-/** After its walk, a leader still reads the heads. That takes less than this many samples. */
+/** After its walk, a leader reads the heads. Without rests, that takes fewer samples than this. */
 const RECENT_SAMPLES = 4;
 
 /** Runs `ask` in the process of each node. Nobody waits for it, because the node may die. */
@@ -56,8 +57,11 @@ export function checkParkedAtLeaders(scene: Scene): void {
         stop = node.clock.after(SAMPLE_MILLISECONDS, sample);
       };
       sample();
+      const restedBefore = searchRestMilliseconds(node.clock);
       const listed = await administration.parked(work.id, null, deadline).finally(() => stop());
-      const recent = samples.slice(-RECENT_SAMPLES);
+      // The search for one head can rest, after the groups before it have been listed.
+      const rested = searchRestMilliseconds(node.clock) - restedBefore;
+      const recent = samples.slice(-RECENT_SAMPLES - Math.ceil(rested / SAMPLE_MILLISECONDS));
       const parked = [...recent.flatMap(({ groups }) => groups), ...parkedIn(state, work.id)];
       const stale = listed.find(
         ({ group, sinceMs }) =>
