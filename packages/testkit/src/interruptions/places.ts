@@ -8,7 +8,8 @@ import type { LateRead } from './state-watch.ts';
 /** These files yield for their callers. */
 const MECHANISM = /^broker\/(runtime|partition\/leader\/term)\//;
 /** A line that can yield. The stack finds other forms too, but only if a run reaches them. */
-const YIELD = /\.over\b|\b(slices|timeSlices\(.*\))\.(each|run)\(|\bawait [^(]*\.(each|walk)\(/;
+const YIELD =
+  /\b(slices|background)\??\.over\b|\b(slices|timeSlices\(.*\))\.(each|run)\(|\bawait [^(]*\.(each|walk)\(/;
 
 /** Collects over many runs where walks have yielded, and which code has read a state too late. */
 export class Places {
