@@ -1,5 +1,6 @@
 import { DELETE_GROUP_LEVEL, FEATURE_LEVEL } from '@seriatim/broker/internal';
 import type { SeriatimError } from '@seriatim/client';
+import { Attempts } from '@seriatim/protocol/attempts';
 import { type Cuts, NO_CUTS } from '../nodes/cut-transport.ts';
 import { Clients, SUBSCRIPTION, unlessRefused } from '../operations/clients.ts';
 import { REUSED } from '../operations/ledger.ts';
@@ -31,6 +32,7 @@ export class ReusedNames {
     this.#scene = scene;
     this.#level = level;
     this.#clients = new Clients(scene.world, scene.random.fork('names'), () => this.#cuts);
+    this.#clients.transport.attempts = new Attempts('reused-names');
   }
 
   get #topic(): string {

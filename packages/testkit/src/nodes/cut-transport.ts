@@ -7,6 +7,8 @@ import type {
 } from '@seriatim/client';
 import { UnreachableError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
+import { toRefusal } from '@seriatim/protocol';
+import type { Attempt, Attempts } from '@seriatim/protocol/attempts';
 import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
@@ -84,6 +86,8 @@ export class CutTransport implements BrokerTransport {
   cut = 0;
   /** Requests that arrived after their caller had given them up. */
   late = 0;
+  /** Null: it numbers no attempts, like the clients before 0.2.0. */
+  attempts: Attempts | null = null;
 
   constructor(world: Reachable, random: Random, process: SimulatedProcess, cuts: () => Cuts = () => NO_CUTS) {
     this.#scheduler = world.scheduler;
@@ -99,14 +103,18 @@ export class CutTransport implements BrokerTransport {
     const produce = (bytes: Buffer, timeout: number): Promise<Buffer> => {
       // The producer uses its memory again once it is answered.
       const request = Buffer.from(bytes);
-      return this.#call(broker, timeout, ({ api, caller }, deadline) =>
-        api.produce('OrderedProduce', caller, request, deadline),
+      return this.#numbered('OrderedProduce', (attempt) =>
+        this.#call(broker, timeout, ({ api, caller }, deadline) =>
+          api.produce('OrderedProduce', caller, request, deadline, attempt),
+        ),
       );
     };
     return {
       ready: () => broker() !== undefined,
       call: (name, request, timeout) =>
-        this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline)),
+        this.#numbered(name, (attempt) =>
+          this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline, attempt)),
+        ),
       orderedProduce: produce,
       produce,
       fetch: (request) =>
@@ -152,6 +160,18 @@ export class CutTransport implements BrokerTransport {
     });
     this.#streams.add(channel);
     return channel;
+  }
+
+  #numbered<T>(method: string, call: (attempt?: Attempt) => Promise<T>): Promise<T> {
+    const { attempts } = this;
+    if (attempts === null) return call();
+    const attempt = attempts.begin(method);
+    const answer = call(attempt);
+    answer.then(
+      () => attempts.succeed(method, attempt),
+      (error: unknown) => toRefusal(error).outcome === 'unknown' && attempts.giveUp(method, attempt),
+    );
+    return answer;
   }
 
   #call<T>(

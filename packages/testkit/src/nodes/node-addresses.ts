@@ -1,5 +1,6 @@
 import * as broker from '@seriatim/broker/internal';
 import type { SmallCalls } from '@seriatim/protocol';
+import type { Attempt } from '@seriatim/protocol/attempts';
 import type { SimulatedProcess } from '../simulation/simulated-process.ts';
 
 /** Where clients reach a node. */
@@ -31,6 +32,7 @@ export interface ReachedNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
     name: Name,
     request: SmallCalls[Name][0],
     deadline: number,
+    attempt?: Attempt,
   ) => Promise<SmallCalls[Name][1]>;
 }
 
@@ -38,5 +40,5 @@ export interface ReachedNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
 export const reach = ({ api, caller }: broker.OpenNode): Omit<ReachedNode, 'process'> => ({
   api,
   caller,
-  answer: (name, request, deadline) => api.answer(name, caller, request, deadline),
+  answer: (name, request, deadline, attempt) => api.answer(name, caller, request, deadline, { attempt }),
 });
