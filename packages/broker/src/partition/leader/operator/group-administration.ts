@@ -280,7 +280,7 @@ export class GroupAdministration implements PartitionAdministration {
         this.#deletion.requireIdle(group);
         const dispatcher = this.#dispatcher(subscription);
         const blocked = action.type === 'discard-sends' ? this.#blockedKey(subscription, group) : undefined;
-        return this.#operator.act(dispatcher, blocked ?? this.#key(dispatcher, group), action);
+        return this.#operator.act(dispatcher, blocked ?? this.#key(dispatcher, group), action, deadline);
       });
     return action.type === 'rewind' ? this.#byGoingBack(deadline, run) : this.#by(deadline, run);
   }
@@ -308,7 +308,7 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<readonly GroupResult[]> {
     const names = groups.map(({ group }) => group);
     return this.#byAwake(names, deadline, () =>
-      repairGroups(this.#operator, this.#dispatcher(subscription), groups, resolution),
+      repairGroups(this.#operator, this.#dispatcher(subscription), groups, resolution, deadline),
     );
   }
 
@@ -416,7 +416,7 @@ export class GroupAdministration implements PartitionAdministration {
     deadline: number,
   ): Promise<number> {
     return this.#byAwake([route.group], deadline, () =>
-      this.#operator.discardStay(this.#dispatcher(id), generation, route, actor),
+      this.#operator.discardStay(this.#dispatcher(id), generation, route, actor, deadline),
     );
   }
 

@@ -71,13 +71,14 @@ export class GroupOperator {
     dispatcher: SubscriptionDispatcher,
     key: GroupKey,
     action: GroupAction,
+    deadline: number,
   ): Promise<GroupActionResult> {
     const keys = this.#acting.get(dispatcher) ?? [];
     this.#acting.set(dispatcher, keys);
     const isRepeat = mayBeRepeat(dispatcher, key, action, keys.includes(key));
     keys.push(key);
     try {
-      return await this.#act(dispatcher, key, action, isRepeat);
+      return await this.#act(dispatcher, key, action, isRepeat, deadline);
     } finally {
       keys.splice(keys.indexOf(key), 1);
     }
@@ -89,6 +90,7 @@ export class GroupOperator {
     generation: number,
     { group, routeEpoch }: GroupRoute,
     actor: Actor,
+    deadline: number,
   ): Promise<number> {
     const { applied, state } = dispatcher;
     if (applied.generation !== generation) {
@@ -97,7 +99,7 @@ export class GroupOperator {
     const key = keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
     if (key === UNGROUPED_KEY) return 0;
     const action = { ...actor, type: 'discard', headSequence: 0 } as const;
-    const operation = this.#operation({ dispatcher, key, action, target: null, isRepeat: false });
+    const operation = this.#operation({ dispatcher, key, action, target: null, isRepeat: false, deadline });
     return this.#whenSeen(operation, async (before) => {
       requireServing(dispatcher);
       if (dispatcher.state.routeEpochOf(key) !== routeEpoch) return 0;
@@ -117,13 +119,14 @@ export class GroupOperator {
     key: GroupKey,
     action: GroupAction,
     isRepeat: boolean,
+    deadline: number,
   ): Promise<GroupActionResult> {
     const { later, outboxes } = this.#options;
     const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
     // A replacement must know the timers that come before it.
     const needsTimers = action.type === 'replace' && dispatcher.settings().timersInOrder === true;
     if (needsTimers && dispatcher.timers?.list.isRemote(key)) await dispatcher.timers.list.fetch(key);
-    const operation = this.#operation({ dispatcher, key, action, target, isRepeat });
+    const operation = this.#operation({ dispatcher, key, action, target, isRepeat, deadline });
     const result = await this.#whenSeen(operation, (before) =>
       action.type === 'discard' && later.has(key)
         ? this.#discardMoved(operation, before)
@@ -138,7 +141,9 @@ export class GroupOperator {
     return { ...result, waiting: result.waiting + (counts?.get(key) ?? 0) };
   }
 
-  #operation(given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>): Operation {
+  #operation(
+    given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat' | 'deadline'>,
+  ): Operation {
     const { dispatcher, key, action } = given;
     const correction =
       action.type === 'correct-state'
@@ -177,6 +182,8 @@ export class GroupOperator {
   /** Reads what the action needs, then calls `decide` with the group's row. */
   async #whenSeen<T>(operation: Operation, decide: (before: Row) => Promise<T>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
+      if (this.#options.clock.now() >= operation.deadline)
+        throw new RefusalError('DEADLINE', 'the group was not read before the deadline; try again');
       const before = standingBy(operation.dispatcher, operation.key, operation.seen);
       // Everything up to the proposal is synchronous, so the group can't change in between.
       if (before === null || !isSeen(operation, before)) await this.#look(operation, before);

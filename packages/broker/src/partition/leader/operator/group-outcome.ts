@@ -54,6 +54,8 @@ export interface Operation {
   readonly isStuck: () => boolean;
   /** See `mayBeRepeat`. It holds for the moment at which the action began. */
   readonly isRepeat: boolean;
+  /** From then on the caller may repeat the action, so it must not be proposed any more. */
+  readonly deadline: number;
   seen: Seen | null;
   ungrouped: Ungrouped | null;
 }

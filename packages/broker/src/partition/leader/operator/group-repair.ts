@@ -71,13 +71,14 @@ export async function repairGroups(
   dispatcher: SubscriptionDispatcher,
   groups: readonly PlannedGroup[],
   resolution: Resolution | null,
+  deadline: number,
 ): Promise<GroupResult[]> {
   const { clock } = dispatcher;
   const end = clock.now() + CALL_MILLISECONDS;
   const results: GroupResult[] = [];
   while (results.length < groups.length && clock.now() < end && !dispatcher.ended) {
     const some = groups.slice(results.length, results.length + SIZES.repairedGroups);
-    const repairs = some.map((one) => repairGroup(operator, dispatcher, one, resolution));
+    const repairs = some.map((one) => repairGroup(operator, dispatcher, one, resolution, deadline));
     results.push(...(await Promise.all(repairs)));
   }
   return groups.map((_, at) => results[at] ?? PENDING);
@@ -88,6 +89,7 @@ async function repairGroup(
   dispatcher: SubscriptionDispatcher,
   planned: PlannedGroup,
   resolution: Resolution | null,
+  deadline: number,
 ): Promise<GroupResult> {
   const { group, headSequence } = planned;
   const key = keyOf(dispatcher, group);
@@ -101,7 +103,9 @@ async function repairGroup(
   try {
     if (!isUntouched) return await forCaller(resultOf(dispatcher, key, planned));
     if (resolution !== null)
-      await forCaller(operator.act(dispatcher, key, { ...forGroup(resolution, group), headSequence }));
+      await forCaller(
+        operator.act(dispatcher, key, { ...forGroup(resolution, group), headSequence }, deadline),
+      );
     return PENDING;
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
