@@ -150,8 +150,9 @@ export class Api {
         this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, controls);
       return this.heapGuard.admit(name, request, call);
     };
-    const isRead = CALL_TABLE[name].ifLate === 'harmless';
-    const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline), { isRead });
+    // A deletion can meet its own first attempt, and must not go on to the next subscription.
+    const followsName = name !== 'DeleteSubscription';
+    const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline), { followsName });
     if (audited) {
       const code = await answered.then(
         () => 'OK',

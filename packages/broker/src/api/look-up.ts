@@ -22,17 +22,21 @@ export class AbsentError extends RefusalError {
  * gets that error instead.
  *
  * A copy that is behind can also have an earlier subscription of the same name, which a partition
- * then refuses. Only a call that `isRead` runs again for that: a change may have done a part.
+ * then refuses. A call that `followsName` runs again for that too.
  */
 export async function confirmAbsence<Result>(
   answer: () => Promise<Result>,
   catchUp: () => Promise<void>,
-  { isRead = false }: { readonly isRead?: boolean } = {},
+  { followsName = false }: { readonly followsName?: boolean } = {},
 ): Promise<Result> {
   try {
     return await answer();
   } catch (error) {
-    const mayBeReplaced = isRead && error instanceof RefusalError && error.code === 'UNKNOWN_SUBSCRIPTION';
+    const mayBeReplaced =
+      followsName &&
+      error instanceof RefusalError &&
+      error.code === 'UNKNOWN_SUBSCRIPTION' &&
+      error.outcome === 'not-applied';
     if (!(error instanceof AbsentError || mayBeReplaced)) throw error;
   }
   await catchUp();
@@ -48,7 +52,7 @@ export async function* confirmAbsenceInStream<Response>(
     const stream = open();
     return { stream, first: await stream.next() };
   };
-  const { stream, first } = await confirmAbsence(begin, catchUp, { isRead: true });
+  const { stream, first } = await confirmAbsence(begin, catchUp, { followsName: true });
   if (first.done === true) return;
   try {
     yield first.value;

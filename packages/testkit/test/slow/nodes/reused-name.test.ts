@@ -37,8 +37,13 @@ test('a node that knows only an earlier subscription of the name does not deny t
     const answers = await Promise.allSettled([
       answer('ExplainGroup', { ...WORK, group: 'a' }, clock.now() + 8_000),
       api.stream('ListParkedGroups', caller, all, new AbortController().signal, () => 1_024).next(),
+      answer('PauseSubscription', { ...WORK, group: 'a', who: '', why: '' }, clock.now() + 8_000),
     ]);
-    expect(answers).toMatchObject([{ value: { lastSequence: 1 } }, { value: { done: true } }]);
+    expect(answers).toMatchObject([
+      { value: { lastSequence: 1 } },
+      { value: { done: true } },
+      { status: 'fulfilled' },
+    ]);
   };
   await world.scheduler.finish(run(), 60_000);
   expect(world.faults).toEqual([]);
