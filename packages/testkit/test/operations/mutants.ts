@@ -24,8 +24,8 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,cutOff',
     seed: 1,
     edits: edit(
-      'broker/src/partition/leader/term/lifetime.ts',
-      'for (const cancel of this.#timers) cancel();',
+      'broker/src/runtime/tasks/scope.ts',
+      'for (const cancel of this.#pending) cancel();',
       '',
     ),
   },
