@@ -23,11 +23,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'old term',
     actions: 'send,cutOff',
     seed: 1,
-    edits: edit(
-      'broker/src/runtime/tasks/scope.ts',
-      'for (const cancel of this.#pending) cancel();',
-      '',
-    ),
+    edits: edit('broker/src/runtime/tasks/scope.ts', 'for (const cancel of this.#pending) cancel();', ''),
   },
   {
     name: 'a part of the leader listens past its term',
