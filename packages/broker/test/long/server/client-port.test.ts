@@ -13,8 +13,9 @@ const UNSENT_BYTES_MAX = 64 * 1024;
 const cluster = new FakeCluster(1, 1);
 /**
  * Time stands still for the server: however slow the machine is, all calls of a test come at once.
+ * It is a whole number, because rounding could make a step of 5 s a little shorter than a limit.
  */
-let time = cluster.clock.now();
+let time = Math.ceil(cluster.clock.now());
 const server = new GrpcServer({
   ...openAccess(cluster),
   clock: {
@@ -230,6 +231,7 @@ test('a silent connection stays while the port has space', async () => {
 });
 
 test('resets a stream whose client opens it and sends no request', async () => {
+  await expect.poll(() => server.callsInFlight, SOON).toBe(0);
   const client = await session();
   const head = { ':method': 'POST', ':path': '/seriatim.v1.Broker/OrderedProduceStream' };
   const silent = client.request({ ...head, 'content-type': 'application/grpc', te: 'trailers' });
