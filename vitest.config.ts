@@ -35,9 +35,6 @@ const inProcess: Settings = {
   expect: { poll: { timeout: 10_000 } },
 };
 
-/** A model or a simulation can compute for more than a minute on a slow machine. */
-const longInProcess: Settings = { ...inProcess, testTimeout: 300_000 };
-
 /**
  * The files of a worker share their modules, since importing takes as long as testing. So a test
  * must leave no state behind in a module or a global.
@@ -127,9 +124,9 @@ export default defineConfig({
       ),
       project('shared-cluster', 2, onSharedCluster, SHARED_CLUSTER),
       project('tools', 2, sideBySide, NEED_TOOLS, [...TOOLS_ALONE, ...SHARED_CLUSTER]),
-      project('long-unit', 3, longInProcess, LONG_UNIT),
-      project('simulations', 3, longInProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),
-      project('mutants', 3, longInProcess, MUTANTS),
+      project('long-unit', 3, inProcess, LONG_UNIT),
+      project('simulations', 3, inProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),
+      project('mutants', 3, inProcess, MUTANTS),
       project(
         'cluster-proofs',
         4,

@@ -16,5 +16,5 @@ describe('a subscription under random consumers and leaders', () => {
     expect(counts.operated).toBeGreaterThan(200);
     expect(counts.resets).toBeGreaterThan(200);
     expect(counts.repeated).toBeGreaterThan(50);
-  });
+  }, 300_000);
 });
