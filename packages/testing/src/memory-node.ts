@@ -65,6 +65,7 @@ export async function startMemoryNode(
     links: broker.NO_LINKS,
     random,
     token: () => `${random()}`,
+    processToken: `start ${storage.bootNumber}`,
     subscriptionLimits: SUBSCRIPTION_LIMITS,
   };
   const { api, caller, meta, partitions, state } = await broker.openNode(options, stops, machine);

@@ -29,7 +29,7 @@ export async function runAction<Answer>(
   // A node that has missed the upgrade would neither check fences nor write them.
   if (attempt !== undefined) await hasFeatureLevel(context, FENCES_LEVEL, deadline);
   await requireWanted(context, controls);
-  const own = context.token();
+  const own = fences.newId();
   const { attempts, fences: givenUp } = stampOf(own, attempt);
   await fences.commit(givenUp, deadline, 'action');
   // The client names a number only until any call of that method succeeds.

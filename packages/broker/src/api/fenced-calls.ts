@@ -118,7 +118,7 @@ export class FencedCalls {
   }
 
   #isFenced(attempts: readonly string[]): boolean {
-    return this.#told.hasAny(attempts) || this.#ports.state.fences.hasAny(attempts);
+    return this.#told.hasAny(attempts) || this.#ports.fences.refusalOf(attempts) !== null;
   }
 
   async #act<Request, Answer>(

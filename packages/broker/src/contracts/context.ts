@@ -23,4 +23,6 @@ export interface NodeContext {
   readonly fitness: Fitness;
   /** Draws a random word. */
   readonly token: () => string;
+  /** Differs for each start of each node. The ids of its attempts begin with it. */
+  readonly processToken: string;
 }

@@ -2,6 +2,8 @@ import { RefusalError } from '@seriatim/protocol';
 import { GIVEN_UP_MAX } from '@seriatim/protocol/attempts';
 import { FenceTable, fencedRefusal } from '../meta/fence-table.ts';
 import { FENCES_LEVEL } from '../meta/model.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
+import { binary, empty, list, text } from '../peer/codec.ts';
 import { pauseUnless, Waiters } from '../runtime/deadline.ts';
 import type { ControlContext } from './context.ts';
 
@@ -10,8 +12,19 @@ const COMMAND_IDS_MAX = 1_024;
 const COMMAND_MILLISECONDS = 1_000;
 const PAUSE_MILLISECONDS = 100;
 const WAIT_MILLISECONDS_MAX = { send: 250, action: 2_000 };
+const SHARE_MILLISECONDS = 100;
 
-type Context = Pick<ControlContext, 'clock' | 'fitness' | 'state' | 'submit'>;
+type Context = Pick<
+  ControlContext,
+  'alive' | 'calls' | 'clock' | 'fitness' | 'knownNodes' | 'node' | 'processToken' | 'state' | 'submit'
+>;
+
+/** Has another node keep and write these fences too. Needs feature level 10. */
+export const SHARE_FENCES: PeerCall<readonly string[], null> = {
+  kind: CALL_KINDS.shareFences,
+  request: binary(list(text)),
+  answer: empty,
+};
 
 /** Writes fences into the meta log. It keeps trying also when no caller waits any more. */
 export class AttemptFences {
@@ -20,10 +33,15 @@ export class AttemptFences {
   /** `#write` runs while there are any. */
   readonly #pending = new FenceTable();
   readonly #progress = new Waiters();
+  #lastOwn = 0;
 
   constructor(context: Context, stopping: AbortSignal) {
     this.#context = context;
     this.#stopping = stopping;
+    servePeer(context.calls, SHARE_FENCES, async (ids) => {
+      this.add(ids);
+      return null;
+    });
   }
 
   /** False until the cluster has the feature level for fences. */
@@ -36,9 +54,14 @@ export class AttemptFences {
     return this.#pending.actions.slice(-GIVEN_UP_MAX);
   }
 
+  /** An id for an attempt of this node. */
+  newId(): string {
+    return `${this.#context.processToken}/${++this.#lastOwn}`;
+  }
+
   /** Null unless this node knows that one of the attempts is fenced. */
   refusalOf(ids: readonly string[]): RefusalError | null {
-    return this.#context.state.fences.hasAny(ids) ? fencedRefusal() : null;
+    return this.#pending.hasAny(ids) || this.#context.state.fences.hasAny(ids) ? fencedRefusal() : null;
   }
 
   /** Begins to fence the attempts. */
@@ -51,16 +74,25 @@ export class AttemptFences {
 
   /**
    * Like {@link add}, and waits until this node has applied the fences. Many calls must work
-   * without the meta shard. So the wait is short, and ends when this node has a trouble.
+   * without the meta shard. So the wait is short, and ends when this node has a trouble. The other
+   * nodes then get the fences, because this one might stop before it has written them.
    */
   async commit(ids: readonly string[], deadline: number, kind: 'send' | 'action'): Promise<void> {
     const { clock, fitness } = this.#context;
     const end = clock.now() + Math.min(WAIT_MILLISECONDS_MAX[kind], (deadline - clock.now()) / 2);
     this.add(ids);
     while (this.isEnabled && this.#missing(ids).length > 0) {
-      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) return;
+      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted)
+        return this.#share(this.#missing(ids), deadline);
       await this.#progress.wait(clock, end - clock.now());
     }
+  }
+
+  async #share(ids: readonly string[], deadline: number): Promise<void> {
+    const { alive, calls, clock, knownNodes, node } = this.#context;
+    const end = clock.now() + Math.min(SHARE_MILLISECONDS, (deadline - clock.now()) / 2);
+    const others = knownNodes().filter((other) => other !== node && alive(other));
+    await Promise.allSettled(others.map((other) => callPeer(calls, other, SHARE_FENCES, ids, end)));
   }
 
   #missing(ids: readonly string[]): string[] {

@@ -44,7 +44,7 @@ export interface MetaAccess extends Pick<NodeContext, 'node' | 'clock' | 'calls'
 }
 
 /** What the client needs of its node. */
-export interface MetaClientOptions extends MetaAccess, Pick<NodeContext, 'token'> {
+export interface MetaClientOptions extends MetaAccess, Pick<NodeContext, 'processToken'> {
   /** Most commands of this node that are under way (4,096). More are refused as OVERLOADED. */
   readonly commandsMax?: number;
 }
@@ -92,7 +92,7 @@ export class MetaClient {
   constructor(options: MetaClientOptions) {
     this.#options = options;
     this.#commandsMax = options.commandsMax ?? 4_096;
-    this.#attempts = new Attempts(options.token());
+    this.#attempts = new Attempts(options.processToken);
     options.fitness.onChange(() => options.leader.changes.wake());
     servePeer(options.calls, META_COMMAND, (data, deadline) => this.#answer(data, deadline));
   }

@@ -114,6 +114,7 @@ async function openMachine(
     openClock: test?.openClock,
     random: Math.random,
     token: randomUUID,
+    processToken: randomUUID(),
     tls: security.tls,
     admitRelayed: security.guard.admitRelayed,
     busyMilliseconds: () => performance.eventLoopUtilization().active,

@@ -68,6 +68,8 @@ export interface Machine extends PartitionPorts {
   readonly random: () => number;
   /** Draws a random word. */
   readonly token: () => string;
+  /** Differs for each start of each node. The ids of its attempts begin with it. */
+  readonly processToken: string;
   readonly tls?: Security['tls'];
   /** A simulation lets the node register with the feature level of an earlier release. */
   readonly olderLevel?: number | undefined;

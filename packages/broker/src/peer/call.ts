@@ -44,6 +44,7 @@ export const CALL_KINDS = {
   fencedAppend: 123,
   fencedAdministration: 124,
   fencedCancelTimer: 125,
+  shareFences: 126,
 } as const;
 
 /** The kind of work of the calls that serve only one purpose. */

@@ -291,7 +291,13 @@ export class FakeCluster {
       limits,
       token: () => 'token',
       // Fences need a meta log, so whole nodes test them.
-      fences: { isEnabled: false, add: () => {}, commit: async () => {}, uncommitted: [] },
+      fences: {
+        isEnabled: false,
+        newId: () => 'own',
+        add: () => {},
+        commit: async () => {},
+        uncommitted: [],
+      },
       // Without it, actions reach the fake administration.
       fencedCalls: { asking: () => undefined },
       // Only overviews, repairs, identities and nodes need these.

@@ -32,7 +32,7 @@ function newClient(): { readonly client: ApiClient; readonly deadline: () => num
   for (const { id } of state.operations()) meta.apply({ type: 'endOperation', operation: id, time: 1 });
   meta.lead(1);
   const metaClient = new MetaClient({
-    token: () => crypto.randomUUID(),
+    processToken: crypto.randomUUID(),
     node: node(1),
     clock,
     fitness: new Fitness(clock),

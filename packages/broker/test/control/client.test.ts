@@ -24,7 +24,7 @@ beforeEach(() => {
   clients = ids(3).map(
     (node) =>
       new MetaClient({
-        token: () => crypto.randomUUID(),
+        processToken: crypto.randomUUID(),
         node,
         clock,
         fitness: new Fitness(clock),
@@ -212,7 +212,7 @@ describe('meta client', () => {
 
   test('above its limit of commands under way it refuses, not applied', async () => {
     const small = new MetaClient({
-      token: () => crypto.randomUUID(),
+      processToken: crypto.randomUUID(),
       node: 1 as never,
       clock,
       fitness: new Fitness(clock),

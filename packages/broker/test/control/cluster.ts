@@ -116,6 +116,7 @@ export class FakeCluster {
       alive: (peer) => peer === node || !this.network.cut.has(peer),
       fitness: new Fitness(this.clock),
       token: () => `token ${this.#tokens++}`,
+      processToken: `process ${this.#tokens++}`,
       onEvent: (event) => this.events.push(`node ${node}: ${event}`),
     });
   }

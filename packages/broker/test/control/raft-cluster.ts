@@ -210,6 +210,7 @@ export class RaftCluster {
       alive: (peer) => peer === id || !down.has(peer),
       fitness: new Fitness(clock),
       token: () => `${id} ${boot} ${random.next()}`,
+      processToken: `${id} ${boot}`,
       onEvent: (event) => this.events.push(`${Math.round(this.scheduler.now)} node ${id}: ${event}`),
     });
     const nobody: Configuration = { voters: [], outgoing: [], learners: [], learnersNext: [] };

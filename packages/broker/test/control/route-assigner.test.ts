@@ -19,7 +19,7 @@ let sent: number[];
 
 function newAssigner(limits: Partial<RouteAssignerOptions> = {}): RouteAssigner {
   const client = new MetaClient({
-    token: () => crypto.randomUUID(),
+    processToken: crypto.randomUUID(),
     node: 1 as never,
     clock,
     fitness: new Fitness(clock),

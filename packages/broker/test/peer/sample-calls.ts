@@ -12,6 +12,7 @@ import { FORWARDED_LIST, FORWARDED_PRODUCE } from '../../src/api/forwarding.ts';
 import { HEAP_USE } from '../../src/api/heap-guard.ts';
 import { ImagePages } from '../../src/backup/image-pages.ts';
 import { CUT, SHARD_LOG, shardImage } from '../../src/backup/service.ts';
+import { SHARE_FENCES } from '../../src/control/attempt-fences.ts';
 import { META_INDEX } from '../../src/control/catch-up.ts';
 import { META_COMMAND } from '../../src/control/client.ts';
 import { AGENT } from '../../src/control/member/node-agent.ts';
@@ -429,4 +430,5 @@ export const SAMPLE_CALLS = {
   123: withStamp(PLAIN_CALLS[1]),
   124: withStamp(PLAIN_CALLS[7]),
   125: withStamp(PLAIN_CALLS[67]),
+  126: samples(SHARE_FENCES, [[['a'], hex('01010161')]], [[null, hex('')]]),
 };

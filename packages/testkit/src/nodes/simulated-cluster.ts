@@ -188,6 +188,7 @@ export class SimulatedCluster {
       links: this.#links(node, process, storage),
       random: () => random.next(),
       token: () => `${random.next()}`,
+      processToken: `process ${process.id}`,
     });
     if (!process.dead) this.nodes.set(node, { ...opened, ...reach(opened), process });
   }

@@ -194,19 +194,26 @@ export class ProduceHandler {
     if (refusal !== null) throw refusal;
   }
 
-  /** With a producer, the sequence and the route's epoch stop a late batch. Others need a fence. */
+  /**
+   * A batch can be held up between nodes, and be repeated without its producer. So it is stamped,
+   * unless it has a producer, stays on this node, and brings no fences.
+   */
   #appendBatch(batch: AppendBatch, attempt: Attempt | undefined, deadline: number): Promise<Appended> {
-    const { fencedCalls, fences, token } = this.#context;
-    if (batch.producerId !== 0 || !fences.isEnabled) return appendToLeader(this.#context, batch, deadline);
-    const own = token();
+    const { fencedCalls, fences, leaders, node } = this.#context;
+    const isPlain =
+      batch.producerId !== 0 && !attempt?.givenUp.length && leaders.leader(batch.shard)?.node === node;
+    if (isPlain || !fences.isEnabled) return appendToLeader(this.#context, batch, deadline);
+    const own = fences.newId();
     const stamp = stampOf(own, attempt);
     const askFenced = fencedCalls.asking({
       attempts: stamp.attempts.map(sendId),
       fences: stamp.fences.map(sendId),
     });
     return appendToLeader(this.#context, batch, deadline, askFenced).then(async (appended) => {
-      if (appended.answer.type === 'refusal' && !appended.answer.notApplied)
-        await fences.commit([sendId(own)], deadline, 'send');
+      if (appended.answer.type !== 'refusal' || appended.answer.notApplied) return appended;
+      // A producer's own repeat needs no fence, and must not wait for one during a fail-over.
+      if (batch.producerId !== 0) fences.add([sendId(own)]);
+      else await fences.commit([sendId(own)], deadline, 'send');
       return appended;
     });
   }

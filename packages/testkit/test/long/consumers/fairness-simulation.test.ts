@@ -93,8 +93,7 @@ describe.each(LAYOUTS)('on %s', (layout) => {
     ['one slow handler', backlog(300, 1, 100, 500), 1],
     ['more than the brokers read ahead', backlog(1_500, 1, 10 * KIB, 300), 4],
   ])('a backlog is served roughly oldest first: %s', async (_name, old, handlers) => {
-    // The order is approximate, and not every seed keeps this bound.
-    const report = await simulateFairness({ backlogs: [old], handlers, milliseconds: 0 }, layout, 2);
+    const report = await simulateFairness({ backlogs: [old], handlers, milliseconds: 0 }, layout);
     expect(report.places).toHaveLength(old.groups);
     expect(placesLate(report)).toBeLessThan(old.groups / 10);
   });

@@ -211,6 +211,25 @@ describe('the first send of a producer', () => {
   );
 });
 
+test.each([
+  ['its client has given it up', undefined, REPEAT],
+  ['its node has lost the answer', lost(), { ...FIRST, number: 2 }],
+])('a batch is not stored after its repeat by another producer, if %s', (_why, failure, repeat) =>
+  LateScene.run(async (scene) => {
+    const [one, other] = [await scene.call('InitProducer', {}), await scene.call('InitProducer', {})].map(
+      ({ producerId }) => ({ ...SEND, producerId, producerEpoch: 1, runLengths: [1], runSequences: [1] }),
+    );
+    await scene.sleep(200);
+    const deliver = scene.holdChange(scene.follower, failure);
+    void scene.call('OrderedProduce', one, FIRST, scene.follower).catch(() => {});
+    await scene.sleep(200);
+    await scene.call('OrderedProduce', other, repeat);
+    const contents = await scene.contents();
+    await deliver();
+    expect(await scene.contents()).toEqual(contents);
+  }),
+);
+
 describe('for a client that numbers no attempts', () => {
   test('a node fences the command that it repeats', () =>
     LateScene.run(async (scene) => {
@@ -263,12 +282,15 @@ test('a fence spares the other attempts of its client, and the same number of an
       expect(await scene.call('DeleteGroup', GROUP, attempt)).toMatchObject({ existed: true });
   }));
 
-/** Returns a function that lets the node's commands reach the meta leader again. */
-function loseCommands({ context: { calls } }: LateScene['follower']): () => void {
+/** Returns a function that lets these calls of the node arrive again. */
+function loseCommands(
+  { context: { calls } }: LateScene['follower'],
+  kinds: number[] = [CALL_KINDS.metaCommand, CALL_KINDS.shareFences],
+): () => void {
   const pass = calls.call.bind(calls);
   let isLosing = true;
   calls.call = (to, kind, ...rest) =>
-    isLosing && kind === CALL_KINDS.metaCommand ? Promise.reject(lost()) : pass(to, kind, ...rest);
+    isLosing && kinds.includes(kind) ? Promise.reject(lost()) : pass(to, kind, ...rest);
   return () => {
     isLosing = false;
   };
@@ -295,6 +317,20 @@ test.each([
     const elsewhere = { ...fields, topic: 'n' };
     await expect(scene.call(name, elsewhere, FIRST)).rejects.toMatchObject(FENCED);
   }),
+);
+
+test.each(['OrderedProduce', 'DeleteGroup'] as const)(
+  'the fence of a repeated %s holds on all nodes, also if its own node never commits it',
+  (name) =>
+    LateScene.run(async (scene) => {
+      const { fields } = CASES[name];
+      loseCommands(scene.follower, [CALL_KINDS.metaCommand]);
+      await scene.call(name, fields, REPEAT, scene.follower);
+      for (const node of scene.world.nodes.values())
+        await expect(scene.call(name, { ...fields, topic: 'n' }, FIRST, node)).rejects.toMatchObject(FENCED);
+      await scene.sleep(500);
+      expect(scene.metaLeader.state.fences.all).toContainEqual(expect.stringMatching(/client 1$/));
+    }),
 );
 
 test('a repeat carries a fence that another call has named, and that is not committed', () =>
