@@ -10,7 +10,8 @@
 //
 // Under the topics lies a layer that works with bytes: [Producer] and [Client.Work].
 //
-// Every error of a call is, or wraps, an [*Error]. Test its code with [errors.Is].
+// Every error of a call is, or wraps, an [*Error]. Test its code with [errors.Is]. If a call's
+// context has no deadline, the call takes at most about 30 s. Workers and reads can take longer.
 //
 // Package seriatimtest runs a broker for tests. The module seriatimotel adds OpenTelemetry.
 package seriatim

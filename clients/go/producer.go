@@ -26,7 +26,8 @@ type ProducerConfig struct {
 // goroutines can share it.
 //
 // The topics of a client share one producer. Create another one for other limits, for a name, or to
-// send to many groups in one call.
+// send to many groups in one call. A group whose message has failed refuses new sends until that
+// whole call has ended.
 type Producer struct {
 	client       *Client
 	number       uint64 // In its client, from 1.
@@ -57,6 +58,7 @@ type Producer struct {
 }
 
 // NewProducer asks a node for its limits, and starts a producer. Create one, and keep using it.
+// If you change the nodes' limits, create a new producer.
 func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Producer, error) {
 	return c.newProducer(ctx, config, nil)
 }

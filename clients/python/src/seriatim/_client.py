@@ -38,6 +38,8 @@ V = TypeVar("V")
 class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsyncContextManager["Client"]):
     """The connection to one cluster. Threads can share it. It connects at its first call.
 
+    It logs to the logger `seriatim`. If it gets PEER_UNREACHABLE from running nodes, check `tls`.
+
     Args:
         endpoints: A list of `host:port`, or one text with commas. The client begins at any of them.
         token: A token, or a function that gives one. The client calls the function for each

@@ -31,7 +31,9 @@ class JsonCodec(Generic[V]):
 
     The type can have dataclasses, Pydantic models, TypedDicts, unions, literals, enums, lists,
     tuples, sets, dicts with text keys, datetime, date, UUID and Decimal. Decoding ignores unknown
-    fields, and takes the first member of a union that fits.
+    fields, and takes the first member of a union that fits. So give each dataclass of a union a
+    field such as `type: Literal["pay"] = "pay"`. A type checker needs an annotation for such a
+    topic: `events: Topic[Pay | Refund]`.
     """
 
     @overload

@@ -94,7 +94,11 @@ class BadTypeError(InvalidArgumentError, TypeError):
 
 
 class Reject(Exception):
-    """A handler raises this if no further attempt can help. The poison policy applies at once."""
+    """A handler raises this if no further attempt can help. The poison policy applies at once.
+
+    Like `Postpone`, it also works as the cause in `raise ... from`, and in an `ExceptionGroup` that
+    has no other errors.
+    """
 
 
 class Park(Reject):

@@ -34,12 +34,13 @@ class Producer:
     """Stores each message once, in the order of the calls. Threads and event loops can share it.
 
     A `Topic` sends through its client's own producer. Make another one to give it a name or other
-    limits, or to send bytes to topics that you know only at run time.
+    limits, or to send bytes to topics that you know only at run time. A producer keeps five
+    threads until you close it. The callbacks of its futures must not block.
 
     Args:
         client: The client, whose `close` also closes this producer.
         name: With a name, the producer continues where the last one of that name has stopped, see
-            `positions`. That one then fails with PRODUCER_FENCED.
+            `positions`. That one then fails with PRODUCER_FENCED. Each failed send halts its group.
         send_timeout: The time until a send fails with DEADLINE.
         buffer_bytes_max: The memory for pending sends.
     """
@@ -155,7 +156,11 @@ class Producer:
         await flush_all_async([self])
 
     def close(self) -> None:
-        """Takes no more sends, and flushes. The program's exit calls it, and logs lost sends."""
+        """Takes no more sends, and flushes. The program's exit calls it, and logs lost sends.
+
+        For `submit` and `send_async`, it does not report conflicts or failures that you have read.
+        It also leaves out futures that have a callback or are cancelled.
+        """
         close_without_deadlock(lambda: flush_all([self], closes=True))
 
     async def close_async(self) -> None:

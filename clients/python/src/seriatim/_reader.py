@@ -29,7 +29,10 @@ class _Source(Generic[Item]):
 
 
 class Reader(_Source[Item]):
-    """An iterator for one thread. `with` waits until its streams are open, and closes them."""
+    """An iterator for one thread. `with` waits until its streams are open, and closes them.
+
+    A reader keeps one thread for its group, or one for each partition.
+    """
 
     def __iter__(self) -> Self:
         return self

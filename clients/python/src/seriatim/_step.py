@@ -73,7 +73,10 @@ class Delivery(Generic[V]):
 
     @property
     def cancelled(self) -> threading.Event:
-        """It is set when another worker might have the group. A long handler should check it."""
+        """It is set when another worker might have the group. A long handler should check it.
+
+        The worker also cancels an `async def` handler. It does both after `task_timeout` too.
+        """
         return self._task.cancelled
 
     def mark_done(self, count: int = 1) -> None:

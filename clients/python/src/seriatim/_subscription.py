@@ -104,7 +104,7 @@ class Subscription(Generic[V, S, R]):
 
         The worker rejects a message that it can't decode, and parks a group whose state it can't
         decode. If the subscription has steps, and you have given neither `state` nor `reply`, the
-        worker ends with INVALID_SUBSCRIPTION.
+        worker ends with INVALID_SUBSCRIPTION. If you need neither, give `state=bytes`.
         """
         if not callable(handler):
             raise InvalidArgumentError("INVALID_ARGUMENT", f"`handler` must be a function, not {handler!r}")

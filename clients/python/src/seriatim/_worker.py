@@ -38,7 +38,9 @@ class Worker:
     work in the background until the block ends.
 
     Args:
-        handler: A plain function runs in a thread. An `async def` runs on your event loop.
+        handler: A plain function runs in a thread. An `async def` runs on your event loop. If either
+            returns one future, such as that of `enqueue`, the worker waits for the future, and
+            treats its error as if the handler had raised it. The worker waits for no other send.
         concurrency: The most tasks at a time, each of another group.
         messages_per_task: The most messages that one call of the handler gets.
         task_timeout: The time until a task fails and is cancelled. None or 0: no limit. The
@@ -96,7 +98,10 @@ class Worker:
         return self._session.status
 
     def run(self, *, signals: bool = True) -> None:
-        """Works until `stop`, Ctrl-C or SIGTERM. Raises the errors that a retry can't fix."""
+        """Works until `stop`, Ctrl-C or SIGTERM. Raises the errors that a retry can't fix.
+
+        A second signal has its usual effect. To handle signals yourself, pass `signals=False`.
+        """
         serve = self._prepare(None)
         with stop_on_signals(self.stop, signals):
             serve()

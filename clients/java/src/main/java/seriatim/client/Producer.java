@@ -21,6 +21,8 @@ import seriatim.proto.v1.TimerChange;
  * <p>The futures of a group complete in order, on one thread for all groups. Use the {@code Async}
  * methods of the future for slow work. Cancelling a future, also with {@code orTimeout}, does not
  * take its send back, and lets later sends pass its failure.
+ *
+ * <p>A callback may send, flush, and wait for a later send.
  */
 public final class Producer implements AutoCloseable {
   final SendQueues queues;
@@ -65,6 +67,8 @@ public final class Producer implements AutoCloseable {
    * Sends a request, and never waits for space in the buffer. Look at its future: a failure before
    * a flush or a close comes only there. A send above the default size limits blocks until the
    * producer knows the cluster's limits.
+   *
+   * <p>Use it if you expect a conflict or a reused id. These then don't count as lost sends.
    *
    * @throws SeriatimException with {@link ErrorCode#BUFFER_FULL} if the buffer is full
    */

@@ -35,6 +35,8 @@ import seriatim.proto.v1.TopicInfo;
  *
  * <p>Methods throw {@link SeriatimException}. An interrupt ends a blocking call other than a close
  * with {@link ErrorCode#CANCELLED}, and leaves the thread's flag set.
+ *
+ * <p>The client logs to the {@link System.Logger} named {@code seriatim.client}.
  */
 public final class SeriatimClient implements AutoCloseable {
   final Connections connections;

@@ -139,7 +139,10 @@ public final class Task {
         token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter());
   }
 
-  /** Tells whether the task is lost. The worker then also interrupts the handler's thread. */
+  /**
+   * Tells whether the task is lost. The worker then also interrupts the handler's thread. So wait
+   * for a future with {@code get}, because {@code join} ignores the interrupt.
+   */
   public boolean isCancelled() {
     return delivery.isCancelled();
   }

@@ -8,7 +8,7 @@ import seriatim.client.Message;
 import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
 
-/** The fields of all commands; see docs/reference/protocol/conformance.md. */
+/** The fields of all commands; see test/conformance/README.md. */
 record Command(
     long id,
     String op,
