@@ -15,7 +15,7 @@ import (
 	"seriatim.invalid/seriatim/seriatimtest"
 )
 
-// The README quotes the bodies of most of these examples.
+// docs/reference/languages.md quotes some of these examples.
 
 type Order struct {
 	Status string `json:"status"`
@@ -46,6 +46,13 @@ func ExampleOpen() {
 		log.Fatal(err)
 	}
 	defer client.Close()
+}
+
+func ExampleTopic_Send() {
+	orders := seriatim.NewTopic(client, "orders", seriatim.Text())
+	if _, err := orders.Send(ctx, "order-17", "placed"); err != nil {
+		log.Fatal(err)
+	}
 }
 
 func ExampleTopic_Enqueue() {
@@ -110,6 +117,18 @@ func ExampleSubscription_Worker() {
 	}
 }
 
+func ExampleWorker_Run() {
+	orders := seriatim.NewTopic(client, "orders", seriatim.Text())
+	handle := func(_ context.Context, m *seriatim.Delivery[string]) error {
+		fmt.Println(m.Group, m.Value)
+		return nil
+	}
+	err := orders.Subscription("billing").Worker(seriatim.WorkerOptions{}, handle).Run(ctx)
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
 func ExampleNewSteps() {
 	// The state of a group is an int, and so is a reply.
 	totals := seriatim.NewSteps(orders, "totals", seriatim.JSON[int](), seriatim.JSON[int]())
@@ -148,6 +167,21 @@ func ExampleStep() {
 		return nil
 	}
 	log.Print(shop.Worker(seriatim.WorkerOptions{}, handle).Run(ctx))
+}
+
+func ExampleSteps_Worker() {
+	orders := seriatim.NewTopic(client, "orders", seriatim.Text())
+	type Step = seriatim.Step[string, string, string]
+	handle := func(_ context.Context, m *seriatim.Delivery[string], step *Step) error {
+		step.SetState(m.Value)
+		step.Reply("thank you")
+		return nil
+	}
+	checkout := seriatim.NewSteps(orders, "checkout", seriatim.Text(), seriatim.Text())
+	err := checkout.Worker(seriatim.WorkerOptions{}, handle).Run(ctx)
+	if err != nil {
+		log.Fatal(err)
+	}
 }
 
 func ExampleSteps_Call() {

@@ -49,10 +49,10 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
     expect(await runWithGo([process.execPath, generator, '--check', 'go'])).toBe('');
   });
 
-  it('compiles each snippet of its README as an example', () => {
+  it('compiles each snippet of the page on languages as an example', () => {
     const flat = (code: string): string => code.replace(/^\t+/gm, '');
     const examples = flat(read(GO_MODULE, 'example_test.go'));
-    const snippets = blocksOf(read(GO_MODULE, 'README.md'), 'go');
+    const snippets = blocksOf(read(repository, 'docs/reference/languages.md'), 'go');
     expect(snippets).not.toEqual([]);
     expect(snippets.filter((snippet) => !examples.includes(flat(snippet)))).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** The library in clients/java: its checks, its guide, and the code of its README. */
+/** The library in clients/java: its checks, and its code in the manual. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,15 +15,12 @@ import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../../support/user-project.ts';
 import { followPage } from '../manual/follow-page.ts';
 
-const PACKAGES = [
-  ...['nio.file', 'time', 'util', 'util.concurrent', 'util.stream'].map((name) => `java.${name}`),
-  ...['', '.admin', '.opentelemetry', '.serde'].map((name) => `seriatim.client${name}`),
-  'io.opentelemetry.api',
-];
+const GUIDE = 'docs/clients/java.md';
+const PACKAGES = ['seriatim.client', 'seriatim.client.serde'];
 const slow = { timeout: INSTALL_MILLISECONDS_MAX };
 
 /** The blocks of one language in a Markdown file of the clone. */
-function blocksOf(language: string, path = 'clients/java/README.md'): string[] {
+function blocksOf(language: string, path: string): string[] {
   const blocks = readFileSync(join(repository, path), 'utf8').matchAll(/^```(\w*).*?\n(.*?)^```$/gms);
   return [...blocks].filter(([, name]) => name === language).map(([, , code]) => code ?? '');
 }
@@ -32,9 +29,8 @@ function blocksOf(language: string, path = 'clients/java/README.md'): string[] {
 function snippetsClass(snippets: readonly string[]): string {
   return `${PACKAGES.map((name) => `import ${name}.*;`).join('\n')}
 class Snippets {
-  interface Bank { boolean isOpen(); void charge(String group, String order); }
   final SeriatimClient client = null;
-  Admin admin; Bank bank; Producer producer; SendRequest request; Topic<String> orders; Worker worker;
+  Producer producer; Worker worker;
   ${snippets.map((code, at) => `void snippet${at}() throws Exception {\n${code}}`).join('\n')}
 }`;
 }
@@ -52,11 +48,14 @@ it('passes google-java-format, Checkstyle and its unit tests', slow, async () =>
   await maven(['-Plint', '-Dquick', ...goals, '-DfailIfNoTests'], JAVA_CLIENT);
 });
 
-it('compiles the code of its README and its guide without a warning', slow, async () => {
+it('compiles its code in the manual without a warning', slow, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'seriatim-java-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const snippets = blocksOf('java');
-  const files = [snippetsClass(snippets), ...blocksOf('java', 'docs/clients/java.md')].map((code) => {
+  const isFile = (code: string): boolean => code.startsWith('// src/');
+  const ofLanguages = blocksOf('java', 'docs/reference/languages.md');
+  const ofGuide = blocksOf('java', GUIDE);
+  const snippets = [...ofLanguages, ...ofGuide.filter((code) => !isFile(code))];
+  const files = [snippetsClass(snippets), ...ofGuide.filter(isFile)].map((code) => {
     const name = `${/class (\w+)/.exec(code)?.[1]}.java`;
     writeFileSync(join(folder, name), code);
     return name;
@@ -64,20 +63,20 @@ it('compiles the code of its README and its guide without a warning', slow, asyn
   const libraries = readFileSync(join(JAVA_CLIENT, 'target', 'driver.classpath'), 'utf8');
   const flags = [...JVM_FLAGS.map((flag) => `-J${flag}`), '-Xlint:all', '-Werror', '-proc:none'];
 
-  expect(snippets).not.toEqual([]);
+  expect(ofLanguages).not.toEqual([]);
   expect(await run(findProgram('javac'), [...flags, '-cp', libraries, ...files], folder)).toBe('');
 });
 
 it('works as its guide says, without the optional libraries, and from one jar', slow, async () => {
-  const { project } = await followPage('docs/clients/java.md', {
+  const plugins = blocksOf('xml', GUIDE).filter((code) => code.startsWith('<plugin>'));
+  const { project } = await followPage(GUIDE, {
     env: { PATH: TOOLS_PATH, MAVEN_OPTS: [...JVM_FLAGS, '-Djansi.noreset=true'].join(' ') },
     prepare: (folder) => {
       mkdirSync(join(folder, '.mvn'));
       writeFileSync(join(folder, '.mvn', 'maven.config'), `--batch-mode\n${OWN_REPOSITORY}\n`);
     },
-    // To save a start of Maven, the run of the guide's test also builds the README's jar.
-    edit: (page) =>
-      page.replace('</plugins>', `${blocksOf('xml').join('')}$&`).replace('mvn test', 'mvn package'),
+    // To save a start of Maven, the run of the guide's test also builds the jar.
+    edit: (page) => page.replace('</plugins>', `${plugins.join('')}$&`).replace('mvn test', 'mvn package'),
     // Fail before the test's timeout, so that the error shows the command's output.
     waitMilliseconds: INSTALL_MILLISECONDS_MAX / 2,
   });

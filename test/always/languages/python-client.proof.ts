@@ -1,4 +1,4 @@
-/** The package in clients/python: its checks, its unit tests, its guide and its README. */
+/** The package in clients/python: its checks, its unit tests, and its code in the manual. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -10,14 +10,15 @@ import {
   PYTHON_CLIENT,
 } from '../../support/python-package.ts';
 import { repository } from '../../support/source-files.ts';
-import { run } from '../../support/user-project.ts';
 import { followPage } from '../manual/follow-page.ts';
 
-/** The README's blocks of one kind form one program: `py` for threads, `python` for asyncio. */
-function readmeProgram(kind: string, endpoint: string): string {
-  const blocks = readFileSync(join(PYTHON_CLIENT, 'README.md'), 'utf8').matchAll(/^```(\w*)\n(.*?)^```$/gms);
-  const parts = [...blocks].filter(([, name]) => name === kind).map(([, , code]) => code);
-  return parts.join('\n').replaceAll('127.0.0.1:7101', endpoint);
+/** What a snippet may use without declaring it. */
+const SNIPPET_CONTEXT = 'from seriatim import Client, Delivery, Step\nclient: Client\n';
+
+/** The Python blocks of the page on languages. They form one program. */
+function snippets(): string[] {
+  const page = readFileSync(join(repository, 'docs/reference/languages.md'), 'utf8');
+  return [...page.matchAll(/^```python\n(.*?)^```$/gms)].map(([, code]) => code ?? '');
 }
 
 it.each(['-m ruff check', '-m ruff format --check', '-m mypy', '-m pytest -q', 'generate.py --check'])(
@@ -32,7 +33,7 @@ it('has the admin calls and error codes of proto/', async () => {
   expect(await complaints(process.execPath, [generator, '--check', 'python'])).toBe('');
 });
 
-it('works as its guide and its README say, and their programs have the right types', async () => {
+it('works as its guide says, and its code in the manual has the right types', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-python-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const { clone, bin } = await emptyEnvironment(directory);
@@ -43,14 +44,10 @@ it('works as its guide and its README say, and their programs have the right typ
     PYTHONWARNINGS: 'error',
   };
 
-  const { project, endpoint } = await followPage('docs/clients/python.md', { env });
+  const { project } = await followPage('docs/clients/python.md', { env });
 
-  const outputOf = (name: string, kind: string): Promise<string> => {
-    writeFileSync(join(project, name), readmeProgram(kind, endpoint));
-    return run(join(bin, 'python'), [name], project, env);
-  };
-  expect(await outputOf('awaited.py', 'python')).toBe('user-4 welcome\n');
-  expect(await outputOf('threads.py', 'py')).toBe("True 500 {'ann': 500}\ndelivered\n['shop-orders']\n");
+  expect(snippets()).not.toEqual([]);
+  writeFileSync(join(project, 'snippets.py'), [SNIPPET_CONTEXT, ...snippets()].join('\n'));
   const programs = readdirSync(project).flatMap((name) => (name.endsWith('.py') ? join(project, name) : []));
   expect(await complaints(developmentPython(), ['-B', '-m', 'mypy', ...programs])).toBe('');
 });
