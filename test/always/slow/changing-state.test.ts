@@ -1,4 +1,4 @@
-/** Workers with different schemas of a state; see docs/reference/changing-state.md. */
+/** Workers with different schemas of a state; see docs/reference/rare-cases.md. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster, StandardSchema, TypedStep } from '@seriatim/client';
@@ -110,7 +110,7 @@ describe.each([
 });
 
 describe('the reference', () => {
-  const page = readFileSync(join(repository, 'docs/reference/changing-state.md'), 'utf8');
+  const page = readFileSync(join(repository, 'docs/reference/rare-cases.md'), 'utf8');
 
   function programUnder(heading: string): (cluster: Cluster, zod: typeof z) => Promise<void> {
     const [, code = ''] =
