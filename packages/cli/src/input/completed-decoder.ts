@@ -8,6 +8,7 @@ const CHARACTER = /[\x80-\xff][\x40-\xfe]?/g;
 /**
  * Gives a decoder for the encodings of which Node lacks characters, and else the name itself.
  * Node's `euc-kr` lacks what Windows has added, and its `big5` lacks what Hong Kong has added.
+ * Its `shift_jis` follows IBM's table: the bytes 1A, 1C and 7F become U+001C, U+007F and U+001A.
  *
  * @throws RangeError for an unknown name.
  */
