@@ -1,6 +1,6 @@
 """`payments.py send` stores payments, and `payments.py work` books them.
 
-See clients/python/README.md.
+It needs the topic `payments` with the subscription `ledger`, and seriatim_client.py beside it.
 """
 import json
 import os

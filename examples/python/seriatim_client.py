@@ -1,6 +1,21 @@
-"""Deprecated: new programs use the package in clients/python. See clients/python/README.md.
+r"""Deprecated: new programs use the package in clients/python. See docs/clients/python.md.
 
 This small producer and worker is frozen. It stays for the programs that copy it.
+
+It needs `seriatim.v1`. Install the package, or install grpcio-tools and run:
+
+    python -m grpc_tools.protoc -I $CLONE/proto --python_out=. --grpc_python_out=. \
+        $CLONE/proto/seriatim/v1/*.proto
+
+A program can use both, and move to the package step by step. In the package:
+
+- `Producer` and `Worker` take a `Client`. One address is enough.
+- `send` returns a list of receipts. After 30 s of retries, the code is DEADLINE.
+- A failed send can halt its group.
+- A handler gets a task, with the event `cancelled` in place of `lost`.
+- `concurrency` counts the handlers of the whole worker, not those for each node.
+- A token without TLS goes only to loopback, unless you allow more.
+- Ctrl-C and SIGTERM stop the worker gracefully.
 """
 import collections
 import contextlib

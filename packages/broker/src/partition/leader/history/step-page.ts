@@ -1,4 +1,4 @@
-/** Searches the log for the steps of one stay. See docs/internals/step-history.md. */
+/** Searches the log for the steps of one stay. */
 import { RefusalError } from '@seriatim/protocol';
 import type { FoundRecord, StepPage, StepPageQuestion } from '../../../contracts/step-list.ts';
 import type { LogReader } from '../../read/log-reader.ts';
