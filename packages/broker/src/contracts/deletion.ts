@@ -1,4 +1,4 @@
-/** What partitions are asked when a group is deleted. See docs/internals/deleting-groups.md. */
+/** What partitions are asked when a group is deleted. See decision 047. */
 
 /** The sends of one outbox source, up to a position. */
 export interface SendMark {

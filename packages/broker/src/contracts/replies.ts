@@ -1,4 +1,4 @@
-/** What the API and partitions need of each other for calls. See docs/internals/replies.md. */
+/** What the API and partitions need of each other for calls. See decision 049. */
 import type { CallAnswer, CallReceipt, ErrorCode } from '@seriatim/protocol';
 import type { SubscriptionId } from './subscription.ts';
 

@@ -1,4 +1,4 @@
-/** What the API and partitions share for ListSteps. See docs/internals/step-history.md. */
+/** What the API and partitions share for ListSteps. */
 import type { Excerpt, RecordedEmit, StepRecord } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
 

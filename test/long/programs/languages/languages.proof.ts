@@ -1,5 +1,5 @@
 /**
- * Clients in other languages, made from the .proto files alone: what docs/reference/protocol.md
+ * Clients in other languages, made from the .proto files alone: what proto/README.md
  * promises them.
  */
 import { execFileSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** The call that deletes a group. See docs/internals/deleting-groups.md. */
+/** The call that deletes a group. See decision 047. */
 import { type DeleteGroupRequest, type DeleteGroupResponse, ERRORS, RefusalError } from '@seriatim/protocol';
 import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
 import type { GroupStay } from '../../contracts/partition.ts';

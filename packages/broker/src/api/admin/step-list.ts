@@ -1,4 +1,4 @@
-/** Lists what steps did with some messages of a group. See docs/internals/step-history.md. */
+/** Lists what steps did with some messages of a group. */
 import { type ListStepsRequest, type ListStepsResponse, RefusalError } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
 import type { TopicView } from '../../contracts/cluster.ts';

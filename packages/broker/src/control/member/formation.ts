@@ -96,8 +96,7 @@ export interface FormationFacts {
  *
  * This detects a directory that was restored from an old copy, if a peer answers that has seen a
  * later start. If all such peers are down, nothing can detect it, because the cluster must be able
- * to start without them. So never restore the directory of a single node
- * (docs/reference/node-failures.md).
+ * to start without them. So never restore the directory of a single node.
  */
 export function decideFormation(facts: FormationFacts): FormationDecision {
   const { node, own, answers, membership = null } = facts;

@@ -7,7 +7,7 @@ import { MovingTopic } from './moving-topic.ts';
 
 const P1 = { id: 11, epoch: 1 };
 
-/** As docs/reference/protocol/consumer.md says. */
+/** As proto/README.md says. */
 function compareTokens(a: Delivered | undefined, b: Delivered | undefined): number {
   if (a === undefined || b === undefined) throw new Error('a message is missing');
   return (
