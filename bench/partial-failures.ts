@@ -1,6 +1,9 @@
 /**
  * `npm run bench -- partial-failures [--nodes N] [--tls] [--only PATTERN]`: the longest wait of
  * each kind of work, in milliseconds, with each partial fault. It needs root on Linux.
+ *
+ * A proxy cuts the links between nodes, and `fsfreeze` stalls their disks. Clients reach all nodes.
+ * The run fails if a request fails, a guarantee is broken, or a wait is longer than 3 s.
  */
 import { parseArgs } from 'node:util';
 import { WORK_KINDS } from '@seriatim/testkit';

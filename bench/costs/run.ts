@@ -1,4 +1,10 @@
-/** `npm run bench -- costs`: prints the table of docs/reference/performance.md. */
+/**
+ * `npm run bench -- costs`: prints what a message, a flush, a request and an idle node cost, summed
+ * over all processes. Calls are system calls that read or write, and bytes are what they copy.
+ *
+ * At low rates, wake-ups are the largest cost. With large messages, copies are: system calls send
+ * each byte three times, receive it three times, and write it six times.
+ */
 import { availableParallelism, cpus } from 'node:os';
 import { ProcessCluster } from '../../test/support/process-cluster.ts';
 import { measureCosts } from './model.ts';

@@ -1,4 +1,12 @@
-/** `npm run bench -- peers`: prints the tables of docs/reference/peers.md. */
+/**
+ * `npm run bench -- peers`: Seriatim beside NATS and Kafka, for docs/reference/performance.md.
+ * options.ts has the options, and rows.ts and own/rows.ts have the loads. To try a change, use
+ * `--rounds 1 --scale 0.02 --warm-up 0`. If the rates still rise after the warm-up, lengthen it.
+ *
+ * It needs Linux, Go for NATS, and a JDK 17 and Maven for Kafka. It installs the peers into
+ * `~/.cache/seriatim-peers` or `$SERIATIM_PEERS_CACHE`. A run with `--compare` takes about 30
+ * minutes. It keeps some GB of data in `$TMPDIR`, which must be on a real disk.
+ */
 import { writeFileSync } from 'node:fs';
 import { type Processes, startKafka, startNats, startSeriatim } from './clusters.ts';
 import { heading, inOrderOf, progress, runCommand } from './command.ts';

@@ -1,4 +1,11 @@
-/** `npm run bench -- clients`: each language's client beside NATS'; see docs/reference/peers.md. */
+/**
+ * `npm run bench -- clients`: each language's client beside NATS'; options.ts has the options.
+ * Depending on the clients, it needs Go, Python 3.11 with pip, a JDK and Maven.
+ *
+ * A turn lasts until the last acknowledgement is sent, or the last send is confirmed. A client of
+ * NATS handles one message at a time, because that is fastest when the handler is empty. Linux
+ * counts CPU time in steps of 10 ms, so raise `--messages` if a turn is much shorter than a second.
+ */
 import { availableParallelism, cpus } from 'node:os';
 import { repository } from '../../../test/support/source-files.ts';
 import { startNats, startSeriatim } from '../clusters.ts';

@@ -1,4 +1,12 @@
-/** `npm run bench -- stalls`: the rows with millions of items; see docs/reference/peers.md. */
+/**
+ * `npm run bench -- stalls`: the rows with millions of items. It creates about 15 GB of data for
+ * each build, kills the nodes, and then measures on copies.
+ *
+ * - Run `restart-groups` alone and with `--keep`, so that a failure does not lose its data. Don't
+ *   compare its time to store a group between scales: a smaller scale allows fewer awake groups.
+ * - Kept data needs the same ports again. Delete it after you change how nodes write their files.
+ * - `image` begins when the file appears, so it leaves out the first node's snapshot and sync.
+ */
 import { parseArgs } from 'node:util';
 import {
   callersPath,
