@@ -16,6 +16,26 @@ const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) 
 /**
  * The entry point of the client. All that it creates shares its connections, so a process needs one
  * `Cluster`. Close your producers and consumers first, and then the cluster.
+ *
+ * A client belongs to the first cluster that answers at one of its endpoints. The nodes of any
+ * other cluster refuse the client's requests with WRONG_CLUSTER. But if its own cluster does not
+ * answer, the client switches to one that was just created, for example by a restore from a backup.
+ * To prevent a switch to somebody else's cluster, use TLS and tokens.
+ *
+ * After a switch, producers go on, and consumers start again. Running reads fail with
+ * WRONG_CLUSTER. So do requests that the old cluster might have applied.
+ *
+ * @example
+ * ```ts
+ * const cluster = new Cluster({
+ *   endpoints: ['seriatim.example.com:7101'],
+ *   token: process.env['SERIATIM_TOKEN'],
+ *   tls: { authorityFile: 'authority.pem' },
+ * });
+ * console.log(await cluster.admin.topics.list());
+ * cluster.close();
+ * ```
+ * @see {@link ClusterOptions}
  */
 export class Cluster extends ClusterConnection {
   /** Creates, describes and changes topics, subscriptions, groups, nodes and more. */

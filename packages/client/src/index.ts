@@ -1,3 +1,18 @@
+/**
+ * The client for TypeScript and JavaScript. Begin with {@link Cluster}, which creates the rest:
+ *
+ * - {@link OrderedProducer} sends messages, sets timers and makes calls.
+ * - {@link Consumer} handles messages. With steps, its handler also gets a {@link Step}.
+ * - {@link Reader} reads and follows stored messages.
+ * - {@link TypedTopic} does all this with JSON values that fit a schema.
+ * - {@link ClusterAdmin} manages topics, subscriptions, groups and nodes.
+ *
+ * Options for times take a {@link Duration}. Errors are of the class {@link SeriatimError}. In
+ * `tsconfig.json`, you need `"module": "nodenext"` or `"moduleResolution": "bundler"`.
+ *
+ * @packageDocumentation
+ */
+
 // For users of the client.
 
 export type {
@@ -154,6 +169,7 @@ export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
 export { NodeAdmin } from './admin/legacy.ts';
 export {
+  /** @hidden */
   argumentChecks,
   type BrokerConnection,
   type BrokerTransport,

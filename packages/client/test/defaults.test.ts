@@ -9,7 +9,7 @@ describe('the comment of an option', () => {
     ['consumer/consumer-config.ts', DEFAULT_CONSUMER_CONFIG],
   ])('says its default: %s', (file, defaults) => {
     const source = readFileSync(new URL(`../src/${file}`, import.meta.url), 'utf8');
-    const options = source.matchAll(/Default: `?([\w,]+)[^/]*?\*\/\n {2}readonly (\w+):/g);
+    const options = source.matchAll(/@defaultValue `?([\w,]+)[^/]*?\*\/\n {2}readonly (\w+):/g);
     const said = [...options].map(([, value = '', name]) => [name, value.replace(/,$/, '')]);
     const text = (value: unknown): string =>
       typeof value === 'number' ? value.toLocaleString('en-US') : String(value);

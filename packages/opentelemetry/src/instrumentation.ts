@@ -27,6 +27,37 @@ const SUBSCRIBERS = Object.entries({
  * propagator, which may be registered before or after this call. A second call changes nothing.
  *
  * Returns a function that stops the recording. Spans that are open then are not exported.
+ *
+ * Close your producers and consumers before you shut the OpenTelemetry SDK down. Errors in tracing
+ * go to OpenTelemetry's `diag` logger, and do not affect messages.
+ *
+ * | Span, followed by the topic | Lasts |
+ * |---|---|
+ * | `send` | until all its messages are stored or have failed, retries included |
+ * | `call`, `reply` | until the reply arrives |
+ * | `process` | while the handler of `run` works; each attempt has its own span |
+ * | `ack`, `nack`, `reject`, `postpone` | until the broker has stored the result |
+ *
+ * - Readers have no spans, and loops have no `process` span: see {@link contextOf}.
+ * - A task with several messages starts a new trace, and links to the context of each message.
+ * - The emits and timers of a step have no `send` span, but continue the trace.
+ * - A message that already has a trace context keeps it. To continue a trace through an outbox
+ *   table, store `traceparent` in the row, and send it as a header.
+ * - `traceparent` adds 72 bytes. If a message would exceed 64 headers or the producer's
+ *   `messageBytesMax`, the producer sends it without the trace headers.
+ *
+ * Attributes follow the messaging conventions. Spans also have `messaging.seriatim.message.group`,
+ * `.sequence` and `.attempt`. The `error.type` UNCONFIRMED means that the message might come again.
+ * Attributes never contain a message's key or value, but the text of an error can quote a value.
+ *
+ * The metrics are `messaging.client.sent.messages`, `messaging.client.consumed.messages`,
+ * `messaging.client.operation.duration` and `messaging.process.duration`.
+ *
+ * @example
+ * ```ts
+ * instrumentSeriatim();
+ * await producer.send('orders', { group: 'order-17', value: 'paid' }); // span "send orders"
+ * ```
  */
 export function instrumentSeriatim(): () => void {
   stop();

@@ -10,9 +10,15 @@ export type CallName = Exclude<keyof SmallCalls, 'DescribeCluster'> | 'OrderedPr
 
 /** Which calls a fault affects. */
 export interface FaultOptions {
-  /** Default: `OrderedProduce`. The producer may combine several sends into one such call. */
+  /**
+   * The producer may combine several sends into one such call.
+   * @defaultValue `OrderedProduce`
+   */
   readonly call?: CallName | undefined;
-  /** How many calls, retries included. Infinity: until you remove the fault. Default: 1. */
+  /**
+   * How many calls, retries included. Infinity: until you remove the fault.
+   * @defaultValue 1
+   */
   readonly times?: number | undefined;
 }
 

@@ -1,2 +1,9 @@
+/**
+ * `seriatim/testing`: {@link TestBroker} runs a node in the memory of a test, with a virtual clock
+ * and faults.
+ *
+ * @packageDocumentation
+ */
+
 export type { CallName, FaultOptions } from './faults.ts';
 export { type ParkedTestGroup, TestBroker, type TestBrokerOptions } from './test-broker.ts';

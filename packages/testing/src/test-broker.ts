@@ -20,8 +20,9 @@ import { VirtualClock } from './virtual-clock.ts';
 /** Options of {@link TestBroker.start}. */
 export interface TestBrokerOptions {
   /**
-   * How long `advance` and `drain` wait for a running handler, in real time. After that,
-   * `advance` goes on without it, and `drain` throws. Default: 2 s.
+   * How long `advance` and `drain` wait for a running handler, in real time. After that, `advance`
+   * goes on without it, and `drain` throws.
+   * @defaultValue 2 s
    */
   readonly handlerWait?: Duration | undefined;
   /** {@link handlerWait} as a number. */
@@ -55,8 +56,23 @@ const CONSUMER = checks.accepting('a consumer', (value) => checks.hasMethods(val
  * Its clock is virtual. Time passes while a call waits for an answer, and in {@link advance} and
  * {@link drain}. Otherwise it stands still: no back-off ends and no lease expires.
  *
- *     await using broker = await TestBroker.start();
- *     const producer = broker.cluster.producer();
+ * - `Date.now()` and your own timers still use real time. The fake timers of a test runner don't
+ *   affect the broker.
+ * - Settling a message takes about 12 virtual ms, storing a step's emits about 50, and starting a
+ *   consumer up to 200. A reader finds an added partition after 5 virtual seconds.
+ * - While a call waits for its reply, virtual time runs quickly up to the call's timeout. So start
+ *   the consumer before you await anything that takes real time.
+ * - A topic gets one replica, even if you ask for more. Every client has all rights.
+ * - Only clients in the same process can reach it. For others, use `seriatim dev --test-clock`.
+ *
+ * @example
+ * ```ts
+ * await using broker = await TestBroker.start();
+ * await startMyService(broker.cluster);
+ * await broker.cluster.producer().send('orders', { group: 'order-17', value: 'paid' });
+ * await broker.drain();
+ * console.log(await broker.parked());
+ * ```
  */
 export class TestBroker {
   /** Options for a client that opens its own connection: `new Cluster(broker.clientOptions)`. */
@@ -128,6 +144,9 @@ export class TestBroker {
    * ignores subscriptions without a consumer, and timers that are not due. Throws INVALID_ARGUMENT
    * if there is no consumer at all, or if a timer would fire while a group waits. Throws DEADLINE
    * if a handler hangs, a consumer takes no messages, or a target keeps refusing a step's emit.
+   *
+   * Don't call `drain` or {@link advance} inside a handler, because they would wait for that same
+   * handler. Don't call them while an endless loop is sending messages, either.
    */
   async drain(): Promise<void> {
     await this.#restarted;
@@ -137,7 +156,8 @@ export class TestBroker {
 
   /**
    * Refuses the next send, or another call, with this code. Nothing is stored. The client retries
-   * if the code allows it, as `OVERLOADED` does. Returns a function that removes the fault.
+   * if the code allows it, as `OVERLOADED` does. After a code such as `PERMISSION_DENIED`, the
+   * producer halts the group, as in production. Returns a function that removes the fault.
    */
   failNext(code: ErrorCode, options: FaultOptions = {}): () => void {
     return this.#faults.add({ type: 'refuse', code }, options);

@@ -32,9 +32,9 @@ export interface ResolveOptions extends ActorOptions {
 /** Options of `groups.resolve`. */
 export interface GroupResolveOptions extends ResolveOptions {
   /**
-   * Fails with GROUP_NOT_PARKED for any group that is not parked. Default: false, but true for the
-   * empty group. With false, a repeated call for the empty group can hit another partition that
-   * waits at the same head.
+   * Fails with GROUP_NOT_PARKED for any group that is not parked. With false, a repeated call for
+   * the empty group can hit another partition that waits at the same head.
+   * @defaultValue false, but true for the empty group
    */
   readonly parkedOnly?: boolean | undefined;
 }

@@ -16,6 +16,17 @@ import { UpgradeSender } from './upgrade-sender.ts';
 /**
  * The administrative calls, by what they act on. They retry until their deadline, and throw a
  * `SeriatimError`. They also work when a caller destructures them.
+ *
+ * A request that must not take effect twice is retried only if all earlier attempts certainly had
+ * no effect. To list the groups of a topic, use {@link RouteCalls.list}.
+ *
+ * @example
+ * ```ts
+ * const { topics, subscriptions } = cluster.admin;
+ * await topics.create({ name: 'orders', partitions: 8, retention: '7d' });
+ * await subscriptions.create({ topic: 'orders', name: 'billing', lease: '1m' });
+ * await subscriptions.alter('orders', 'billing', { maxDeliveries: 10 }, { why: 'slow bank' });
+ * ```
  */
 export type ClusterAdmin = {
   /** Creates, describes and changes topics. */

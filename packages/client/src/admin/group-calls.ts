@@ -57,6 +57,18 @@ export interface GroupCalls {
    * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED. A group that is
    * neither parked nor postponed needs the `headSequence` of `get`. So does a postponed one, if the
    * call might repeat an earlier one. The empty group must be parked, unless `parkedOnly` is false.
+   *
+   * While a group moves, a discard fails with STALE_ROUTE. If the discard of a moved group fails,
+   * the group is still parked, and you can repeat the discard.
+   *
+   * @example
+   * ```ts
+   * const { groups } = cluster.admin;
+   * for await (const { group, reason } of groups.listParked('orders', 'billing')) {
+   *   if (!reason.includes('no such customer')) continue;
+   *   await groups.resolve('orders', 'billing', group, { type: 'retry' }, { why: 'imported' });
+   * }
+   * ```
    */
   resolve(
     topic: string,
@@ -90,6 +102,8 @@ export interface GroupCalls {
    * message continues its sequence. `existed` is false if the topic has no such group. If an error
    * has the outcome `unknown`, the group may be deleted in part: call again. Throws INVALID_GROUP,
    * INVALID_ARGUMENT for an unknown option, and UNSUPPORTED below feature level 9.
+   *
+   * A repeated call also deletes what was sent since the first one.
    */
   delete(topic: string, group: string, options?: ActorOptions): Promise<DeleteGroupResponse>;
 }
@@ -101,8 +115,9 @@ export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
   /** Only groups whose names begin with this text. */
   readonly prefix?: string | undefined;
   /**
-   * Only this many groups, the first by name, and sorted; up to 1,000. Default: all groups, in no
-   * particular order. The groups with the empty name come first, and do not count.
+   * Only this many groups, the first by name, and sorted; up to 1,000. The groups with the empty
+   * name come first, and do not count.
+   * @defaultValue all groups, in no particular order
    */
   readonly limit?: number | undefined;
   /**

@@ -46,7 +46,10 @@ export interface NewIdentity {
   readonly name: string;
   /** For example `produce:orders`, `consume:invoices-*`, `resolve:*`, `admin:*`. */
   readonly allow: readonly string[];
-  /** What it may use on each node. Default: no limits. */
+  /**
+   * What it may use on each node.
+   * @defaultValue no limits
+   */
   readonly limits?: Partial<IdentityLimits> | undefined;
 }
 

@@ -33,11 +33,20 @@ export interface NewRepair {
   /** The id of a cause in the overview, or `all`. */
   readonly cause: string;
   readonly resolution: GroupResolution;
-  /** Groups that must succeed before the others are resolved, 0 to 100. Default: 1. */
+  /**
+   * Groups that must succeed before the others are resolved, 0 to 100.
+   * @defaultValue 1
+   */
   readonly trial?: number | undefined;
-  /** Up to 1,000. Default: 50. */
+  /**
+   * Up to 1,000.
+   * @defaultValue 50
+   */
   readonly groupsPerSecond?: number | undefined;
-  /** Default and limit: 10,000. */
+  /**
+   * Up to 10,000.
+   * @defaultValue 10,000
+   */
   readonly groupsMax?: number | undefined;
 }
 

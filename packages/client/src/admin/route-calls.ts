@@ -15,6 +15,8 @@ export interface RouteCalls {
    * Gives the routes of a topic one by one. If the stream breaks, it throws and does not resume.
    * It includes sleeping groups, and does not wake them. A search through millions of them can take
    * tens of seconds: set `awakeOnly`, or use {@link get} for an exact name.
+   *
+   * A deleted group stays in the list until the group ends.
    */
   list(filter: RouteFilter): AsyncGenerator<Route, void, void>;
 
@@ -22,6 +24,8 @@ export interface RouteCalls {
    * Moves groups to another partition of their topic, and returns how many are there at the end.
    * Producers and consumers go on, and each group keeps its order. Throws UNKNOWN_PARTITION, or
    * UNKNOWN_GROUP if a group has no route.
+   *
+   * A parked group stays parked when it moves, and a paused group stays paused.
    */
   move(topic: string, groups: readonly string[], toPartition: number, options?: CallOptions): Promise<number>;
 
@@ -38,7 +42,10 @@ export interface RouteFilter {
   readonly partition?: number | undefined;
   /** Only groups whose names begin with this text. */
   readonly prefix?: string | undefined;
-  /** Leaves out sleeping groups. Default: false. */
+  /**
+   * Leaves out sleeping groups.
+   * @defaultValue false
+   */
   readonly awakeOnly?: boolean | undefined;
 }
 

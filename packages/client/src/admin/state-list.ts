@@ -20,7 +20,8 @@ export interface StateListOptions extends CallOptions {
   readonly prefix?: string | undefined;
   /**
    * Called for a group whose state is damaged, or does not fit the schema of a typed list. The list
-   * then goes on without that group. Default: the list throws the error, and ends.
+   * then goes on without that group.
+   * @defaultValue the list throws the error, and ends
    */
   readonly onError?: ((error: SeriatimError, group: string) => unknown) | undefined;
 }

@@ -51,6 +51,9 @@ import {
 /**
  * Creates, describes and changes subscriptions. Each call may throw UNKNOWN_TOPIC and
  * UNKNOWN_SUBSCRIPTION. {@link reset} does not retry after an attempt with unknown outcome.
+ *
+ * While the cluster creates, resets or deletes a subscription, it refuses any other such request
+ * for that subscription with SUBSCRIPTION_NOT_READY.
  */
 export interface SubscriptionCalls {
   /**
@@ -79,6 +82,8 @@ export interface SubscriptionCalls {
    * Changes some settings; consumers go on. `undefined` leaves a setting as it is, and 0 stands for
    * its default. The policy `park` removes the dead-letter topic. Throws INVALID_SUBSCRIPTION,
    * and INVALID_REQUEST for an unknown setting.
+   *
+   * A running lease keeps its time limit, and a parked group stays parked.
    */
   alter(
     topic: string,
@@ -115,7 +120,7 @@ export interface SubscriptionCalls {
     name: string,
     options?: ActorOptions & {
       readonly group?: string | undefined;
-      /** Default: the hint goes to `process.emitWarning`. */
+      /** @defaultValue the hint goes to `process.emitWarning` */
       readonly onHint?: ((hint: string) => void) | undefined;
     },
   ): Promise<void>;
@@ -147,6 +152,9 @@ export interface SubscriptionCalls {
    * Gives the committed states of all groups, and wakes none. The list has no order and is no
    * snapshot. A group that has a state all the time comes exactly once, unless it moves meanwhile.
    * Throws INVALID_SUBSCRIPTION without steps, and RECORDS_DAMAGED at a state that is damaged.
+   *
+   * A group that moves meanwhile can appear twice, and after several moves not at all. The cluster
+   * moves groups by itself, so collect the states in a `Map` before you add them up.
    */
   listStates(
     topic: string,

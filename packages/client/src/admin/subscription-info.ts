@@ -68,44 +68,65 @@ export interface NewSubscription
   readonly topic: string;
   /** 1 to 128 of letters, digits, dot, underscore, hyphen. */
   readonly name: string;
-  /** Default: earliest. */
+  /**
+   * Where the subscription begins. It reads a partition that you add later from its beginning.
+   * @defaultValue earliest
+   */
   readonly start?: SubscriptionStart | undefined;
-  /** Failures of a message after which the policy applies, 1 to 1,000. Default: 5. */
+  /**
+   * Failures of a message after which the policy applies, 1 to 1,000.
+   * @defaultValue 5
+   */
   readonly maxDeliveries?: number | undefined;
-  /** Default: park. */
+  /**
+   * `park` stops the group; `skip` writes a dead letter, and continues.
+   * @defaultValue park
+   */
   readonly poisonPolicy?: PoisonPolicy | undefined;
   /**
    * An existing topic other than `topic`. It is required with `skip`, and not allowed with `park`.
+   * @defaultValue none
    */
   readonly deadLetterTopic?: string | undefined;
   /**
    * A lease ends after this time if the consumer neither extends nor settles it. 1,000 to
-   * 3,600,000. Default: 30,000.
+   * 3,600,000.
+   * @defaultValue 30,000
    */
   readonly leaseMilliseconds?: number | undefined;
-  /** Retention keeps what this subscription has not settled. Default: false. */
+  /**
+   * Retention keeps what this subscription has not settled.
+   * @defaultValue false
+   */
   readonly retainUnread?: boolean | undefined;
   /**
-   * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000.
-   * Default: 1,000.
+   * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000. `create`
+   * ignores an invalid `backoff`, with a warning.
+   * @defaultValue 1,000
    */
   readonly backoffMilliseconds?: number | undefined;
-  /** The longest back-off, 1 to 86,400,000. Default: 30,000. */
+  /**
+   * The longest back-off, 1 to 86,400,000.
+   * @defaultValue 30,000
+   */
   readonly backoffMaxMilliseconds?: number | undefined;
   /**
    * Handlers keep state, emit messages and set timers in one commit with the acknowledgement. It
-   * implies `retainUnread`, and can't be changed. Default: false.
+   * implies `retainUnread`, and can't be changed.
+   * @defaultValue false
    */
   readonly steps?: boolean | undefined;
   /**
    * With `steps`: up to 64 existing topics that handlers can emit to. Creating an existing
-   * subscription adds them to its list, and removes none. Default: none.
+   * subscription adds them to its list, and removes none.
+   * @defaultValue none
    */
   readonly emitsTo?: readonly string[] | undefined;
   /**
    * With `steps`: a handler gets its timer before each message that was stored at or after the due
    * time, also in a backlog. The timer's sequence can then be ahead of the next message's. Needs
-   * feature level 9. Default: false.
+   * feature level 9.
+   * @defaultValue false
    */
   readonly timersInOrder?: boolean | undefined;
 }

@@ -15,7 +15,7 @@ export interface TimerCalls {
 
   /**
    * Gives the pending timers of one group with their messages, the earliest first. It needs the
-   * right `read`. Throws UNKNOWN_TOPIC or UNSUPPORTED.
+   * right `read` or `consume`. Throws UNKNOWN_TOPIC or UNSUPPORTED.
    */
   read(topic: string, group: string, options?: CallOptions): Promise<TimerWithMessage[]>;
 
@@ -38,9 +38,12 @@ export interface TimerWithMessage extends TimerMessage {
 
 /** Which timers to list. */
 export interface TimerListOptions extends CallOptions {
-  /** Default: all groups. */
+  /** @defaultValue all groups */
   readonly group?: string | undefined;
-  /** Up to 1,000. Default: 256, the most that a group can have. */
+  /**
+   * Up to 1,000.
+   * @defaultValue 256, the most that a group can have
+   */
   readonly limit?: number | undefined;
 }
 

@@ -38,7 +38,10 @@ import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts
 
 /** The options of {@link TopicCalls.delete}. */
 export interface DeleteTopicOptions extends CallOptions {
-  /** Gives up the unsent emits of the topic. Default: the broker keeps and sends them. */
+  /**
+   * Gives up the unsent emits of the topic.
+   * @defaultValue the broker keeps and sends them
+   */
   readonly discardEmits?: boolean | undefined;
   /** Called if the topic had unsent emits, or if some partitions could not count theirs. */
   readonly onUnsentEmits?: ((report: DeleteTopicResponse) => void) | undefined;
@@ -74,8 +77,8 @@ export interface TopicCalls {
   alter(name: string, changes: TopicChanges, options?: CallOptions): Promise<TopicInfo>;
 
   /**
-   * Deletes a topic with all its messages. Its unsent emits are still sent, but unsent emits to it
-   * go with it. Throws UNKNOWN_TOPIC.
+   * Deletes a topic with all its messages and subscriptions. Its unsent emits are still sent, but
+   * unsent emits to it go with it. Throws UNKNOWN_TOPIC.
    */
   delete(name: string, options?: DeleteTopicOptions): Promise<void>;
 
@@ -106,7 +109,7 @@ export interface TopicCalls {
 
   /**
    * Counts the messages that retention would remove at once after a change, and changes nothing.
-   * Throws UNSUPPORTED below feature level 8.
+   * The count is an estimate. Throws UNSUPPORTED below feature level 8.
    */
   previewRetention(
     change: RetentionChange | (Omit<RetentionChange, 'retentionMs'> & { readonly retention: string | 0 }),
@@ -115,8 +118,26 @@ export interface TopicCalls {
 }
 
 /**
- * A topic to create. The broker uses its default for what is left out or 0: 8 partitions, and 3
- * replicas, or fewer if the cluster has fewer nodes.
+ * A topic to create. Its `name` has 1 to 128 characters: ASCII letters, digits, `.`, `_` and `-`.
+ * The broker uses its default for what is left out or 0.
+ *
+ * | Setting | Default | Meaning |
+ * |---|---|---|
+ * | `partitions` | `8` | it can only grow |
+ * | `replicas` | `3` | fewer by default if the cluster has fewer nodes; can't be changed |
+ * | `retention` | `0` | the age at which messages are removed; 0: never |
+ * | `retentionBytes` | `0` | how many bytes each partition keeps; 0: no limit |
+ * | `groupsMax` | `2000000` | the most groups that can be awake |
+ * | `groupTtl` | `1d` | a group may sleep or end after this time without a new message |
+ * | `cleanupInterval` | `30m` | how often the broker looks for groups that may sleep or end |
+ * | `idWindow` | `10m` | how long the topic remembers the id of a send, and a call's reply |
+ * | `autoBalance` | `0` | 1: groups move by themselves, so that partitions have the same load |
+ * | `holdTimers` | `0` | 1: timers do not fire |
+ *
+ * The four durations need a text with a unit, because a forgotten unit might make the broker remove
+ * messages too early. `create` ignores an invalid `retention` or `idWindow`, with a warning. **So a
+ * topic that you create with `retention: 7` has no age limit.** For a variable with such texts, use
+ * the type `NewTopic & TopicChanges`.
  */
 export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'> & LegacyRetentionOption;
 

@@ -29,7 +29,10 @@ export interface WaitingGroupsOptions extends CallOptions {
   readonly prefix?: string | undefined;
   /** Only groups whose names sort after this one. */
   readonly after?: string | undefined;
-  /** Only this many groups, up to 1,000. Those with the empty name do not count. Default: all. */
+  /**
+   * Only this many groups, up to 1,000. Those with the empty name do not count.
+   * @defaultValue all
+   */
   readonly limit?: number | undefined;
 }
 

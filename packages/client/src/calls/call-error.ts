@@ -24,14 +24,18 @@ export interface CallProblem {
  * The message of a call is stored, but the caller has no reply. Don't send the message again under
  * another id. Repeat the call with the same id, or pass `receipt` to `reply`.
  *
- * - DEADLINE, GROUP_BLOCKED, CANCELLED, CLOSED: the message can still be handled, however late.
- * - NO_REPLY: the message is settled, and has no reply.
+ * - DEADLINE, CANCELLED, CLOSED: the message can still be handled, however late.
+ * - GROUP_BLOCKED: the group is parked or paused. The message can still be handled.
+ * - NO_REPLY: the message is settled, and has no reply, or the reply has expired. Or the message's
+ *   group was deleted, or has ended.
  * - INVALID_MESSAGE: the message was handled, but its reply does not fit the caller's schema.
+ *   `details.reply` has its bytes.
  */
 export class CallError extends SeriatimError {
   readonly stored: true = true;
   readonly receipt: CallReceipt;
 
+  /** @hidden */
   constructor({ code, message, details, cause }: CallProblem, receipt: CallReceipt) {
     const text = `message ${receipt.sequence} of group "${receipt.group}" is stored: ${message}`;
     super(code, text, { outcome: 'unknown', details, cause });

@@ -20,17 +20,32 @@ import { SharedSignal } from './shared-signal.ts';
 
 /** Limits of a wait for a reply. */
 export interface ReplyOptions {
-  /** From the call to its reply, retries included. Default: the producer's, which is 30 s. */
+  /**
+   * From the call to its reply, retries included. If no node answers, the wait ends up to 0.5 s
+   * later.
+   * @defaultValue the producer's, which is 30 s
+   */
   readonly timeout?: Duration | undefined;
   /** {@link timeout} as a number. */
   readonly timeoutMilliseconds?: number | undefined;
-  /** Ends the wait. A message that is stored is still handled. Default: none. */
+  /**
+   * Ends the wait. A message that is stored is still handled.
+   * @defaultValue none
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of `call`. */
 export interface MessageCallOptions extends ReplyOptions {
-  /** A repeat with this id stores nothing, and gets the first reply. Default: a new id. */
+  /**
+   * A repeat with this id stores nothing, and gets the first reply.
+   *
+   * The topic remembers the id for its `idWindow`, and at least until the message's step has run.
+   * After the step, it keeps the id for about half of `idWindow`, or longer. If you delete the
+   * group, the topic forgets the id at once. If retention removes the message, the id can expire
+   * although no step has run.
+   * @defaultValue a new id
+   */
   readonly id?: SendId;
 }
 

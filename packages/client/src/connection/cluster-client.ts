@@ -26,7 +26,8 @@ import { RequestSender } from './request-sender.ts';
 export interface CreateOptions extends CallOptions {
   /**
    * Called if the topic or subscription already exists with other settings, which stay unchanged.
-   * `hint` says how to change the settings. Default: the hint goes to `process.emitWarning`.
+   * `hint` says how to change the settings.
+   * @defaultValue the hint goes to `process.emitWarning`
    */
   readonly onHint?: ((hint: string) => void) | undefined;
 }
@@ -83,8 +84,10 @@ export abstract class ClusterClient {
   protected readonly cluster: ClusterConnection;
   readonly #ownsCluster: boolean;
 
+  /** @hidden */
   constructor(options: ConnectOptions);
   // `ConstructorParameters` gives the last signature, and programs read its token as a string.
+  /** @hidden */
   constructor(options: ClusterOptions | { readonly cluster: ClusterConnection });
   constructor(options: ConnectOptions | { readonly cluster: ClusterConnection }) {
     this.#ownsCluster = object(options, 'options')['cluster'] === undefined;

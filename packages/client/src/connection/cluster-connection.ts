@@ -40,23 +40,47 @@ import { NodeLink } from './node-link.ts';
 import { RefreshRounds } from './refresh-rounds.ts';
 import type { TokenSupplier } from './token-supplier.ts';
 
-/** How to reach a cluster. */
+/**
+ * How to reach a cluster.
+ *
+ * A round trip between the client and a node must take less than 1 s.
+ *
+ * If `grpc_proxy`, `https_proxy` or `http_proxy` is set, in lower case, the client uses that proxy,
+ * except for loopback addresses and the hosts in `no_proxy`. Without `tls`, the proxy can read the
+ * token and the messages.
+ */
 export interface ClusterOptions extends SecurityOptions {
   /**
    * Addresses (host:port) of some nodes, at least one. The client learns the others, and follows
    * the cluster as nodes come and go.
+   *
+   * Give two or three, so that your program can start while one is down. One DNS name or load
+   * balancer is enough too. If a node's advertised address does not work, the client falls back to
+   * any node that it can reach, which forwards its requests and streams.
    */
   readonly endpoints: readonly string[];
-  /** Pauses before a call is tried again. Default: 20 ms, doubling up to 200 ms. */
+  /**
+   * Pauses before a call is tried again.
+   * @defaultValue 20 ms, doubling up to 200 ms
+   */
   readonly backoff?: BackoffConfig | undefined;
   /**
    * If the first call reaches no node for 3 s, the client writes one line to stderr. True turns
-   * this line off. Default: false.
+   * this line off.
+   * @defaultValue false
    */
   readonly quiet?: boolean | undefined;
-  /** For simulations. Default: gRPC. */
+  /**
+   * For simulations.
+   * @defaultValue gRPC
+   * @hidden
+   */
   readonly transport?: BrokerTransport | undefined;
-  /** For simulations. Default: the system's clock. */
+  /**
+   * For simulations.
+   * @defaultValue the system's clock
+   * @hidden
+   */
   readonly clock?: ClientClock | undefined;
 }
 
@@ -108,11 +132,17 @@ const timeLimit = optional(
 
 /** Limits of one call. */
 export interface CallOptions {
-  /** From the call to its answer, retries included. Default: 30 s. */
+  /**
+   * From the call to its answer, retries included.
+   * @defaultValue 30 s
+   */
   readonly timeout?: Duration | undefined;
   /** {@link timeout} as a number. */
   readonly timeoutMilliseconds?: number | undefined;
-  /** Cancels the call. Default: none. */
+  /**
+   * Cancels the call.
+   * @defaultValue none
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -139,9 +169,13 @@ export interface Attempt {
 
 /** The part of a `Cluster` that all clients use: links to nodes, known leaders, and retries. */
 export class ClusterConnection {
+  /** @hidden */
   readonly clock: ClientClock;
+  /** @hidden */
   readonly view: ClusterView;
+  /** @hidden */
   readonly backoff: BackoffConfig;
+  /** @hidden */
   readonly identity: ClusterIdentity;
   /** @internal Set if the last {@link refresh} was refused because of the credentials. */
   lockedOut: RefusalError | null = null;
@@ -194,7 +228,7 @@ export class ClusterConnection {
     return problems.has(null) ? null : [...problems].join('; ');
   }
 
-  /** The link to an address, opened on first use. */
+  /** @hidden The link to an address, opened on first use. */
   link(address: string): NodeLink {
     let link = this.#links.get(address);
     if (link === undefined) {
@@ -209,6 +243,7 @@ export class ClusterConnection {
    * Chooses the node to ask: `preferred` if it is promising, otherwise the next connected node
    * that is neither `avoided` nor unfit. If there is none, it chooses the link that is most likely
    * to work.
+   * @hidden
    */
   pick(preferred?: string, avoided?: string): NodeLink {
     if (preferred !== undefined && preferred !== avoided && this.link(preferred).promising)
@@ -243,7 +278,7 @@ export class ClusterConnection {
     if (this.view.onlyNodeAt(link.address) === 0) link.connection.reconnect?.();
   }
 
-  /** Applies a node's description of the cluster, and closes the links to removed nodes. */
+  /** @hidden Applies a node's description of the cluster, and closes the links to removed nodes. */
   learn(description: DescribeClusterResponse): void {
     this.view.learn(description);
     if (this.#owesRotation) this.view.rotateBootstrap(this.clock.random());
@@ -258,6 +293,7 @@ export class ClusterConnection {
   /**
    * Updates the view of the nodes, and of the leaders of a topic or of all topics. Overlapping
    * calls share a request. Never rejects.
+   * @hidden
    */
   refresh(topic?: string): Promise<void> {
     return this.#closed ? Promise.resolve() : this.#refreshes.join(topic);
@@ -282,6 +318,7 @@ export class ClusterConnection {
    * or at the deadline. If a refusal names the leader, the next attempt goes there at once.
    * `preferred` is the address to ask first. Ordered sends, reads and consumers have their own
    * loops.
+   * @hidden
    */
   async retrying<T>(
     what: string,
@@ -338,7 +375,7 @@ export class ClusterConnection {
     }
   }
 
-  /** Resolves after `milliseconds`, or as soon as `signal` aborts. */
+  /** @hidden Resolves after `milliseconds`, or as soon as `signal` aborts. */
   sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
@@ -352,13 +389,13 @@ export class ClusterConnection {
     });
   }
 
-  /** Calls `listener` when {@link close} begins. Returns a function that removes it. */
+  /** @hidden Calls `listener` when {@link close} begins. Returns a function that removes it. */
   onClose(listener: () => void): () => void {
     this.#closeListeners.add(listener);
     return () => void this.#closeListeners.delete(listener);
   }
 
-  /** Closes all connections. Open calls fail. */
+  /** Closes all connections. Pending and new calls fail with CLOSED. */
   close(): void {
     this.#closed = true;
     for (const listener of this.#closeListeners) listener();

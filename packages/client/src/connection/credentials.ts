@@ -14,7 +14,10 @@ import { suppliedCredentials, type TokenSupplier, tokenHeaders } from './token-s
 
 /** Files in PEM format. Each new connection reads them again, so you can replace them any time. */
 export interface TlsFiles {
-  /** The authorities that signed the nodes' certificates. Default: those that Node trusts. */
+  /**
+   * The authorities that signed the nodes' certificates.
+   * @defaultValue those that Node trusts
+   */
   readonly authorityFile?: string | undefined;
   /** The client's own certificate and key, in place of a token. */
   readonly certificateFile?: string | undefined;
@@ -23,9 +26,16 @@ export interface TlsFiles {
 
 /** How to reach a secured cluster. */
 export interface SecurityOptions {
-  /** From `seriatim token create`. Without `tls` it travels in plain text. Default: none. */
+  /**
+   * From `seriatim token create`. Without `tls` it travels in plain text. `new Cluster` also takes
+   * a {@link TokenSupplier}.
+   * @defaultValue none
+   */
   readonly token?: string | undefined;
-  /** Encrypts all connections, and checks the nodes' certificates. Default: false. */
+  /**
+   * Encrypts all connections, and checks the nodes' certificates.
+   * @defaultValue false
+   */
   readonly tls?: boolean | TlsFiles | undefined;
 }
 

@@ -18,6 +18,9 @@ interface Handle {
  * Tells whether a socket still transfers bytes. Written bytes count too, because HTTP/2 in Node.js
  * reads nothing while a write waits for buffer space. The operating system accepts a large write in
  * parts. On a slow connection, the pauses between these parts are long.
+ *
+ * A proxy such as nginx answers pings itself. Behind it, the client notices a frozen node only when
+ * an attempt times out.
  */
 export class SocketWatch {
   readonly socket: Socket;

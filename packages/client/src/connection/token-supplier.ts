@@ -4,7 +4,13 @@ import { CallCredentials, Metadata, type ServiceError, status } from '@grpc/grpc
 import { SeriatimError, UnreachableError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
 
-/** Gives the token for one call or stream. It is asked often, so it should cache the token. */
+/**
+ * Gives the token for one call or stream. It is asked often, so it should cache the token.
+ *
+ * To replace a token without an error, first return the new token, and only then revoke the old
+ * one. If the function throws, the client retries until the request's timeout, and then fails with
+ * PEER_UNREACHABLE.
+ */
 export type TokenSupplier = () => string | Promise<string>;
 
 /** The supplier gave no token, so the call or stream has sent nothing. */

@@ -25,42 +25,50 @@ export interface ConsumerConfig {
    * Maximum number of messages that brokers may send before the application takes them. All
    * partitions share it evenly. {@link Consumer.batches} asks for all of it. {@link Consumer.run}
    * and a loop over messages ask only for what they can begin at once, and for what they handle in
-   * 100 ms. Default: 32,768.
+   * 100 ms.
+   * @defaultValue 32,768
    */
   readonly creditMessages: number;
   /**
    * The same limit in bytes. One message may exceed it, if it is larger than what is left.
-   * Default: 8,388,608.
+   * @defaultValue 8,388,608
    */
   readonly creditBytes: number;
   /**
    * Maximum number of unsettled messages of one group. Set it if your loop keeps messages for a
-   * long time. The broker's own limit of 1,024 always applies. Default: 0, only that limit.
+   * long time. The broker's own limit of 1,024 always applies.
+   * @defaultValue 0, only that limit
    */
   readonly groupMessagesMax: number;
   /**
    * How long settlements are collected before they are sent; 0: until the end of the event loop's
    * turn. `flush` sends them at once. Unless you set this, a step with emits waits only while
-   * earlier emits have no answer. Default: 2.
+   * earlier emits have no answer.
+   * @defaultValue 2
    */
   readonly lingerMilliseconds: number;
   /**
    * How many settlements one stream may have without an answer. Further ones wait, merged to one
-   * per group. At most 524,288, which is half of what a broker keeps. Default: 32,768.
+   * per group. At most 524,288, which is half of what a broker keeps.
+   * @defaultValue 32,768
    */
   readonly unansweredRowsMax: number;
   /**
    * The consumer extends the leases of waiting messages as long as the application takes a message
    * or a batch at least this often. An application that takes none for longer counts as stuck, and
-   * its groups go to other consumers. Default: 300,000.
+   * its groups go to other consumers.
+   * @defaultValue 300,000
    */
   readonly takeWithinMilliseconds: number;
   /**
    * How often the consumer looks for new partitions and nodes while all streams work.
-   * Default: 5,000.
+   * @defaultValue 5,000
    */
   readonly pollMilliseconds: number;
-  /** The consumer fails after this time without any stream; 0: it retries forever. Default: 0. */
+  /**
+   * The consumer fails after this time without any stream; 0: it retries forever.
+   * @defaultValue 0
+   */
   readonly timeoutMilliseconds: number;
 }
 
@@ -101,30 +109,50 @@ export interface ConsumerOptions extends Partial<ConsumerConfig>, Durations<keyo
   readonly topic: string;
   /** An existing subscription of the topic. */
   readonly subscription: string;
-  /** The consumer's name, for people: 1 to 128 of [A-Za-z0-9._-]. Default: a random name. */
+  /**
+   * The consumer's name, for people: 1 to 128 of [A-Za-z0-9._-].
+   * @defaultValue a random name
+   */
   readonly name?: string | undefined;
-  /** Handlers get a {@link Step}. It must equal the subscription's `steps`. Default: false. */
+  /**
+   * Handlers get a {@link Step}. It must equal the subscription's `steps`.
+   * @defaultValue false
+   */
   readonly steps?: boolean | undefined;
 }
 
 /** Options of {@link Consumer.run}. */
 export interface RunOptions
   extends Durations<`${'close' | 'handlerWarning' | 'handlerTimeout'}Milliseconds`> {
-  /** How many handlers run at the same time, each for another group. At least 1. Default: 16. */
+  /**
+   * How many handlers run at the same time, each for another group. At least 1.
+   *
+   * If several handlers block the event loop directly after each other, their times add up, and
+   * leases can expire. To prevent this, lower `concurrency`, or raise the subscription's `lease`.
+   * @defaultValue 16
+   */
   readonly concurrency?: number | undefined;
-  /** Closes the consumer when it aborts. Default: none. */
+  /**
+   * Closes the consumer when it aborts.
+   * @defaultValue none
+   */
   readonly signal?: AbortSignal | undefined;
   /**
    * How long closing the consumer may take, in milliseconds. Set it a little below the time that
-   * your platform gives a process to end. Infinity: no limit. Default: 10,000.
+   * your platform gives a process to end. Infinity: no limit.
+   * @defaultValue 10,000
    */
   readonly closeMilliseconds?: number | undefined;
-  /** A handler that runs this long causes the event `slow`, once. 0: never. Default: 60,000. */
+  /**
+   * A handler that runs this long causes the event `slow`, once. 0: never.
+   * @defaultValue 60,000
+   */
   readonly handlerWarningMilliseconds?: number | undefined;
   /**
    * A handler that runs this long fails with DEADLINE, and its message's signal aborts. The next
    * attempt does not wait for a handler that ignores the signal. The consumer checks the time every
-   * 100 ms, and can't interrupt a handler that blocks the event loop. 0: no limit. Default: 0.
+   * 100 ms, and can't interrupt a handler that blocks the event loop. 0: no limit.
+   * @defaultValue 0
    */
   readonly handlerTimeoutMilliseconds?: number | undefined;
 }
@@ -134,6 +162,9 @@ export interface TaskOptions extends RunOptions {
   /**
    * Maximum number of messages in one call of the handler, 1 to 1,024. Together they are smaller
    * than 4 MiB, unless there is only one. The consumer never waits to fill a task.
+   *
+   * Tasks are smaller after a consumer has crashed, and if very many groups are busy. On a slow
+   * link, choose small tasks: a whole task from each node must arrive within the lease time.
    */
   readonly messagesPerTask: number;
 }

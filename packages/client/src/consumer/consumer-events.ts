@@ -9,7 +9,8 @@ import type { LegacyEvents, LegacyRouteEpoch } from '../contracts/legacy.ts';
 
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for
- * each of the first six, unless the application listens to it.
+ * `connected`, `disconnected`, `failed`, `parked`, `slow` and `fellBehind`, unless the application
+ * listens to that event. It writes at most 10 lines per second.
  */
 export interface ConsumerEvents extends LegacyEvents {
   /** The consumer has its first connection, or one again after `disconnected`. */

@@ -104,10 +104,20 @@ export type StepConsumer = RunsSteps<ConsumedMessage, ReplyingStep> & Consumer;
 /**
  * A member of a subscription. It gets the messages of each group in order. While it holds the lease
  * of a group, no other consumer gets that group. Any number of consumers can share a subscription,
- * and join or leave without a rebalance. Delivery is at least once.
+ * and join or leave without a rebalance. Delivery is at least once. For a message that crashes the
+ * process, see {@link ConsumedMessage.attempt}.
  *
  * Take messages in one of three ways: `for await (const message of consumer)`, {@link batches}, or
  * {@link run}. The consumer opens its streams when you start.
+ *
+ * @example
+ * ```ts
+ * const consumer = cluster.consumer({ topic: 'orders', subscription: 'billing' });
+ * for await (const message of consumer) {
+ *   if (message.value.length > 0) message.ack();
+ *   else message.nack({ delay: '5s', reason: 'it is empty' });
+ * }
+ * ```
  */
 export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly topic: string;
@@ -133,6 +143,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   /** Set if the time limit ended `close`. */
   #unclean: SeriatimError | null = null;
 
+  /** @hidden */
   constructor(cluster: ClusterConnection, options: ConsumerOptions) {
     const {
       topic,
@@ -194,7 +205,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
 
   /**
    * Gives messages in batches, as they come from the broker. Each batch is from one partition. This
-   * is faster than single messages.
+   * is faster than single messages. If your code needs a long time for a batch, lower
+   * `creditMessages` to get smaller batches.
    */
   batches(): AsyncIterableIterator<ConsumedBatch, undefined> {
     this.#beginLoop();
@@ -235,6 +247,12 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * Resolves after {@link close}. Throws a {@link SeriatimError} if the consumer can't continue,
    * and DEADLINE if handlers or answers were missing when the time for closing was over. It waits
    * for running handlers first, but no longer than {@link close} does.
+   *
+   * @example
+   * ```ts
+   * process.once('SIGTERM', () => consumer.close());
+   * await consumer.run(({ value, signal }) => bill(value, signal), { concurrency: 64 });
+   * ```
    */
   run(handler: MessageHandler, options?: MessageOptions): Promise<void>;
   async run(handler: MessageHandler | TaskHandler, options: RunOptions = {}): Promise<void> {

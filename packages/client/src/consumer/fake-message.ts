@@ -19,19 +19,25 @@ import { Lease } from './lease.ts';
 
 /** The content of a fake message, and what a broker would add. */
 export interface FakeMessage extends OrderedMessage {
-  /** The timer that sent it. Default: none. */
+  /**
+   * The timer that sent it.
+   * @defaultValue none
+   */
   readonly timer?: ConsumedMessage['timer'];
-  /** Default: `test`. */
+  /** @defaultValue `test` */
   readonly topic?: string | undefined;
-  /** Default: 0. */
+  /** @defaultValue 0 */
   readonly partition?: number | undefined;
-  /** Default: 0. */
+  /** @defaultValue 0 */
   readonly offset?: number | undefined;
-  /** Default: 1. */
+  /** @defaultValue 1 */
   readonly sequence?: number | undefined;
-  /** Default: 1. */
+  /** @defaultValue 1 */
   readonly attempt?: number | undefined;
-  /** The broker's time stamp, milliseconds since 1970-01-01 UTC. Default: now. */
+  /**
+   * The broker's time stamp, milliseconds since 1970-01-01 UTC.
+   * @defaultValue now
+   */
   readonly timestamp?: number | undefined;
 }
 
@@ -54,7 +60,10 @@ const PLACE = fields<Omit<FakeMessage, keyof MessageContent>>(
  * Makes a message without a broker, to test a handler. It behaves as a delivered one: it can be
  * settled once, and `settled` then says so.
  *
- *     await handler(fakeMessage({ group: 'order-17', value: 'paid' }));
+ * @example
+ * ```ts
+ * await bill(fakeMessage({ group: 'order-17', value: 'paid' }));
+ * ```
  */
 export function fakeMessage(given: FakeMessage): ConsumedMessage {
   const {

@@ -152,7 +152,7 @@ export class ConsumedBatch implements Iterable<ConsumedMessage> {
   /** The runs that gave messages. The others were dropped, and must not be acknowledged. */
   readonly #runs: DeliveredRun[] = [];
 
-  /** `now`: monotonic milliseconds. */
+  /** @hidden `now`: monotonic milliseconds. */
   constructor(delivery: Delivery, now: number) {
     const messages: DeliveredMessage[] = [];
     for (const run of delivery.runs) {

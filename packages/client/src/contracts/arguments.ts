@@ -15,14 +15,16 @@ export type Checks<T> = {
   readonly [Name in keyof Required<T> as Exclude<Name, ShortName<keyof T>>]: Check<T[Name]>;
 };
 
-/** Milliseconds, or a whole number with a unit: `'500ms'`, `'30s'`, `'15m'`, `'24h'` or `'7d'`. */
+/**
+ * Milliseconds, or a whole number with a unit: `'500ms'`, `'30s'`, `'15m'`, `'24h'` or `'7d'`.
+ *
+ * Each option for a duration has a short name, such as `timeout`, and a long name, such as
+ * `timeoutMilliseconds`. Under the long name, an option takes only a number of milliseconds. If
+ * both names are given, the short name wins only if its value is a text with a unit.
+ */
 export type Duration = number | string;
 
-/**
- * Each option in milliseconds also has a short name without the unit, which takes a
- * {@link Duration}: `timeout: '5s'` means `timeoutMilliseconds: 5_000`. If both names are given,
- * the short name wins only if its value is a text with a unit.
- */
+/** The short names of options in milliseconds. Each takes a {@link Duration}. */
 export type Durations<Names> = { readonly [Name in ShortName<Names>]?: Duration | undefined };
 
 type OldNames = Readonly<Record<string, string>>;

@@ -16,9 +16,15 @@ export interface LeaseToken {
 
 /** How a message failed. */
 export interface NackOptions {
-  /** Milliseconds until the next delivery, up to 24 hours. Default: the subscription's back-off. */
+  /**
+   * Milliseconds until the next delivery, up to 24 hours.
+   * @defaultValue the subscription's back-off
+   */
   readonly delay?: number | undefined;
-  /** For people; cut to 1,024 bytes of UTF-8. Default: empty. */
+  /**
+   * For people; cut to 1,024 bytes of UTF-8.
+   * @defaultValue empty
+   */
   readonly reason?: unknown;
 }
 
@@ -27,7 +33,14 @@ export interface NackOptions {
  * {@link fakeMessage}.
  */
 export interface ConsumedMessage extends StoredMessage {
-  /** 1 for the first delivery; higher after failures. */
+  /**
+   * 1 for the first delivery; higher after failures.
+   *
+   * If a consumer crashes or its lease expires, the first unsettled message of each of its groups
+   * becomes a *suspect*. That counts no failure. Each further crash counts one for the suspects
+   * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
+   * so only the message that causes the crashes parks its group.
+   */
   readonly attempt: number;
   /**
    * The fencing token, for writes to other systems. They should refuse a write if they have seen a

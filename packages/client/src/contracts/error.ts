@@ -19,7 +19,12 @@ export type SeriatimErrorCode =
 /** Facts beside the text, for programs. */
 export type ErrorDetails = Readonly<Record<string, unknown>>;
 
-/** The one error that this library throws. Switch on `code`, never on the text. */
+/**
+ * The one error that this library throws. Switch on `code`, never on the text.
+ *
+ * An argument of a wrong type gives INVALID_ARGUMENT, and `details.field` names it. An unknown
+ * option fails `send`, `call`, `reply`, `alter` and `groups.delete`. Other methods warn once.
+ */
 export class SeriatimError extends Error {
   readonly code: SeriatimErrorCode;
   /** True if the same call may succeed later. */
@@ -59,8 +64,11 @@ export function isRetryable(code: string): boolean {
  * A deadline, a signal, a SEQUENCE_CONFLICT or a refused id fails only the messages that waited.
  * Any other failure halts the group: all further messages fail with this error until you call
  * `resumeGroup`.
+ *
+ * Other producers can still send to the group.
  */
 export class GroupHaltedError extends SeriatimError {
+  /** @hidden */
   constructor(cause: SeriatimError) {
     super('EARLIER_FAILED', `an earlier message of the group failed: ${cause.message}`, {
       details: cause.details,
@@ -70,7 +78,7 @@ export class GroupHaltedError extends SeriatimError {
   }
 }
 
-/** No broker answered: the connection failed, or the attempt timed out. */
+/** @hidden No broker answered: the connection failed, or the attempt timed out. */
 export class UnreachableError extends RefusalError {}
 
 /** The error of work that began in one cluster, after the client has started afresh in another. */

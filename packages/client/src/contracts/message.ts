@@ -1,6 +1,12 @@
 import type { MessageContent } from '@seriatim/protocol';
 
-/** A message to send. Messages of one group keep their order; there is no order between groups. */
+/**
+ * A message to send. Messages of one group keep their order; there is no order between groups.
+ *
+ * A message can have up to 64 `headers`. Its `key` is for your own use, and does not affect the
+ * order. Strings travel as UTF-8. The producer ignores unknown fields, so you can forward a
+ * consumed message.
+ */
 export interface OrderedMessage extends MessageContent {
   /** The ordering key: 1 to 256 bytes of UTF-8. */
   readonly group: string;

@@ -6,10 +6,11 @@ import type * as protocol from '@seriatim/protocol';
  * Why a timer is set. Work waits for a `pause`, for example a retry or `close`. Nothing waits for a
  * `check`, such as a periodic look. A virtual clock moves by itself for a `pause`. It does so for a
  * `limit`, which belongs to a caller's long wait, only while the test itself does not move it.
+ * @hidden
  */
 export type TimerKind = 'pause' | 'check' | 'limit';
 
-/** Time and random numbers. */
+/** @hidden Time and random numbers. */
 export interface ClientClock {
   /** True if time may jump ahead. A late timer then does not show that the process stood still. */
   readonly jumps?: boolean;
@@ -33,7 +34,7 @@ export interface ClientClock {
   soon(task: () => void): void;
 }
 
-/** A stream that a broker fills. */
+/** @hidden A stream that a broker fills. */
 export interface IncomingStream<T> {
   /** The next response, null at the end. Rejects with a RefusalError. One call at a time. */
   next(): Promise<T | null>;
@@ -46,6 +47,7 @@ export interface IncomingStream<T> {
 /**
  * Receives the data of a consumer's stream. Its methods are never called from inside a method of
  * {@link ConsumeCall}.
+ * @hidden
  */
 export interface ConsumeListener {
   /** A ConsumeResponse. */
@@ -54,7 +56,7 @@ export interface ConsumeListener {
   ended(error: protocol.RefusalError | null): void;
 }
 
-/** A consumer's stream to one node. */
+/** @hidden A consumer's stream to one node. */
 export interface ConsumeCall {
   /**
    * Sends a ConsumeRequest, or keeps it until the connection is ready. Does nothing after the end.
@@ -68,6 +70,7 @@ export interface ConsumeCall {
 /**
  * One node as seen from here. All calls reject with a RefusalError; with an UnreachableError when
  * no broker answered.
+ * @hidden
  */
 export interface BrokerConnection {
   /** Tells whether the node is connected now. If not, it starts to connect. */
@@ -106,6 +109,7 @@ export interface ExpectedCluster {
 /**
  * Opens connections. An address is host:port. `connect` never fails, but calls on the connection
  * may.
+ * @hidden
  */
 export interface BrokerTransport {
   connect(address: string, cluster?: ExpectedCluster): BrokerConnection;

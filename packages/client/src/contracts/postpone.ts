@@ -10,6 +10,10 @@ const BRAND = Symbol.for('seriatim.Postpone');
  * In a task, it applies to the first message that is not acknowledged. With steps, the task's
  * messages then come one by one. It ends a run of failures, unless the cluster's feature level is
  * below 8: there it acts as `nack` with this delay.
+ *
+ * You can postpone a message as often as you like. If the nodes restart, it might wait longer than
+ * its delay. Retention keeps the messages of a postponed group, as it does for a parked one.
+ * Postponed messages also trigger the alert for messages that wait too long.
  */
 export class Postpone extends Error {
   /** How long the group waits: the delay rounded up, or 1 second for a delay of 0 or less. */

@@ -24,11 +24,18 @@ export interface StoredMessage extends LegacyRouteEpoch {
   readonly timestamp: number;
   /** Empty when the producer gave none. */
   readonly key: Buffer;
+  /**
+   * Several messages share one block of memory, so you can't transfer it to a worker thread. Give
+   * the thread a copy: `new Uint8Array(message.value)`.
+   */
   readonly value: Buffer;
   /** The producer's own time stamp; 0: not given. */
   readonly producerTimestamp: number;
   readonly headers: readonly Header[];
-  /** The timer that sent it, if any. It comes from two headers, which a forwarded copy keeps. */
+  /**
+   * The timer that sent it, if any. It comes from the headers `seriatim-timer` and
+   * `seriatim-timer-due`, which a forwarded copy keeps. Any producer can set these headers.
+   */
   readonly timer?: FiredTimer | undefined;
 }
 

@@ -1,7 +1,21 @@
 import { type Header, type MessageContent, TIMER_DUE_HEADER, TIMER_HEADER } from '@seriatim/protocol';
 import type { Duration } from './arguments.ts';
 
-/** A message of up to 16 KiB that the broker appends later. Give either `after` or `at`. */
+/**
+ * A message of up to 16 KiB that the broker appends later. Give either `after` or `at`.
+ *
+ * It can have 62 headers. A group can have 256 pending timers with 128 KiB, and the awake groups of
+ * a partition 1,000,000 with 256 MiB. Beyond that, a send stores nothing, fails with
+ * TOO_MANY_TIMERS, and halts its group.
+ *
+ * - A timer fires when the clocks of a majority of the nodes have reached its due time. If the
+ *   clock of a one-node cluster jumps, timers wait 60 s before they follow it.
+ * - While the disk is full, no timer fires, and setting or cancelling one gets DISK_FULL.
+ * - In a parked, paused or postponed group, the timer's message waits behind the earlier ones.
+ * - Neither retention nor a discard removes a pending timer. The age of a timer's message counts
+ *   from when the timer fired.
+ * - After a rewind or a reset, a producer's timers are not set or cancelled again.
+ */
 export interface Timer<Value = string | Uint8Array> extends Omit<MessageContent, 'value'> {
   readonly value: Value;
   /** The time from when the broker accepts the timer; up to 3,660 days. Below 0, it counts as 0. */
@@ -25,7 +39,11 @@ export interface WithTimers<Value = string | Uint8Array> {
 /** A timer that is set without a message. */
 export interface ScheduledMessage<Value = string | Uint8Array> extends Timer<Value> {
   readonly group: string;
-  /** Default: a random name. With a name of your own, a repeated call replaces a pending timer. */
+  /**
+   * With a name of your own, a repeated call replaces a pending timer. Without a name, a call with
+   * an `id` derives the name from the id.
+   * @defaultValue a random name
+   */
   readonly name?: string | undefined;
 }
 

@@ -22,74 +22,123 @@ import { type LegacyProducerOption, withOldField } from '../contracts/legacy.ts'
 
 /** Limits of a producer. */
 export interface ProducerConfig extends LegacyProducerOption {
-  /** Time for a call to be settled, retries included. Default: 30,000. */
+  /**
+   * Time for a call to be settled, retries included.
+   * @defaultValue 30,000
+   */
   readonly timeoutMilliseconds: number;
-  /** Use a producer id and sequences, so that no retry stores a message twice. Default: true. */
+  /**
+   * Use a producer id and sequences, so that no retry stores a message twice. With false, the
+   * producer does not retry after an unknown outcome, even if the send has an id.
+   * @defaultValue true
+   */
   readonly idempotent: boolean;
   /**
    * 1 to 256 bytes of UTF-8, or null. A named producer continues where the previous one with that
-   * name stopped, and fences that one: see {@link OrderedProducer.positions}. Default: null.
+   * name stopped, and fences that one: see {@link OrderedProducer.positions}.
+   *
+   * If a named producer shares long-lived groups with other producers, give those producers names
+   * too. The broker remembers only the last 64 producer ids of each group. If new ids push out that
+   * of the named producer, its sends to the group fail with WRITER_UNKNOWN.
+   * @defaultValue null
    */
   readonly producerName: string | null;
   /**
    * The producer retries a message whose outcome is unknown for at most half of this time. It need
-   * not match the topic's setting: no retry stores a message twice. Default: 86,400,000, which is
-   * 24 hours.
+   * not match the topic's setting: no retry stores a message twice.
+   * @defaultValue 86,400,000, which is 24 hours
    */
   readonly groupTtlMilliseconds: number;
   /**
    * How long single messages are collected, unless one of the next two limits is reached first. 0:
    * until the end of the event loop's turn. Longer times make larger batches at low rates.
-   * Default: 0.
+   * @defaultValue 0
    */
   readonly lingerMilliseconds: number;
-  /** Maximum number of collected messages. Default: 8,192. */
+  /**
+   * Maximum number of collected messages.
+   * @defaultValue 8,192
+   */
   readonly lingerMessagesMax: number;
-  /** The same limit in bytes, approximately. Default: 262,144. */
+  /**
+   * The same limit in bytes, approximately.
+   * @defaultValue 262,144
+   */
   readonly lingerBytesMax: number;
   /**
    * A request is sent when it has about this many bytes of messages, or when nothing more is ready.
-   * Keep it well below the brokers' `requestBytesMax`. Default: 524,288.
+   * Keep it well below the brokers' `requestBytesMax`.
+   *
+   * If a proxy limits the size of requests, stay below its limit too. If the proxy keeps dropping a
+   * group's messages after their sends have timed out, the producer halts the group.
+   * @defaultValue 524,288
    */
   readonly requestBytesTarget: number;
-  /** Maximum number of messages in one request. Default: 16,384. */
+  /**
+   * Maximum number of messages in one request.
+   * @defaultValue 16,384
+   */
   readonly requestMessagesMax: number;
-  /** Maximum number of requests in flight to one node. Default: 4. */
+  /**
+   * Maximum number of requests in flight to one node.
+   * @defaultValue 4
+   */
   readonly requestsPerNodeMax: number;
-  /** Maximum bytes of requests in flight to all nodes. Default: 8,388,608. */
+  /**
+   * Maximum bytes of requests in flight to all nodes.
+   * @defaultValue 8,388,608
+   */
   readonly inFlightBytesMax: number;
   /**
    * Timeout of one attempt. After it the run is sent again with twice the time, perhaps to another
-   * node. A request of more than 512 KiB gets more time, in proportion. Default: 10,000.
+   * node. A request of more than 512 KiB gets more time, in proportion.
+   * @defaultValue 10,000
    */
   readonly attemptTimeoutMilliseconds: number;
   /**
    * Number of groups that the producer remembers. Above it, the producer takes a new identity and
    * forgets the groups without pending messages. Halted groups stay, and do not count. The same
    * holds for a day for a group whose failed message can still arrive. Below this number, the
-   * producer looks for idle groups to forget every 10 minutes. Default: 1,000,000.
+   * producer looks for idle groups to forget every 10 minutes.
+   * @defaultValue 1,000,000
    */
   readonly lanesMax: number;
-  /** Maximum number of messages in accepted calls that are not settled. Default: 1,000,000. */
+  /**
+   * Maximum number of messages in accepted calls that are not settled.
+   * @defaultValue 1,000,000
+   */
   readonly pendingMessagesMax: number;
-  /** The same limit in bytes, approximately. Default: 67,108,864. */
+  /**
+   * The same limit in bytes, approximately.
+   * @defaultValue 67,108,864
+   */
   readonly pendingBytesMax: number;
   /**
    * What happens to a call above the last two limits: it waits, or fails with BUFFER_FULL. Waiting
    * calls keep their order. Above the next two limits, a call always fails with BUFFER_FULL.
-   * Default: `wait`.
+   * @defaultValue `wait`
    */
   readonly whenFull: 'wait' | 'refuse';
-  /** Maximum number of messages in waiting calls. Default: 1,000,000. */
+  /**
+   * Maximum number of messages in waiting calls.
+   * @defaultValue 1,000,000
+   */
   readonly waitingMessagesMax: number;
-  /** The same limit in bytes, approximately. Default: 67,108,864. */
+  /**
+   * The same limit in bytes, approximately.
+   * @defaultValue 67,108,864
+   */
   readonly waitingBytesMax: number;
   /**
    * The brokers' limit of a message. The producer checks it first, so that a mistake costs no round
-   * trip. Default: 1,048,576.
+   * trip.
+   * @defaultValue 1,048,576
    */
   readonly messageBytesMax: number;
-  /** The brokers' limit of a group's name, in bytes of UTF-8. Default: 256. */
+  /**
+   * The brokers' limit of a group's name, in bytes of UTF-8.
+   * @defaultValue 256
+   */
   readonly groupBytesMax: number;
 }
 

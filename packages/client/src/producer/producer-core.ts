@@ -26,7 +26,8 @@ export type TimeLimit = Omit<SendOptions, 'signal' | 'id'>;
 export interface ProducerCloseOptions extends TimeLimit {
   /**
    * True: `close` throws if a message fails that was pending when it was called. The error has the
-   * code of the first such message, and their number in `details.lost`. Default: false.
+   * code of the first such message, and their number in `details.lost`.
+   * @defaultValue false
    */
   readonly throwIfLost?: boolean | undefined;
 }

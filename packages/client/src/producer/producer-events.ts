@@ -5,7 +5,11 @@
 import { type Channel, channel } from 'node:diagnostics_channel';
 import type { SeriatimError } from '../contracts/error.ts';
 
-/** Events of {@link OrderedProducer.events}, with their arguments. */
+/**
+ * Events of {@link OrderedProducer.events}, with their arguments.
+ *
+ * If a listener throws, its error becomes an uncaught exception.
+ */
 export interface ProducerEvents {
   /** The producer got its first identity, or a new one. */
   identity: [{ readonly producerId: number; readonly epoch: number }];

@@ -39,15 +39,30 @@ export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConne
  * Each send method copies its messages before it returns, so you may reuse objects and buffers. If
  * the producer refuses a call, the calls of its groups that were made before it reports the error
  * fail with EARLIER_FAILED.
+ *
+ * The errors of a group arrive in the order of your calls, but BUFFER_FULL, a timeout and an abort
+ * come immediately. After the outcome `unknown`, the producer keeps asking the broker whether the
+ * message is stored. Meanwhile, the later messages of that group wait. Some failures halt the
+ * group: see {@link GroupHaltedError}.
+ *
+ * @example
+ * ```ts
+ * const producer = cluster.producer({ timeout: '10s' });
+ * await producer.send('orders', [
+ *   { group: 'order-17', value: 'created' },
+ *   { group: 'order-17', value: 'paid' },
+ * ]);
+ * await producer.close();
+ * ```
  */
 export class OrderedProducer {
   readonly #core: ProducerCore;
   /** Events of this producer; see {@link ProducerEvents}. */
   readonly events: EventEmitter<ProducerEvents>;
 
-  /** Opens its own connection. The token can be a supplier. Throws INVALID_ARGUMENT. */
+  /** @hidden Opens its own connection. The token can be a supplier. Throws INVALID_ARGUMENT. */
   constructor(options: ConnectOptions & ProducerSettings);
-  /** `cluster.producer()` calls this. Throws INVALID_ARGUMENT. */
+  /** @hidden `cluster.producer()` calls this. Throws INVALID_ARGUMENT. */
   constructor(options: ProducerOptions);
   constructor(options: ProducerOptions | (ConnectOptions & ProducerSettings)) {
     const { config, cluster, connection } = producerOptionsOf(options);
@@ -70,6 +85,16 @@ export class OrderedProducer {
    */
   send(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<readonly Receipt[]>;
   // The last one, because TypeScript's errors are about the last one.
+  /**
+   * Sends one message, and resolves when it is stored. Calls may overlap, and the messages of a
+   * group keep the order of the calls. Throws a {@link SeriatimError}.
+   *
+   * @example
+   * ```ts
+   * const message = { group: 'order-17', value: 'paid' };
+   * const { sequence, duplicate } = await producer.send('orders', message, { id: 'payment-4' });
+   * ```
+   */
   send(topic: string, message: Sent, options?: GroupSendOptions): Promise<Receipt>;
   send(
     topic: string,
@@ -90,6 +115,10 @@ export class OrderedProducer {
    * Sends messages of any groups. When all are stored, it resolves with their receipts, in the
    * order of `messages`. Throws the first failed message's {@link SeriatimError}, whose
    * `details.result` is the whole {@link SendResult}.
+   *
+   * The call reports its error only when every message has a result. So a later message to a failed
+   * group can be stored before you see the error. To prevent that, await the result before you send
+   * more, or send one array for each group.
    */
   sendOrderedMessages(
     topic: string,
@@ -137,6 +166,17 @@ export class OrderedProducer {
    * Sends a message with an id, and resolves with the reply of its step in `subscription`. The
    * message keeps its order among this producer's sends. Until it is stored, the call fails as a
    * send does, but it never halts its group. After that, it fails with a {@link CallError}.
+   *
+   * The subscription must have steps. A caller needs the `produce` and `read` rights. While 100,000
+   * calls of a `Cluster` wait for replies, further ones fail with BUFFER_FULL. Closing the producer
+   * does not end the wait for a reply; closing the cluster does.
+   *
+   * @example
+   * ```ts
+   * const message = { group: 'order-17', value: 'pay' };
+   * const reply = await producer.call('orders', 'checkout', message, { id: 'payment-4' });
+   * console.log(reply.toString());
+   * ```
    */
   call(topic: string, subscription: string, message: Sent, options?: MessageCallOptions): Promise<Buffer> {
     return this.#core.call({ topic, messages: [message], options }, subscription);
@@ -145,6 +185,8 @@ export class OrderedProducer {
   /**
    * Waits again for the reply to a stored message, and sends nothing. `receipt` comes from a
    * {@link CallError}, or is the receipt of a send together with its `group`.
+   *
+   * Throws INVALID_REQUEST if the receipt does not refer to a stored message.
    */
   reply(
     topic: string,
@@ -158,6 +200,13 @@ export class OrderedProducer {
   /**
    * Sets or replaces a timer, and stores no message now. The call keeps its order among this
    * producer's sends to the group, and fails as they do.
+   *
+   * Within one group, each call that sets timers takes one round trip.
+   *
+   * @example
+   * ```ts
+   * await producer.schedule('orders', { group: 'order-17', value: 'remind', after: '3d' });
+   * ```
    */
   schedule(topic: string, timer: ScheduledMessage, options?: GroupSendOptions): Promise<TimerReceipt> {
     return this.#core.changeTimer({ topic, messages: [timer], options, timerMethod: 'schedule' });
@@ -176,6 +225,10 @@ export class OrderedProducer {
    * Tells a named producer which of its messages are stored, for each group in `groups`. A process
    * that takes over continues after them. From then on, the broker refuses messages of older
    * processes with that name. Throws a {@link SeriatimError}.
+   *
+   * Those processes fail with PRODUCER_FENCED, even if `groups` is empty. `schedule` and
+   * `cancelTimer` each add 1 to `lastProducerSequence`. A fired timer and a repeat with an id
+   * don't. When a group ends, the broker forgets the number.
    */
   positions(
     topic: string,
@@ -188,6 +241,9 @@ export class OrderedProducer {
   /**
    * Lets a group take messages again after one failed for good. The caller decides which of the
    * refused messages to send again. Returns false if the group was not halted.
+   *
+   * After the outcome `unknown`, the failed message might still be on its way, and the broker could
+   * store it after your next messages. To limit this risk, give your sends an `expectedSequence`.
    */
   resumeGroup(topic: string, group: string): boolean {
     return this.#core.resumeGroup(topic, group);

@@ -35,6 +35,7 @@ export interface SendFailure {
 export class SendResult implements Iterable<Receipt | SeriatimError> {
   readonly #call: SendCall;
 
+  /** @hidden */
   constructor(call: SendCall) {
     this.#call = call;
   }

@@ -42,16 +42,24 @@ export interface SendOptions {
    * Makes it safe to repeat the call, from any process, for the topic's `idWindow`. A repeat stores
    * nothing, and gets the first receipts with `duplicate: true`. Other values under the same id in
    * the same group fail with ID_REUSED. All messages of the call must have one group, and fit into
-   * one request. Below feature level 9, the call fails with UNSUPPORTED. Default: none.
+   * one request. Below feature level 9, the call fails with UNSUPPORTED.
+   *
+   * - A repeat changes no timer. Its timers may differ only in their due times.
+   * - A repeat gets no SEQUENCE_CONFLICT. A send that fails with a conflict leaves its id unused.
+   * - After TOO_MANY_IDS, repeat the send when older ids have expired.
+   * - Within one group, each send with an id takes its own round trip. So if you send many messages
+   *   to a few groups, send them as arrays, or use a named producer.
+   * @defaultValue none
    */
   readonly id?: SendId;
-  /** Default: the producer's. */
+  /** @defaultValue the producer's */
   readonly timeout?: Duration | undefined;
   /** {@link timeout} as a number. */
   readonly timeoutMilliseconds?: number | undefined;
   /**
    * Gives the call up. Messages that were already sent may be stored; the error's outcome is then
-   * `unknown`. Default: none.
+   * `unknown`.
+   * @defaultValue none
    */
   readonly signal?: AbortSignal | undefined;
 }
@@ -61,9 +69,13 @@ export interface GroupSendOptions extends SendOptions {
   /**
    * The group's last sequence, as the caller knows it; 0: nothing is stored in it. If it is right,
    * all messages are stored. Otherwise none is stored, and the call fails with SEQUENCE_CONFLICT.
-   * The error's `details.currentSequence` is then the group's last sequence. Default: any sequence.
+   * The error's `details.currentSequence` is then the group's last sequence.
    *
    * Only 0 also works for messages of several groups. Each group then succeeds or fails alone.
+   *
+   * A batch with this option can have up to 16,384 messages and 4 MiB. When a timer fires, its
+   * message increases the group's sequence. The sequence of a group that has ended is 0.
+   * @defaultValue any sequence
    */
   readonly expectedSequence?: number | undefined;
 }

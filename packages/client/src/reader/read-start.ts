@@ -30,17 +30,23 @@ export interface MessagePosition {
   readonly sequence: number;
 }
 
-/** The options of a read that say where it begins. Of several, the first one here counts. */
+/**
+ * Where a read begins. `from` takes precedence over `after`, and `after` over `last`. The read
+ * ignores an invalid `after` or `last`, with a warning.
+ */
 export interface StartOptions {
   /**
-   * Default: `earliest`. An offset needs a partition. `{ time }` means the first message whose time
-   * stamp is at least this: a date, or milliseconds since 1970-01-01 UTC.
+   * An offset needs a partition. `{ time }` means the first message whose time stamp is at least
+   * this: a date, or milliseconds since 1970-01-01 UTC.
+   * @defaultValue `earliest`
    */
   readonly from?: ReadFrom | { readonly time: Date | number } | undefined;
   /**
    * Begin after this message of `group`. A group that has ended begins at sequence 1 again. With a
    * position, the read then gives all its new messages. With a plain sequence, it does so only
    * while the group is below that sequence. A text is a sequence, or a position as `'5:17'`.
+   *
+   * If the group has not reached the position, the read fails with OFFSET_OUT_OF_RANGE.
    */
   readonly after?: number | string | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */

@@ -23,31 +23,47 @@ import { START_CHECKS, type StartOptions, startOf } from './read-start.ts';
 export interface ReadOptions extends StartOptions, Durations<'timeoutMilliseconds'> {
   readonly topic: string;
   /**
-   * Default: all partitions, merged as their messages arrive. The order within each partition is
-   * kept, but not that of a group that has moved: use `group` for that. Unless `untilEnd` is set,
-   * the read finds an added partition within about 5 s, and reads it from its first message.
+   * Only this partition. A read of all partitions keeps the order within each partition, but not
+   * that of a group that has moved: use `group` for that. Unless `untilEnd` is set, it finds an
+   * added partition within about 5 s, and reads it from its first message.
+   * @defaultValue all partitions, merged as their messages arrive
    */
   readonly partition?: number | undefined;
   /**
    * Only messages of this group, in the order of their sequences. Without `partition`, the read
-   * follows the group to each partition that it moves to. Default: messages of all groups. An
-   * empty text and null mean the same, with a warning.
+   * follows the group to each partition that it moves to. `''` and `null` read **all groups**, with
+   * a warning.
+   *
+   * If the group does not exist, the read waits for it. With `untilEnd`, it ends without a message.
+   * @defaultValue messages of all groups
    */
   readonly group?: string | undefined;
   /**
    * With `group` and without `partition`: called before the read leaves out messages that are not
-   * stored any more, with their number. The read waits for a promise that it returns. If it
-   * throws or rejects, the read fails. Default: none.
+   * stored any more, with their number. The read waits for a promise that it returns. If it throws
+   * or rejects, the read fails.
+   *
+   * A read does not report the removal of messages that it has already returned, or that the group
+   * had before it ended. If a read begins at a time or at `'latest'`, it counts from its first
+   * message on, or from sequence 1 if the group has no route yet.
+   * @defaultValue none
    */
   readonly onRemoved?: ((count: number) => unknown) | undefined;
   /**
    * End where each partition ended when the read began, instead of waiting for more messages.
-   * Default: false.
+   * @defaultValue false
    */
   readonly untilEnd?: boolean | undefined;
-  /** Ends the read with CANCELLED. Default: none. */
+  /**
+   * Ends the read with CANCELLED.
+   * @defaultValue none
+   */
   readonly signal?: AbortSignal | undefined;
-  /** How long a partition may be unreachable before the read fails. Default: 30,000. */
+  /**
+   * How long a partition may be unreachable before the read fails with the error of the last
+   * attempt. Without `untilEnd`, waiting for new messages causes no timeout.
+   * @defaultValue 30,000
+   */
   readonly timeoutMilliseconds?: number | undefined;
 }
 
@@ -86,7 +102,18 @@ type Item =
   | { readonly type: 'described'; readonly partitions: number }
   | { readonly type: 'error'; readonly error: unknown };
 
-/** Reads stored messages. After a fail-over it continues after the last message. */
+/**
+ * Reads stored messages. After a fail-over it continues after the last message.
+ *
+ * It needs the `read` right. A read does not wake a sleeping group. If retention removes messages
+ * before a read of a topic or a partition reaches them, the read fails with OFFSET_OUT_OF_RANGE.
+ *
+ * @example
+ * ```ts
+ * const messages = cluster.reader().read({ topic: 'orders', group: 'order-17', untilEnd: true });
+ * for await (const { sequence, value } of messages) console.log(sequence, value.toString());
+ * ```
+ */
 export class Reader extends ClusterClient {
   /**
    * Gives one message after another: `for await (const message of reader.read({ topic }))`. Throws

@@ -22,7 +22,12 @@ import { StepState } from './state/step-state.ts';
 import { UnfitStates } from './state/unfit-states.ts';
 import { JsonStep, type TypedReplyingStep } from './typed-step.ts';
 
-/** A consumed message whose value fits the schema of its topic. */
+/**
+ * A consumed message whose value fits the schema of its topic.
+ *
+ * In a step, `{ ...message }` copies only the data, not `signal`, `token`, `settled` or the
+ * methods.
+ */
 export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
   readonly value: Value;
 }
@@ -40,7 +45,11 @@ export type TypedStepConsumer<
 > = RunsSteps<TypedMessage<Output>, TypedReplyingStep<Input, StateInput, State, Reply>> &
   TypedConsumer<Output>;
 
-/** A {@link Consumer} whose handler gets only values that fit a schema. */
+/**
+ * A {@link Consumer} whose handler gets only values that fit a schema.
+ *
+ * It has no `for await`. For a loop, use an untyped consumer and {@link TypedTopic.parse}.
+ */
 export class TypedConsumer<Value> {
   /** Events of this consumer; see {@link ConsumerEvents}. */
   readonly events: EventEmitter<ConsumerEvents>;
@@ -51,7 +60,7 @@ export class TypedConsumer<Value> {
   readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
 
-  /** Use {@link TypedTopic.consumer} to create one. */
+  /** @hidden Use {@link TypedTopic.consumer} to create one. */
   constructor(
     consumer: Consumer,
     schema: StandardSchema<unknown, Value>,

@@ -46,7 +46,7 @@ export class TypedProducer<Value> {
   readonly #topic: string;
   readonly #schema: StandardSchema<Value, unknown>;
 
-  /** Use {@link TypedTopic.producer} to create one. */
+  /** @hidden Use {@link TypedTopic.producer} to create one. */
   constructor(core: ProducerCore, topic: string, schema: StandardSchema<Value, unknown>) {
     this.#core = core;
     this.events = this.#core.events;
@@ -60,6 +60,10 @@ export class TypedProducer<Value> {
    * the `index` of the message and the schema's `issues`. If the schema throws, the call throws
    * that error. The timeout includes the validation. Calls of the same groups that were made before
    * the error arrives fail with EARLIER_FAILED.
+   *
+   * It refuses values that JSON can't represent: bytes, `BigInt`, `Map`, `Set`, `NaN`, `Infinity`,
+   * an invalid `Date`, and built-in objects without `toJSON`. The message keeps fields that the
+   * schema does not know.
    */
   send(messages: readonly Sent<Value>[], options?: SendOptions): Promise<readonly Receipt[]>;
   send(message: Sent<Value>, options?: GroupSendOptions): Promise<Receipt>;

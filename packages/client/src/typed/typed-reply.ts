@@ -10,7 +10,10 @@ import type { SchemaResult, StandardSchema } from './standard-schema.ts';
 
 /** Options of a typed `reply`. */
 export interface TypedReplyOptions<Reply> extends ReplyOptions {
-  /** The schema of the reply. Default: any JSON. */
+  /**
+   * The schema of the reply.
+   * @defaultValue any JSON
+   */
   readonly schema?: StandardSchema<unknown, Reply> | undefined;
 }
 

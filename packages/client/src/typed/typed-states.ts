@@ -5,7 +5,10 @@ import type { StandardSchema } from './standard-schema.ts';
 
 /** Options of `TypedTopic.states`. */
 export interface TypedStateListOptions<State = unknown> extends StateListOptions {
-  /** The schema of a group's state. Default: any JSON. */
+  /**
+   * The schema of a group's state.
+   * @defaultValue any JSON
+   */
   readonly schema?: StandardSchema<unknown, State> | undefined;
 }
 

@@ -25,6 +25,9 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
    * Changes the group's state. The broker stores the schema's input, up to 64 KiB of JSON. A field
    * keeps its stored value if you pass it as you have read it, or if the schema does not know it.
    * To remove an unknown field, pass it as `undefined`. After `clear`, `set` keeps nothing.
+   *
+   * It throws INVALID_MESSAGE for a value that a typed `send` refuses. Other values that JSON
+   * changes, such as an instance without `toJSON`, draw the process warning SERIATIM_STATE_CHANGED.
    */
   set(state: StateInput): void;
   /** See {@link Step.emit}. With a topic's name, the value is text or bytes. */

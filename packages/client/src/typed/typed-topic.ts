@@ -57,13 +57,22 @@ const statesOptions = optionsReader<TypedStateListOptions>({
 /**
  * A topic whose values are JSON and fit a schema. Producers send the schema's input; consumers and
  * readers get its output. Only the client checks values: the broker does not know the schema.
+ *
+ * @example
+ * ```ts
+ * const orders = cluster.topic('orders', { schema: z.object({ cents: z.number() }) });
+ * await orders.create();
+ * await orders.createSubscription('billing');
+ * await orders.producer().send({ group: 'order-17', value: { cents: 1200 } });
+ * await orders.consumer({ subscription: 'billing' }).run(({ value }) => bill(value.cents));
+ * ```
  */
 export class TypedTopic<Input, Output = Input> {
   readonly name: string;
   readonly #cluster: Cluster;
   readonly #schema: StandardSchema<Input, Output>;
 
-  /** Use `cluster.topic()` to create one. */
+  /** @hidden Use `cluster.topic()` to create one. */
   constructor(cluster: Cluster, name: string, schema: StandardSchema<Input, Output>) {
     this.name = plainName(name, 'topic');
     checkSchema(schema, 'schema');

@@ -11,6 +11,17 @@ import type { MessageOptions, TaskOptions } from '../consumer-config.ts';
  *
  * Each method copies its arguments. It throws a {@link SeriatimError} and changes nothing if they
  * are invalid or exceed a limit, or if the handler has ended.
+ *
+ * @example
+ * ```ts
+ * const consumer = cluster.consumer({ topic: 'orders', subscription: 'checkout', steps: true });
+ * await consumer.run(({ group }, step) => {
+ *   if (step.state?.toString() === 'paid') return;
+ *   step.set('paid');
+ *   step.emit('mails', { group, value: 'Thank you' });
+ *   step.cancelTimer('unpaid');
+ * });
+ * ```
  */
 export interface Step {
   /** A copy of the group's state, with this step's changes. Undefined: the group has none. */
@@ -22,11 +33,18 @@ export interface Step {
   /**
    * Sends a message to a topic that the subscription names in `emitsTo`. A step can have 1,024
    * emits and timer changes, with 2 MiB together.
+   *
+   * Only the broker checks `emitsTo` and the size of the message. If it refuses the step, the
+   * step's message fails. The consumer needs the `produce` right on all topics in `emitsTo`. If a
+   * message has no group, its step can emit messages, but can have no other effects.
    */
   emit(topic: string, message: OrderedMessage): void;
   /**
    * Sets or replaces a timer of this group and subscription, with up to 2 KiB. A group can have 256
    * pending timers. Beyond that, it waits until one has fired.
+   *
+   * The name can have 128 bytes, and the message 61 headers. One step can set 256 timers, with
+   * 128 KiB together.
    */
   setTimer(name: string, timer: Timer): void;
   /** Cancels a timer. If a step has set it, the handler never gets it, even if it has fired. */
@@ -42,19 +60,37 @@ export interface ReplyingStep extends Step {
    * Answers the caller of a message with up to 64 KiB, once. The caller gets the reply after the
    * commit. In a step of several messages, `to` names the message. Throws UNSUPPORTED below feature
    * level 9.
+   *
+   * It is safe to reply even if no caller is waiting. The consumer sends a step with a reply at
+   * once, without its `linger`.
    */
   reply(value: string | Uint8Array, options?: ReplyTarget): void;
 }
 
 /** Which message a reply answers. */
 export interface ReplyTarget {
-  /** One of the messages that the handler got. Default: its only message. */
+  /**
+   * One of the messages that the handler got.
+   * @defaultValue its only message
+   */
   readonly to?: Pick<ConsumedMessage, 'group' | 'sequence'> | undefined;
 }
 
-/** The `run` of a consumer with steps. See {@link Consumer.run}. */
+/**
+ * The `run` of a consumer with steps. See {@link Consumer.run}.
+ *
+ * If only one of the consumer and its subscription uses steps, `run` fails with
+ * INVALID_SUBSCRIPTION. The consumer begins a group's next step without waiting for the commit of
+ * the previous one. It starts no more handlers while 32 MiB of steps wait for their commit.
+ */
 export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
-  /** Each task is one step. The message of a timer that a step has set comes alone. */
+  /**
+   * Each task is one step. The message of a timer that a step has set comes alone.
+   *
+   * If the step fails or is postponed, its messages come again at once, one by one. With
+   * `timersInOrder`, they also do if the step sets a timer that is due at or before the `timestamp`
+   * of its last message.
+   */
   run<Handler extends (messages: [Message, ...Message[]], step: Effects) => unknown>(
     handler: Handler,
     options: TaskOptions,
