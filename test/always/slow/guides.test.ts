@@ -1,4 +1,4 @@
-/** The README and the pages for application authors say what the client does. */
+/** The README, the pages for application authors and the doc comments say what the client does. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '@seriatim/client';
@@ -13,10 +13,14 @@ const GUIDES = [
   ...['start', 'concepts', 'build'].flatMap((part) =>
     sourceFiles(`docs/${part}`, ['.md']).map(({ path }) => path),
   ),
-  ...'admin changing-state connections consuming opentelemetry retention sending steps test-broker timers'
-    .split(' ')
-    .map((name) => `docs/reference/${name}.md`),
+  'docs/reference/languages.md',
+  'docs/reference/rare-cases.md',
 ];
+
+/** The files from whose doc comments the API reference is generated. */
+const SOURCES = ['client', 'testing', 'opentelemetry'].flatMap((name) =>
+  sourceFiles(`packages/${name}/src`, ['.ts']),
+);
 
 /** What a sample may use without declaring it. */
 const SAMPLE_CONTEXT = `
@@ -27,6 +31,10 @@ const SAMPLE_CONTEXT = `
   const broker: import('seriatim/testing').TestBroker;
   const Cluster: typeof import('seriatim').Cluster;
   const TestBroker: typeof import('seriatim/testing').TestBroker;
+  const fakeMessage: typeof import('seriatim').fakeMessage;
+  const instrumentSeriatim: typeof import('seriatim/opentelemetry').instrumentSeriatim;
+  const contextOf: typeof import('seriatim/opentelemetry').contextOf;
+  const z: typeof import('zod').z;
   const tracer: import('@opentelemetry/api').Tracer;
   const bill: Application, book: Application, startMyService: Application;
   type Application = (...given: unknown[]) => Promise<void>;
@@ -36,17 +44,48 @@ const page = (path: string): string => readFileSync(join(repository, path), 'utf
 const matches = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map((match) => match[1] ?? '');
 
-/** The first two cells of each table row under a heading, without backticks. */
-function tableUnder(path: string, heading: string): Record<string, string> {
-  const section =
-    page(path)
-      .split(/^#+ /m)
-      .find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const rows = section.replaceAll('`', '').matchAll(/^\| ([a-z]\w*) \| (.*?) \|/gm);
+const samplesIn = (text: string): string[] => matches(text, /^```ts\n(.*?)^```$/gms);
+
+/** The doc comments of a source text, as Markdown. */
+function commentsIn(text: string): string {
+  const comments = matches(text, /\/\*\*(.*?)\*\//gs).join('\n');
+  return comments.replace(/^ *\* ?/gm, '');
+}
+
+const commentOf = (node: ts.Node): string => commentsIn(node.getFullText().replace(node.getText(), ''));
+
+function typeNamed(name: string): ts.Statement {
+  const start = new RegExp(`^export (?:interface|type) ${name}\\b`, 'm');
+  const text = SOURCES.find((file) => start.test(file.text))?.text ?? '';
+  const { statements } = ts.createSourceFile('source.ts', text, ts.ScriptTarget.ESNext, true);
+  const found = statements.find((statement) => start.test(statement.getText()));
+  if (found === undefined) throw new Error(`no source file exports the type ${name}`);
+  return found;
+}
+
+/** The members of a type that have a doc comment, by name. */
+function documentedMembers(name: string): [string, ts.TypeElement][] {
+  const type = typeNamed(name);
+  const { members } = (ts.isTypeAliasDeclaration(type) ? type.type : type) as ts.TypeLiteralNode;
+  return members.filter(commentOf).map((member) => [member.name?.getText() ?? '', member]);
+}
+
+/** The defaults that the doc comments of a type's options give. */
+function defaultsOf(type: string): Record<string, string> {
+  const defaults = documentedMembers(type).flatMap(([name, member]) => {
+    const [value] = matches(commentOf(member).replaceAll(',', ''), /@defaultValue `?(\w+)/g);
+    return value === undefined ? [] : [[name, /^\d+$/.test(value) ? Number(value) : value]];
+  });
+  return asDocumented(Object.fromEntries(defaults));
+}
+
+/** The first two cells of each table row in the doc comment of a type, without backticks. */
+function tableOf(type: string): Record<string, string> {
+  const rows = commentOf(typeNamed(type)).matchAll(/^\| `(\w+)` \| `(\w+)` \|/gm);
   return Object.fromEntries([...rows].map(([, name, value]) => [name, value]));
 }
 
-/** Defaults as the reference writes them: a duration has its short name and a unit. */
+/** Defaults in one form: a duration has its short name and a unit. */
 function asDocumented(defaults: object): Record<string, string> {
   return Object.fromEntries(
     Object.entries(defaults).map(([name, value]) => {
@@ -61,24 +100,19 @@ describe('the guides', () => {
     const files = [...GUIDES, ...sourceFiles('examples', ['.mjs', '.ts']).map(({ path }) => path)];
     const oldForm = /new (OrderedProducer|PartitionProducer|Reader|Consumer)\(/;
     expect(files.filter((path) => oldForm.test(page(path)))).toEqual([]);
+    expect(SOURCES.filter(({ text }) => oldForm.test(commentsIn(text)))).toEqual([]);
   });
 
-  it('list exactly the administrative calls', async () => {
-    await using broker = await TestBroker.start();
-    const calls = Object.entries(broker.cluster.admin).map(([name, verbs]) => [
-      name,
-      Object.keys(verbs).join(', '),
-    ]);
-    const documented = tableUnder('docs/reference/admin.md', 'Administration');
-    expect(documented).toEqual(Object.fromEntries(calls));
-  });
-
-  it('have TypeScript samples that compile', { timeout: 60_000 }, () => {
+  it('and the doc comments have TypeScript samples that compile', { timeout: 60_000 }, () => {
     const samples = new Map([
       [join(repository, 'sample-context.ts'), `export {}; declare global {${SAMPLE_CONTEXT}}`],
     ]);
-    for (const path of GUIDES) {
-      for (const [index, code] of matches(page(path), /^```ts\n(.*?)^```$/gms).entries())
+    const texts = [
+      ...GUIDES.map((path) => ({ path, text: page(path) })),
+      ...SOURCES.map(({ path, text }) => ({ path, text: commentsIn(text) })),
+    ];
+    for (const { path, text } of texts) {
+      for (const [index, code] of samplesIn(text).entries())
         samples.set(join(repository, `${path}.${index}.ts`), `${code}export {};`);
     }
     const options: ts.CompilerOptions = {
@@ -102,21 +136,37 @@ describe('the guides', () => {
 });
 
 describe('the client reference', () => {
-  const reference = 'docs/reference/client.md';
+  it('has a TypeScript sample in each example', () => {
+    const comments = SOURCES.map(({ text }) => commentsIn(text)).join('\n');
+    const starts = matches(comments, /@example\s+(\S+)/g);
+    expect(starts.length).toBeGreaterThan(10);
+    expect(new Set(starts)).toEqual(new Set(['```ts']));
+  });
+
+  it('describes exactly the administrative calls', async () => {
+    await using broker = await TestBroker.start();
+    const calls = Object.entries(broker.cluster.admin).map(([name, verbs]) => [
+      name,
+      new Set(Object.keys(verbs)),
+    ]);
+    const documented = documentedMembers('ClusterAdmin').map(([name, member]) => {
+      const verbs = documentedMembers((member as ts.PropertySignature).type?.getText() ?? name);
+      return [name, new Set(verbs.map(([verb]) => verb))];
+    });
+    expect(Object.fromEntries(documented)).toEqual(Object.fromEntries(calls));
+  });
 
   it('has exactly the defaults of producers and consumers', () => {
-    expect(tableUnder(reference, 'Producer')).toEqual(asDocumented(DEFAULT_PRODUCER_CONFIG));
-    expect(tableUnder(reference, 'Consumer')).toEqual(asDocumented(DEFAULT_CONSUMER_CONFIG));
+    expect(defaultsOf('ProducerConfig')).toEqual(asDocumented(DEFAULT_PRODUCER_CONFIG));
+    expect(defaultsOf('ConsumerConfig')).toEqual(asDocumented(DEFAULT_CONSUMER_CONFIG));
   });
 
   it('has the defaults of topics and subscriptions', async () => {
     await using broker = await TestBroker.start();
     const { partitions } = await broker.cluster.admin.topics.create({ name: 't' });
-    expect(tableUnder(reference, 'Topic')).toMatchObject(
-      asDocumented({ partitions, ...DEFAULT_TOPIC_SETTINGS }),
-    );
+    expect(tableOf('NewTopic')).toMatchObject(asDocumented({ partitions, ...DEFAULT_TOPIC_SETTINGS }));
     const created = await broker.cluster.admin.subscriptions.create({ topic: 't', name: 's' });
-    const documented = tableUnder(reference, 'Subscription');
+    const documented = defaultsOf('NewSubscription');
     expect(Object.keys(documented)).toHaveLength(11);
     const steps = {
       steps: created.steps ?? false,
