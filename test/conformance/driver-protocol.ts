@@ -1,10 +1,16 @@
-/** The lines between the runner and a driver (docs/reference/protocol/conformance.md). */
+/** The lines between the runner and a driver (test/conformance/README.md). */
 import { z } from 'zod';
 
+/**
+ * Creates one client and one producer, and waits for no node. It is the first command. If it comes
+ * again, close the old client first, and ignore errors from that.
+ */
 export interface Connect {
   readonly op: 'connect';
   readonly endpoints: readonly string[];
+  /** Without TLS, it goes to a loopback address in plain text. */
   readonly token?: string;
+  /** Turns TLS on. Pass the path to the client, because one scenario replaces the file. */
   readonly caFile?: string;
   readonly sendTimeoutMs?: number;
   /** The client gets a token supplier that reads this file each time. */
@@ -14,11 +20,13 @@ export interface Connect {
   readonly bufferBytes?: number;
 }
 
+/** One asynchronous send. Write `queued` when the client's function has returned or thrown. */
 export interface Send {
   readonly op: 'send';
   readonly topic: string;
   readonly group: string;
   readonly values: readonly string[];
+  /** The number of messages that the group must have before this send. */
   readonly expectedSequence?: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly traceparent?: string;
@@ -40,6 +48,7 @@ export interface TimerChange {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+/** Starts a worker. Answer when it has ended. Another `work` can follow. */
 export interface Work {
   readonly op: 'work';
   readonly topic: string;
@@ -52,10 +61,14 @@ export interface Work {
   readonly json?: true;
   /** A cancelled handler writes `cancelled`, but still waits for `finish`. */
   readonly ignoresCancel?: true;
-  /** The handler decides by itself, and the answer has `handled`. */
+  /**
+   * The handler writes no event, and records each message for `handled`. It fails if the attempt
+   * is 1 and the value begins with `fail`.
+   */
   readonly fast?: true;
 }
 
+/** Ends the handler of a task. Ignore an unknown task. */
 export interface Finish {
   readonly op: 'finish';
   readonly task: number;
@@ -68,9 +81,15 @@ export interface Finish {
   readonly emits?: readonly { readonly topic: string; readonly group: string; readonly value: string }[];
   readonly timers?: readonly TimerChange[];
   readonly reply?: string;
-  /** The handler wraps its rejection or postponement in other errors. */
+  /**
+   * The handler makes its rejection or postponement the cause of another error, and puts that into
+   * the language's group of errors (in Java, a `CompletionException`).
+   */
   readonly wrapped?: true;
-  /** The handler first makes a gRPC call to this address, with its own context. */
+  /**
+   * The handler first calls `/grpc.health.v1.Health/Check` here, with its own context, on a
+   * separate channel without TLS. It ignores the result.
+   */
   readonly callAddress?: string;
 }
 
@@ -92,7 +111,10 @@ export interface Call extends GroupPlace {
   readonly timeoutMs: number;
 }
 
-/** It has at most one of `from`, `fromMs`, `after` and `last`. */
+/**
+ * Write the event `message` for each message, and then the answer. It has at most one of `from`,
+ * `fromMs`, `after` and `last`; without one, begin at the earliest message.
+ */
 export interface Read {
   readonly op: 'read';
   readonly topic: string;
@@ -130,7 +152,7 @@ export type Question =
   | { readonly op: 'resumeGroup' | 'position'; readonly topic: string; readonly group: string }
   | { readonly op: 'flush' | 'close' | 'status' };
 
-/** A command without an answer. */
+/** A command without an answer. `stop` stops the worker gracefully. */
 export type Order = Finish | { readonly op: 'stop' };
 
 const count = z.int().nonnegative();
@@ -151,19 +173,22 @@ export const ANSWER = z.discriminatedUnion('ok', [
     receipts: z
       .array(z.object({ partition: count, offset: count, sequence: count, duplicate: flag }))
       .nullish(),
-    /** `send` that only cancels a timer. */
+    /** `send` that only cancels a timer. Leave it out if the client does not know. */
     cancelled: flag,
-    /** `close`. */
+    /** `close`, which has no time limit and is always `ok`: the client reported lost sends. */
     lost: flag,
     /** `call` and `reply`. */
     reply: z.string().nullish(),
-    /** `position`, `describeTopic` and `rewind`. */
+    /** `position`: last sequence. `describeTopic`: partitions. `rewind`: repeated messages. */
     count: count.nullish(),
     /** `listTopics`, `listSubscriptions` and `listParked`. */
     names: z.array(z.string()).nullish(),
-    /** `state`, `explain` and `status`. */
+    /**
+     * `state`: the text. `explain`: the group's status in lower case, such as `parked`. `status`:
+     * `connected`, `partial` or `disconnected`.
+     */
     state: z.string().nullish(),
-    /** `listStates`. */
+    /** `listStates`: of all pages. */
     states: z.array(z.object({ group: z.string(), state: z.string() })).nullish(),
     /** `explain`. */
     why: z.string().nullish(),
@@ -198,10 +223,12 @@ export const EVENT = z.discriminatedUnion('event', [
   }),
   z.object({
     event: z.literal('task'),
+    /** Unique within the driver's process. */
     task: count,
     group: z.string(),
     attempt: count,
     state: z.string().nullish(),
+    /** Generation, route epoch, epoch and counter. */
     token: z.tuple([count, count, count, count]).readonly(),
     messages: z
       .array(
