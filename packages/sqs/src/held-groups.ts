@@ -320,7 +320,10 @@ export class HeldGroups {
     });
   }
 
-  /** Reports the head's failure, once the log shows that no endpoint has extended its timeout. */
+  /**
+   * Reports the head's failure, once the log shows that no endpoint has extended its timeout. A
+   * delete or a change at just that moment might succeed although the message is parked or moved.
+   */
   #expire(group: Group, head: ConsumedMessage): void {
     const { log, mayFail } = this.#ports;
     const close = (row: GroupReceipts): boolean => {
@@ -337,7 +340,10 @@ export class HeldGroups {
     }).catch(() => {});
   }
 
-  /** Acknowledges the deleted front. Then it removes those receipts, so that a rewind works. */
+  /**
+   * Acknowledges the deleted front. Then it removes those receipts, so that a rewind works. If a
+   * crash or a change of leader leaves a receipt, a rewind skips its message once.
+   */
   #acknowledge(group: Group, row: GroupReceipts): void {
     const { key, messages } = group;
     const open = messages.findIndex((message) => receiptOf(row, message)?.state !== 'deleted');

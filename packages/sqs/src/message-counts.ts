@@ -5,7 +5,10 @@ import type { ReceiptTable } from './receipt-table.ts';
 import { isInFlight } from './receipts.ts';
 import { SqsError } from './sqs-error.ts';
 
-/** The counts of a queue's messages, as attributes. Those of parked groups are in no count. */
+/**
+ * The counts of a queue's messages, as attributes. Those of parked groups are in no count. A
+ * deleted message counts as available until the earlier ones of its group are deleted too.
+ */
 export async function messageCounts(
   cluster: Cluster,
   { name: topic, attributes, purgedAt }: QueueDefinition,

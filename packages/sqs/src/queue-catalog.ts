@@ -231,7 +231,8 @@ export class QueueCatalog {
 
   /**
    * With `redrive: 'move'`, makes the subscription skip to the target of the `RedrivePolicy`.
-   * Throws, and changes nothing, if that target can't take the messages.
+   * Throws, and changes nothing, if that target can't take the messages. Without the option, an
+   * earlier target stays in force.
    */
   async link(name: string, { RedrivePolicy: policy }: Partial<QueueAttributes>): Promise<void> {
     if (this.#options.redrive !== 'move' || !policy) return;
@@ -291,6 +292,8 @@ export class QueueCatalog {
     }
     await this.#subscriptions.reset(name, SUBSCRIPTION, 'latest', { ...ACTOR, why: 'PurgeQueue' });
     // After an error, the client would try again, and so purge newer messages.
+    // Without the record, a strict endpoint allows a second purge, and the counts include the
+    // messages in flight until their timeouts end.
     await this.#store(topicId, { purged: true }).catch((error: unknown) => {
       this.#options.log?.(`queue ${name}: purged, but its deduplication ids may still count: ${error}`);
     });

@@ -71,7 +71,8 @@ export class Queue {
       await this.receipts.open();
       if (this.receipts.phase === 'local') this.#log(`${this.definition.name}: ${LOCAL_WARNING}`);
     }
-    // Timers and postponing have the same feature level.
+    // Timers and postponing have the same feature level. Below it, delayed messages wait in
+    // memory, for at most 64 groups of a partition.
     const canPostpone = await admin.cluster.supports('LIST_TIMERS');
     this.#requireOpen();
     const source = { topic: this.definition.name, subscription: SUBSCRIPTION };
