@@ -117,7 +117,7 @@ services:
 
   # The SQS endpoint: `COMPOSE_PROFILES=sqs docker compose up -d`. It draws an access key, so that
   # no web page can use it: `docker compose exec sqs cat keys.json`.
-  # See docs/reference/sqs-endpoint.md.
+  # See docs/clients/sqs.md.
   sqs:
     <<: *node
     profiles: [sqs]

@@ -1,4 +1,5 @@
 # docs/operating/kubernetes.md explains how to install, scale and upgrade.
+# The pods meet the restricted Pod Security Standard, and listen on IPv4.
 
 # Build it with `npm run image`, and push it to your registry.
 image: seriatim:dev
@@ -30,6 +31,8 @@ resources:
 # False lets pods share a machine, for a trial.
 onePerMachine: true
 # The label of a pod that tells the node its zone. Kubernetes sets this one from version 1.35 on.
+# In 1.33 and 1.34, that needs the feature gate PodTopologyLabelsAdmission.
+# SERIATIM_ZONE in `env` overrides the label.
 # A pod without the label has no zone. Empty: the chart sets no zone.
 zoneLabel: topology.kubernetes.io/zone
 nodeSelector: {}
@@ -43,7 +46,7 @@ external:
   annotations: {}
 
 # Who may reach the client port: `from` of a NetworkPolicy. Empty: everyone.
-# Callers need credentials in any case.
+# Callers need credentials in any case. These rules need a network plugin that enforces policies.
 clientsFrom: []
 # Who may reach the HTTP port, for example Prometheus. Empty: only probes and `kubectl port-forward`.
 # Name only callers that you trust: a flood of this port makes the probes fail.
@@ -60,7 +63,7 @@ minReadySeconds: 40
 env: []
 
 # The SQS endpoint, as the Service NAME-sqs. `clientsFrom` says who may reach it.
-# See docs/reference/sqs-endpoint.md.
+# See docs/clients/sqs.md.
 sqs:
   enabled: false
   # Endpoints take turns in sending to a queue, so one sends faster than two.

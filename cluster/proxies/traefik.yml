@@ -1,4 +1,6 @@
-# The static configuration of traefik. docs/operating/proxies.md explains the settings.
+# The static configuration of traefik. See docs/operating/kubernetes.md#proxies.
+# When a node ends a stream, traefik tells the client only after the client has sent something. So a
+# worker in Go, Python or Java needs 5 s to notice that a node has stopped, and does not learn why.
 global:
   checkNewVersion: false
   sendAnonymousUsage: false

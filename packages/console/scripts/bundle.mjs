@@ -32,14 +32,13 @@ function writePage(name, body) {
 /** The pages that an operator needs during an incident. Each node serves them as one. */
 const MANUAL = [
   ...['runbooks', 'runbooks/nodes', 'runbooks/disks', 'runbooks/topics'].map((name) => `operating/${name}`),
-  ...['node-failures', 'subscriptions'].map((name) => `reference/${name}`),
-  ...['nodes', 'upgrade', 'backup', 'install', 'monitoring'].map((name) => `operating/${name}`),
-  ...['membership', 'backups', 'node-process'].map((name) => `reference/${name}`),
+  'build/failures',
+  ...['nodes', 'upgrade', 'backup', 'install', 'security', 'monitoring'].map((name) => `operating/${name}`),
   ...['settings', 'limits', 'metrics'].map((name) => `reference/${name}`),
 ].map((name) => `docs/${name}.md`);
 
-/** @param {string} path */
-const readPage = (path) => readFileSync(join(home, '..', '..', path), 'utf8');
+/** Leaves out pictures, which a node does not serve. @param {string} path */
+const readPage = (path) => readFileSync(join(home, '..', '..', path), 'utf8').replace(/^!\[.*$/gm, '');
 
 /** Runbook 7 gets the address `#7`. @param {string} title */
 const anchor = (title) =>

@@ -1,5 +1,5 @@
 /**
- * Goes through the generated method table. A call that docs/reference/rights.md does not list
+ * Goes through the generated method table. A call that docs/operating/security.md does not list
  * fails.
  */
 import { readFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ const ONLY_GRPC: readonly MethodName[] = [
   'Consume',
   'Work',
 ];
-const RULES = readFileSync(join(repository, 'docs/reference/rights.md'), 'utf8')
+const RULES = readFileSync(join(repository, 'docs/operating/security.md'), 'utf8')
   .split('\n')
   .filter((line) => line.startsWith('|'));
 
@@ -121,7 +121,7 @@ function isAllowed(name: MethodName, grant: string): boolean {
   const rule = RULES.find((line) => line.includes(`\`${name}\``))
     ?.split('|')[1]
     ?.trim();
-  if (rule === undefined) throw new Error(`docs/reference/rights.md has no rule for ${name}`);
+  if (rule === undefined) throw new Error(`docs/operating/security.md has no rule for ${name}`);
   const [right = '', topic] = grant.split(':');
   if (rule === 'valid credentials' || grant === 'admin:*') return true;
   if (rule === '`admin:*`' || (topic === 'order' && !rule.includes('on any topic'))) return false;
