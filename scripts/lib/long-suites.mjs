@@ -15,6 +15,7 @@ export const NEAR = {
   sqs: /sqs/,
   kubernetes: /^cluster\/(helm|kubernetes)|readiness|joining/,
   release: /^scripts\/(lib\/)?(release|artefacts|(set-)?version)|pom\.xml|pyproject/,
+  site: /^scripts\/(docs|(lib\/)?site)/,
   java: /java/,
   console: /console|overview|metrics|prometheus|grafana|opentelemetry|^examples\/checkout/,
   security: /\/(access|net|proxies)\/|security|certificates|credentials|handshake/,

@@ -29,7 +29,6 @@ const PREFIXES = {
   'clients/python/pyproject.toml': /^version = "/,
   'clients/java/pom.xml': IN_POM,
   'clients/java/examples/checkout/pom.xml': IN_POM,
-  'clients/java/README.md': /seriatim-client:|packed\/seriatim-/,
   'cluster/helm/Chart.yaml': /^version: |^appVersion: "/,
   'docs/clients/java.md': IN_POM,
   'docs/reference/openapi.json': /^ {4}"version": "/,

@@ -25,7 +25,10 @@ const pages = [
   'CONTRIBUTING.md',
   'examples/checkout/README.md',
   'examples/ledger/README.md',
+  'proto/README.md',
   'test/always/releases/README.md',
+  'test/conformance/README.md',
+  ...['go', 'java', 'python'].map((language) => `clients/${language}/README.md`),
   ...pagesIn('docs'),
 ];
 
@@ -132,17 +135,11 @@ describe('the reference', () => {
     expect(documented).toEqual(actual);
   });
 
-  it('has exactly the calls of the services, each under its own service', () => {
-    const actual = sourceFiles('proto', ['.proto']).flatMap(({ text }) =>
-      all(text, /^ {2}rpc (\w+)\(/gm).map((call) => `${all(text, /^service (\w+)/gm)}.${call}`),
-    );
-    const services = page('docs/reference/protocol.md').split('### Service ').slice(1);
-    const documented = services.flatMap((text) =>
-      tableRows(text)
-        .filter((cells) => /^(?:none|\d+(?:, \d+)*)$/.test(cells[1] ?? '') && /^`[A-Z]/.test(cells[0] ?? ''))
-        .flatMap(([calls = '']) => names(calls).map((call) => `${names(text)[0]}.${call}`)),
-    );
-    expect(documented.sort()).toEqual(actual.sort());
+  it('describes each call in its service', () => {
+    const protos = sourceFiles('proto', ['.proto']).map(({ text }) => text).join('');
+    const calls = all(protos, /^ {2}rpc (\w+)/gm);
+    expect(calls).toContain('OrderedProduce');
+    expect(all(protos, /^ {2}\/\/ .+\n {2}rpc (\w+)/gm)).toEqual(calls);
   });
 
   it('lists exactly the settings that a node reads', () => {
@@ -155,11 +152,9 @@ describe('the reference', () => {
 
 describe('the pages for operators', () => {
   const references = [
-    'backups cli limits membership metrics node-failures node-process rights settings',
-    'sqs-endpoint steps subscriptions',
-  ]
-    .flatMap((line) => line.split(' '))
-    .map((name) => `docs/reference/${name}.md`);
+    ...['cli', 'limits', 'metrics', 'production', 'rare-cases', 'settings'].map((name) => `docs/reference/${name}.md`),
+    'docs/clients/sqs.md',
+  ];
   // The commands of kubectl, helm and curl have options of their own.
   const text = [...pagesIn('docs/operating'), ...references]
     .filter((path) => !path.endsWith('kubernetes.md'))
@@ -184,7 +179,8 @@ describe('the pages for operators', () => {
     ];
     const options = sources.flatMap((file) => all(file.text, /'(?:-\w, )?(--[a-z-]+)/g));
     const ofCompose = ['--build', '--rm', '--volumes'];
-    const known = new Set(['--config', ...ofCompose, ...settingNames.map(({ flag }) => flag), ...options]);
+    const ofAws = '--endpoint-url';
+    const known = new Set(['--config', ofAws, ...ofCompose, ...settingNames.map(({ flag }) => flag), ...options]);
     const named = all(text, /[\s`](--[a-z][a-z-]*)/g);
     expect(named.length).toBeGreaterThan(10);
     expect(named.filter((option) => !known.has(option))).toEqual([]);
@@ -247,16 +243,23 @@ it('only the pages on upgrades and the internals speak of feature levels and rel
 });
 
 describe('links', () => {
-  it('of the index reach every page', () => {
-    const listed = new Set([...links('docs/README.md'), ...links('docs/decisions/README.md')]);
+  const released = page('test/quick/docs/released-links.txt').trim().split('\n');
+
+  it('that a release prints, or has in its alerts, lead somewhere', () => {
+    expect(released.filter(leadsNowhere)).toEqual([]);
+  });
+
+  it('of the indexes reach every page', () => {
+    const indexes = ['docs/README.md', 'docs/decisions/README.md', 'docs/internals/architecture.md', 'CONTRIBUTING.md'];
+    const listed = new Set([...indexes.flatMap(links), ...released].map((target) => target.split('#')[0]));
     const current = pagesIn('docs').filter((path) => path !== 'docs/README.md');
     expect(current.filter((path) => !listed.has(path))).toEqual([]);
   });
 
   it('in alerts, source and scripts lead somewhere', () => {
-    const endings = ['.ts', '.tsx', '.js', '.mjs', '.py', '.go', '.proto', '.yml', '.yaml', '.json', '.md'];
+    const endings = ['.ts', '.tsx', '.js', '.mjs', '.py', '.go', '.java', '.proto', '.yml', '.yaml', '.json', '.md'];
     const files = [
-      ...['cluster', 'examples', 'packages', 'proto', 'scripts'].flatMap((folder) =>
+      ...['bench', 'clients', 'cluster', 'examples', 'packages', 'proto', 'scripts'].flatMap((folder) =>
         sourceFiles(folder, endings),
       ),
       { path: 'docker-compose.yml', text: page('docker-compose.yml') },
