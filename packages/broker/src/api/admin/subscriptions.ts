@@ -219,7 +219,9 @@ async function startAt(
     try {
       return (await administration.at(shard).changePosition(step, deadline)).floor;
     } catch (error) {
-      if (!ERRORS[toRefusal(error).code].retryable) throw error;
+      if (!(error instanceof RefusalError)) throw error;
+      if (!ERRORS[error.code].retryable)
+        throw new RefusalError(error.code, error.message, { outcome: 'unknown', cause: error });
     }
     if (clock.now() + RETRY_MILLISECONDS >= deadline) {
       const message = 'the subscription was reset, but not every partition has said where it begins';

@@ -149,7 +149,9 @@ export class MetaSubscriptionAdmin {
     const id = await this.#untilEnded(command, name, deadline);
     const view = this.#context.state.subscriptionById(id);
     if (view !== undefined) return view;
-    throw new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription "${name}" was deleted meanwhile`);
+    throw new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription "${name}" was deleted meanwhile`, {
+      outcome: 'unknown',
+    });
   }
 
   /**
