@@ -60,6 +60,7 @@ export class LaterStays {
     { id, generation }: SubscriptionGeneration,
     key: GroupKey,
     { who, why }: Actor,
+    deadline: number,
     onDiscarded: (messages: number) => void,
   ): Promise<void> {
     const { clock, movesOf, partitionOf, state, term } = this.#options;
@@ -72,9 +73,11 @@ export class LaterStays {
     const subscription = { id: id, generation };
     for (const { partition, routeEpoch, messages } of stays) {
       if (messages === 0) continue;
-      const deadline = clock.now() + ANSWER_MILLISECONDS;
+      if (clock.now() >= deadline)
+        throw new RefusalError('DEADLINE', 'the group was not discarded before the deadline; try again');
+      const end = Math.min(deadline, clock.now() + ANSWER_MILLISECONDS);
       onDiscarded(
-        await movesOf(partition).discardStay(subscription, { group, routeEpoch }, { who, why }, deadline),
+        await movesOf(partition).discardStay(subscription, { group, routeEpoch }, { who, why }, end),
       );
       term.check();
     }

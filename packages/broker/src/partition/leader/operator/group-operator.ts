@@ -169,7 +169,9 @@ export class GroupOperator {
       settled += messages;
     };
     try {
-      await forCaller(this.#options.later.discard(dispatcher.applied, key, action, count));
+      await forCaller(
+        this.#options.later.discard(dispatcher.applied, key, action, operation.deadline, count),
+      );
       const here = await forCaller(this.#whenSeen(operation, (before) => this.#decide(operation, before)));
       return { ...here, settled: settled + here.settled };
     } catch (error) {
