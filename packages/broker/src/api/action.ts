@@ -32,8 +32,8 @@ export async function runAction<Answer>(
   const own = fences.newId();
   const { attempts, fences: givenUp } = stampOf(own, attempt);
   await fences.commit(givenUp, deadline, 'action');
-  // The client names a number only until any call of that method succeeds.
-  const stamp = { attempts, fences: [...new Set([...givenUp, ...fences.uncommitted])] };
+  // Another call may have named the first attempt, so carry the uncommitted fences too.
+  const stamp = { attempts, fences: [...new Set([...givenUp, ...fences.uncommittedActions])] };
   try {
     return await action(actionContext(context, stamp, confirmWaiting));
   } catch (error) {

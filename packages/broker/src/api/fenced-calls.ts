@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
-import { FenceTable, fencedRefusal, type Stamp } from '../meta/fence-table.ts';
+import { fencedRefusal, type Stamp } from '../meta/fence-table.ts';
 import { ADMINISTRATION } from '../partition-calls/administration.ts';
 import {
   type AskLeader,
@@ -71,8 +71,6 @@ export function stamped<Request extends ShardRequest, Answer>(
 export class FencedCalls {
   readonly #ports: Ports;
   readonly #running = new Set<RunningAction>();
-  /** The fences that repeats have brought. They hold here before the meta state has them. */
-  readonly #told = new FenceTable();
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -101,7 +99,7 @@ export class FencedCalls {
       ...stamped(call),
       isAction,
       handle: (_ports, value, deadline) => {
-        this.#told.add(value.fences);
+        this.#ports.fences.hold(value.fences);
         return isAction(value) ? this.#act(call, value, deadline) : this.#unlessFenced(call, value, deadline);
       },
     };
@@ -118,7 +116,7 @@ export class FencedCalls {
   }
 
   #isFenced(attempts: readonly string[]): boolean {
-    return this.#told.hasAny(attempts) || this.#ports.fences.refusalOf(attempts) !== null;
+    return this.#ports.fences.refusalOf(attempts) !== null;
   }
 
   async #act<Request, Answer>(

@@ -12,7 +12,6 @@ const COMMAND_IDS_MAX = 1_024;
 const COMMAND_MILLISECONDS = 1_000;
 const PAUSE_MILLISECONDS = 100;
 const WAIT_MILLISECONDS_MAX = { send: 250, action: 2_000 };
-const SHARE_MILLISECONDS = 100;
 
 type Context = Pick<
   ControlContext,
@@ -39,7 +38,7 @@ export class AttemptFences {
     this.#context = context;
     this.#stopping = stopping;
     servePeer(context.calls, SHARE_FENCES, async (ids) => {
-      this.add(ids);
+      this.hold(ids);
       return null;
     });
   }
@@ -50,7 +49,7 @@ export class AttemptFences {
   }
 
   /** The newest fences of actions that this node has not committed yet. */
-  get uncommitted(): readonly string[] {
+  get uncommittedActions(): readonly string[] {
     return this.#pending.actions.slice(-GIVEN_UP_MAX);
   }
 
@@ -64,9 +63,20 @@ export class AttemptFences {
     return this.#pending.hasAny(ids) || this.#context.state.fences.hasAny(ids) ? fencedRefusal() : null;
   }
 
-  /** Begins to fence the attempts. */
+  /** Begins to fence the attempts. The other nodes do that too, because this one might stop. */
   add(ids: readonly string[]): void {
-    if (!this.isEnabled) return;
+    const { alive, calls, clock, knownNodes, node } = this.#context;
+    const fresh = this.#missing(ids).filter((id) => !this.#pending.has(id));
+    if (!this.isEnabled || fresh.length === 0) return;
+    this.hold(fresh);
+    const others = knownNodes().filter((other) => other !== node && alive(other));
+    const deadline = clock.now() + COMMAND_MILLISECONDS;
+    void Promise.allSettled(others.map((other) => callPeer(calls, other, SHARE_FENCES, fresh, deadline)));
+  }
+
+  /** Obeys and writes the fences of a node that has the feature level, even if this one lags. */
+  hold(ids: readonly string[]): void {
+    if (ids.length === 0) return;
     const isWriting = !this.#pending.isEmpty;
     this.#pending.add(this.#missing(ids));
     if (!isWriting) void this.#write();
@@ -74,25 +84,16 @@ export class AttemptFences {
 
   /**
    * Like {@link add}, and waits until this node has applied the fences. Many calls must work
-   * without the meta shard. So the wait is short, and ends when this node has a trouble. The other
-   * nodes then get the fences, because this one might stop before it has written them.
+   * without the meta shard. So the wait is short, and ends when this node has a trouble.
    */
   async commit(ids: readonly string[], deadline: number, kind: 'send' | 'action'): Promise<void> {
     const { clock, fitness } = this.#context;
     const end = clock.now() + Math.min(WAIT_MILLISECONDS_MAX[kind], (deadline - clock.now()) / 2);
     this.add(ids);
     while (this.isEnabled && this.#missing(ids).length > 0) {
-      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted)
-        return this.#share(this.#missing(ids), deadline);
+      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) return;
       await this.#progress.wait(clock, end - clock.now());
     }
-  }
-
-  async #share(ids: readonly string[], deadline: number): Promise<void> {
-    const { alive, calls, clock, knownNodes, node } = this.#context;
-    const end = clock.now() + Math.min(SHARE_MILLISECONDS, (deadline - clock.now()) / 2);
-    const others = knownNodes().filter((other) => other !== node && alive(other));
-    await Promise.allSettled(others.map((other) => callPeer(calls, other, SHARE_FENCES, ids, end)));
   }
 
   #missing(ids: readonly string[]): string[] {

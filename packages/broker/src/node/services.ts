@@ -31,7 +31,10 @@ import {
 
 /** What the services get from consensus and storage. */
 interface Foundation
-  extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
+  extends Pick<
+      MetaServiceOptions,
+      'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'processToken' | 'state'
+    >,
     Pick<
       MetaServiceOptions,
       'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'isReplaying' | 'onReplaced'

@@ -296,7 +296,7 @@ export class FakeCluster {
         newId: () => 'own',
         add: () => {},
         commit: async () => {},
-        uncommitted: [],
+        uncommittedActions: [],
       },
       // Without it, actions reach the fake administration.
       fencedCalls: { asking: () => undefined },

@@ -195,8 +195,8 @@ export class ProduceHandler {
   }
 
   /**
-   * A batch can be held up between nodes, and be repeated without its producer. So it is stamped,
-   * unless it has a producer, stays on this node, and brings no fences.
+   * A batch can be held up between nodes, and be repeated by another producer. So it gets a stamp.
+   * A producer's batch that stays on this node needs one only to bring its fences.
    */
   #appendBatch(batch: AppendBatch, attempt: Attempt | undefined, deadline: number): Promise<Appended> {
     const { fencedCalls, fences, leaders, node } = this.#context;

@@ -220,6 +220,7 @@ test.each([
       ({ producerId }) => ({ ...SEND, producerId, producerEpoch: 1, runLengths: [1], runSequences: [1] }),
     );
     await scene.sleep(200);
+    loseCommands(scene.follower, [CALL_KINDS.metaCommand]);
     const deliver = scene.holdChange(scene.follower, failure);
     void scene.call('OrderedProduce', one, FIRST, scene.follower).catch(() => {});
     await scene.sleep(200);
@@ -273,6 +274,28 @@ test('a repeat does not overtake an attempt that waits inside the leader', () =>
     await setTimer(scene);
     await first;
     expect(await scene.call('ListTimers', GROUP)).toMatchObject({ total: 1 });
+  }));
+
+test('a reset that took effect does not go on to the next subscription of its name', () =>
+  LateScene.run(async (scene) => {
+    await scene.call('CreateSubscription', SUBSCRIPTION);
+    await scene.sleep(200);
+    const { follower } = scene;
+    const { calls } = follower.context;
+    const pass = calls.call.bind(calls);
+    calls.call = async (to, kind, ...rest) => {
+      if (kind !== CALL_KINDS.metaCommand) return pass(to, kind, ...rest);
+      calls.call = pass;
+      const answer = await pass(to, kind, ...rest);
+      await scene.sleep(300);
+      await scene.call('DeleteSubscription', SUBSCRIPTION);
+      await scene.call('CreateSubscription', SUBSCRIPTION);
+      return answer;
+    };
+    await expect(scene.call('ResetSubscription', SUBSCRIPTION, FIRST, follower)).rejects.toMatchObject({
+      code: 'UNKNOWN_SUBSCRIPTION',
+      outcome: 'unknown',
+    });
   }));
 
 test('a fence spares the other attempts of its client, and the same number of another client', () =>
