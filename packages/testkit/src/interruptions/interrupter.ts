@@ -10,8 +10,11 @@ const SHORT_REST_MILLISECONDS = 5;
 const LONG_REST_MILLISECONDS = 3_000;
 /** Some slices last until their walks end. */
 const WHOLE_SLICE_CHANCE = 0.1;
-/** So many looks of one walk, or so many walks, without another event: the work never ends. */
-const LOOKS_MAX = 20_000;
+/**
+ * More looks than this without another event: a walk never ends. An index table takes 2,048, and a
+ * node that rebuilds its index stores dozens in one event.
+ */
+const LOOKS_MAX = 500_000;
 const LOG_READER = 'broker/partition/read/log-reader';
 
 const searchRests = new WeakMap<Clock, number>();
@@ -29,7 +32,7 @@ export class Interrupter {
   readonly #yieldChance: number;
   /** Long rests of further kinds would mostly keep a run from doing anything. */
   readonly #longRestChances: Readonly<Partial<Record<WalkKind, number>>>;
-  #looks = { event: 0, byWalk: new Map<symbol, number>(), isWhole: false };
+  #looks = { event: 0, count: 0, isWhole: false };
 
   constructor(scene: Scene, random: Random, places: Places | undefined) {
     this.#scene = scene;
@@ -41,35 +44,26 @@ export class Interrupter {
 
   /** Takes over the walks of the node that has this clock. */
   attach(clock: Clock): void {
-    interruptWalks(clock, (kind) => this.#walk(clock, kind));
-  }
-
-  #walk(clock: Clock, kind: WalkKind): ReturnType<Parameters<typeof interruptWalks>[1]> {
-    const walk = Symbol(kind);
-    return {
-      isOver: () => this.#isOver(walk),
+    interruptWalks(clock, (kind) => ({
+      isOver: () => this.#isOver(),
       rest: (resume) => {
         const milliseconds = this.#restMilliseconds(kind);
         if (kind === 'lists' && searchesParkedHead())
           searchRests.set(clock, searchRestMilliseconds(clock) + milliseconds);
         clock.after(milliseconds, resume);
       },
-    };
+    }));
   }
 
-  #isOver(walk: symbol): boolean {
+  #isOver(): boolean {
     const { faults, scheduler } = this.#scene.world;
     if (this.#looks.event !== scheduler.events)
       this.#looks = {
         event: scheduler.events,
-        byWalk: new Map<symbol, number>(),
+        count: 0,
         isWhole: this.isCalm || this.#random.chance(WHOLE_SLICE_CHANCE),
       };
-    const { byWalk } = this.#looks;
-    const looks = (byWalk.get(walk) ?? 0) + 1;
-    byWalk.set(walk, looks);
-    if (looks === LOOKS_MAX || byWalk.size === LOOKS_MAX)
-      faults.push(`endless: ${new Error('a walk never ends').stack}`);
+    if (++this.#looks.count === LOOKS_MAX) faults.push(`endless: ${new Error('a walk never ends').stack}`);
     // After a fault each walk yields, because an endless one would keep the run from ending.
     const yields = this.#looks.isWhole ? faults.length > 0 : this.#random.chance(this.#yieldChance);
     this.#places?.asked(yields);
