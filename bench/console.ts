@@ -4,8 +4,8 @@
 
 import { OrderedProducer } from '@seriatim/client';
 import { pause } from '../scripts/lib/node-process.mjs';
-import { openBrowser } from '../test/long/console/browser.ts';
 import { Incident } from '../test/long/console/incident.ts';
+import { openBrowser } from '../test/support/browser.ts';
 import { usedBy } from '../test/support/cost.ts';
 import { ProcessCluster } from '../test/support/process-cluster.ts';
 

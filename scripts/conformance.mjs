@@ -1,6 +1,6 @@
 /**
  * `npm run conformance -- [OPTION…] -- COMMAND…`: tests a client through its driver; see
- * docs/reference/protocol/conformance.md.
+ * test/conformance/README.md.
  */
 import { prepare, runSource } from './lib/prepare.mjs';
 

@@ -761,6 +761,7 @@ type CancelTimerRequest struct {
 
 	// Cancels only the timer that has this due time and this Subscription, as ListTimers gave them.
 	// It needs feature level 9. zero: all pending timers of this name, whoever has set them.
+	// INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
 	Due time.Time
 
 	// Only with Due: the subscription whose handler has set the timer; empty for a producer's.

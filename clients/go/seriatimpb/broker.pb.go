@@ -423,6 +423,7 @@ const (
 	// Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
 	// group has ended and begun again since that epoch, at its first message. Without an epoch, a
 	// sequence beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+	// So does an epoch above the group's.
 	FetchFrom_FETCH_FROM_AFTER_SEQUENCE FetchFrom = 4
 	// Only with `follow_group`: with the group's newest `last_messages` messages.
 	FetchFrom_FETCH_FROM_LAST_MESSAGES FetchFrom = 5
@@ -2432,7 +2433,7 @@ type OrderedProduceRequest struct {
 	// is the group's last sequence plus 1; 0: any. If several writers expect the same sequence, one
 	// run is stored. The others are refused with SEQUENCE_CONFLICT, and
 	// `PartitionError.current_sequence` gives the group's last sequence. A retry of a stored run
-	// still counts as a duplicate.
+	// still counts as a duplicate. The run needs a `producer_id` or an id.
 	RunExpectedSequences []uint64 `protobuf:"varint,6,rep,packed,name=run_expected_sequences,json=runExpectedSequences,proto3" json:"run_expected_sequences,omitempty"`
 	// Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
 	// all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
@@ -2444,6 +2445,10 @@ type OrderedProduceRequest struct {
 	// that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
 	// `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
 	// request is refused with UNSUPPORTED.
+	//
+	// To compare two runs, the broker looks at the values of the messages, and at the names, values
+	// and `cancel` of the timer changes. It ignores keys, headers, time stamps and due times, and
+	// does not check a repeat's expected sequence.
 	RunIds []string `protobuf:"bytes,8,rep,name=run_ids,json=runIds,proto3" json:"run_ids,omitempty"`
 	// Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
 	// since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
@@ -2998,6 +3003,7 @@ type CancelTimerRequest struct {
 	Name  string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	// Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
 	// It needs feature level 9. 0: all pending timers of this name, whoever has set them.
+	// INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
 	DueMs uint64 `protobuf:"varint,4,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	// Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's.
 	Subscription  string `protobuf:"bytes,5,opt,name=subscription,proto3" json:"subscription,omitempty"`
@@ -3806,6 +3812,7 @@ type FetchRequest struct {
 	// From 0. With `follow_group` only FETCH_FROM_OFFSET uses it.
 	Partition uint32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Where to start, between the low and the high watermark. Only with FETCH_FROM_OFFSET.
+	// A lower offset is accepted if all messages up to the low watermark were of deleted groups.
 	Offset uint64    `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	From   FetchFrom `protobuf:"varint,4,opt,name=from,proto3,enum=seriatim.v1.FetchFrom" json:"from,omitempty"`
 	// End the stream at the high watermark that the leader confirmed when the call began.
@@ -3827,7 +3834,7 @@ type FetchRequest struct {
 	TimeMs uint64 `protobuf:"varint,10,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
 	// count removed messages where a broken one stopped. Send the sequence of your last message, or a
-	// later `passed_sequence` that is not 0.
+	// later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
 	AfterSequence uint64 `protobuf:"varint,11,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	// Only with FETCH_FROM_LAST_MESSAGES.
 	LastMessages  uint64 `protobuf:"varint,12,opt,name=last_messages,json=lastMessages,proto3" json:"last_messages,omitempty"`
@@ -3985,6 +3992,7 @@ type FetchResponse struct {
 	// this response, because they are not stored any more. After a start at an offset, at a time or
 	// at the end, the stream counts from its first message on, or from `after_sequence`. If the group
 	// ends and begins again, the stream counts from the new sequence 1.
+	// If the group's last messages are removed, a response without messages reports them, once.
 	RemovedMessages uint64 `protobuf:"varint,12,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
 	// Only with `follow_group`, in a response without messages: a read after this sequence and
 	// `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.

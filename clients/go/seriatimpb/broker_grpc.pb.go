@@ -50,7 +50,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // The broker's public API. Any node answers any call. If another node leads the partition, the
-// request is forwarded once.
+// request is forwarded once. proto/README.md is the guide for authors of clients.
 //
 // Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
 // these trailers:
@@ -481,7 +481,7 @@ func (c *brokerClient) DiscardDamagedGroups(ctx context.Context, in *DiscardDama
 // for forward compatibility.
 //
 // The broker's public API. Any node answers any call. If another node leads the partition, the
-// request is forwarded once.
+// request is forwarded once. proto/README.md is the guide for authors of clients.
 //
 // Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
 // these trailers:

@@ -24,7 +24,7 @@ type SettlementKind int32
 
 const (
 	// This message and every earlier one of its group are done. The lease time of the group starts
-	// again.
+	// again, but an extended lease never gets shorter.
 	SettlementKind_SETTLEMENT_KIND_ACK SettlementKind = 0
 	// The head failed, and the lease ends. After the delay, the head and the messages after it are
 	// delivered again.
@@ -46,7 +46,8 @@ const (
 	SettlementKind_SETTLEMENT_KIND_POSTPONE SettlementKind = 6
 	// The head is not to blame, but the group can't go on, for example because its state can't be
 	// decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-	// only after an ATTACHED event with `parks`; otherwise send REJECT.
+	// only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
+	// the valid message into a dead letter.
 	SettlementKind_SETTLEMENT_KIND_PARK SettlementKind = 7
 )
 
@@ -592,7 +593,7 @@ func (StateChoice) EnumDescriptor() ([]byte, []int) {
 // A request from the consumer. Only the first request of a stream has `open`. The `settle_*` arrays
 // are packed and parallel: one row per settlement. The broker handles the rows in order, and
 // numbers them from 1 over the whole stream. A request with more than 65,536 rows or leases is
-// refused with INVALID_REQUEST.
+// refused with INVALID_REQUEST. If 1,048,576 rows wait for an answer, the stream ends: OVERLOADED.
 type ConsumeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Open  *ConsumeOpen           `protobuf:"bytes,1,opt,name=open,proto3" json:"open,omitempty"`
@@ -600,6 +601,8 @@ type ConsumeRequest struct {
 	CreditMessages uint32 `protobuf:"varint,2,opt,name=credit_messages,json=creditMessages,proto3" json:"credit_messages,omitempty"`
 	// How many more bytes of messages the broker may send. The unused credit is at most 268,435,456.
 	// As long as any credit is left, the broker sends the next message, even if it is larger.
+	// The credit then becomes negative, and later grants repay it first. A message uses its encoded
+	// size, 1 byte for its tag, and its length prefix: 100 bytes use 102, and 200 use 203.
 	CreditBytes      uint64           `protobuf:"varint,3,opt,name=credit_bytes,json=creditBytes,proto3" json:"credit_bytes,omitempty"`
 	SettleKinds      []SettlementKind `protobuf:"varint,4,rep,packed,name=settle_kinds,json=settleKinds,proto3,enum=seriatim.v1.SettlementKind" json:"settle_kinds,omitempty"`
 	SettlePartitions []uint32         `protobuf:"varint,5,rep,packed,name=settle_partitions,json=settlePartitions,proto3" json:"settle_partitions,omitempty"`
@@ -1092,7 +1095,7 @@ type ConsumeResponse struct {
 	// earlier consumer had when it died or hung.
 	SuspectRuns []uint32 `protobuf:"varint,16,rep,packed,name=suspect_runs,json=suspectRuns,proto3" json:"suspect_runs,omitempty"`
 	// The first part of all tokens. It rises with each reset of the subscription, and with each
-	// recovery or restore of the cluster.
+	// recovery or restore of the cluster. These raise it by a large number, so keep all 64 bits.
 	Generation uint64 `protobuf:"varint,17,opt,name=generation,proto3" json:"generation,omitempty"`
 	// The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
 	// had no lease since they were last empty.
@@ -4634,6 +4637,10 @@ func (x *Step) GetListsNoTimers() bool {
 // lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
 // if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
 // a step removes a timer from the list when it handles, cancels or replaces that timer.
+//
+// Put the header last, and trust it only if just the broker's two timer headers follow it. Remove
+// it from the headers that a handler gives an emit or a timer. A producer must remove it from a
+// copy of a timer's message, or consumers skip the copy.
 type StoredState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The application's state; empty: none.

@@ -29,14 +29,24 @@ const (
 //
 // For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
 // node answers UNIMPLEMENTED.
+//
+// Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+// When you close the pipe, the node ends, and deletes its data.
+//
+// Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+// connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
 type TestingClient interface {
 	// Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
 	// and waits as Drain does. So handlers see the same events as in real time.
+	// Leases, heartbeats, task timeouts and the deadlines of calls use real time. Outside this call,
+	// the clock runs at normal speed.
 	AdvanceClock(ctx context.Context, in *AdvanceClockRequest, opts ...grpc.CallOption) (*AdvanceClockResponse, error)
 	// Answers when the connected workers have handled all that they can get, and their emits are
 	// stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+	// It does not wait for groups that are parked, paused, postponed or in a back-off.
 	Drain(ctx context.Context, in *DrainRequest, opts ...grpc.CallOption) (*DrainResponse, error)
 	// Stops the node and starts it again, with the same data, clock and address.
+	// Afterwards, Drain and AdvanceClock wait up to 5 s for the workers to reconnect.
 	Restart(ctx context.Context, in *RestartRequest, opts ...grpc.CallOption) (*RestartResponse, error)
 }
 
@@ -84,14 +94,24 @@ func (c *testingClient) Restart(ctx context.Context, in *RestartRequest, opts ..
 //
 // For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
 // node answers UNIMPLEMENTED.
+//
+// Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+// When you close the pipe, the node ends, and deletes its data.
+//
+// Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+// connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
 type TestingServer interface {
 	// Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
 	// and waits as Drain does. So handlers see the same events as in real time.
+	// Leases, heartbeats, task timeouts and the deadlines of calls use real time. Outside this call,
+	// the clock runs at normal speed.
 	AdvanceClock(context.Context, *AdvanceClockRequest) (*AdvanceClockResponse, error)
 	// Answers when the connected workers have handled all that they can get, and their emits are
 	// stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+	// It does not wait for groups that are parked, paused, postponed or in a back-off.
 	Drain(context.Context, *DrainRequest) (*DrainResponse, error)
 	// Stops the node and starts it again, with the same data, clock and address.
+	// Afterwards, Drain and AdvanceClock wait up to 5 s for the workers to reconnect.
 	Restart(context.Context, *RestartRequest) (*RestartResponse, error)
 	mustEmbedUnimplementedTestingServer()
 }

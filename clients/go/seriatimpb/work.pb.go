@@ -97,7 +97,8 @@ func (TaskOutcome) EnumDescriptor() ([]byte, []int) {
 }
 
 // A request from the worker. Only the first request of a stream has `open`. A later request may be
-// empty.
+// empty. A request ends the stream if it has more than 8 MiB, or more than 1,052,672 protobuf
+// fields in its `effects`.
 type WorkRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Open    *WorkOpen              `protobuf:"bytes,1,opt,name=open,proto3" json:"open,omitempty"`
@@ -662,7 +663,8 @@ func (x *Task) GetCanReply() bool {
 }
 
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
-// system should refuse a write if it has seen a higher token for the group.
+// system should refuse a write if it has seen a higher token for the group. Do this check in the
+// same transaction as the write.
 type FencingToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"`
@@ -747,7 +749,8 @@ type TaskResult struct {
 	// POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds.
 	PostponeMs uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
 	// Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
-	// so `done_messages` counts as 0.
+	// so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
+	// `steps`. ExplainGroup gives the reason.
 	Effects       *Effects `protobuf:"bytes,6,opt,name=effects,proto3" json:"effects,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

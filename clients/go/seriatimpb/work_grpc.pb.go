@@ -47,7 +47,8 @@ type WorkersClient interface {
 	// If a stream ends while tasks have no result, the worker counts as crashed. The first message of
 	// each such task comes again, alone and with a higher attempt. So the poison policy applies in
 	// the end to a message that kills its workers. A node that stops in order sends no more tasks,
-	// waits for the results, and counts no failure.
+	// waits for the results (up to 4 s by default), and counts no failure. A worker also counts as
+	// crashed if the node can't write to it for the lease time.
 	//
 	// A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
 	// now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
@@ -103,7 +104,8 @@ type WorkersServer interface {
 	// If a stream ends while tasks have no result, the worker counts as crashed. The first message of
 	// each such task comes again, alone and with a higher attempt. So the poison policy applies in
 	// the end to a message that kills its workers. A node that stops in order sends no more tasks,
-	// waits for the results, and counts no failure.
+	// waits for the results (up to 4 s by default), and counts no failure. A worker also counts as
+	// crashed if the node can't write to it for the lease time.
 	//
 	// A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
 	// now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first

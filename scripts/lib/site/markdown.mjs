@@ -52,6 +52,8 @@ export function linksBySection(page) {
     .slice(1)
     .map((section) => ({
       text: section.slice(0, section.indexOf('\n')),
-      items: [...section.matchAll(CODE_OR_LINK)].flatMap(([, text, link]) => (text && link ? { text, link } : [])),
+      items: [...section.matchAll(CODE_OR_LINK)].flatMap(([, text, link]) =>
+        text && link ? { text, link } : [],
+      ),
     }));
 }

@@ -12,7 +12,12 @@ export default defineConfig({
   cacheDir: 'generated/cache',
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   metaChunk: true,
-  markdown: { anchor: { slugify: anchorOf }, attrs: { disable: true }, linkify: false, config: adaptMarkdown },
+  markdown: {
+    anchor: { slugify: anchorOf },
+    attrs: { disable: true },
+    linkify: false,
+    config: adaptMarkdown,
+  },
   // The index of the search is one large file, which is loaded only for a search.
   vite: { build: { chunkSizeWarningLimit: 2_000 } },
   themeConfig: {
@@ -21,7 +26,7 @@ export default defineConfig({
       { text: 'TypeScript API', link: '/api/' },
       { text: 'Changelog', link: '/CHANGELOG' },
     ],
-    sidebar: linksBySection(readFileSync(join(PAGES, 'docs/index.md'), 'utf8')),
+    sidebar: linksBySection(readFileSync(join(PAGES, 'docs', 'index.md'), 'utf8')),
     search: { provider: 'local', options: { detailedView: true } },
     outline: [2, 3],
   },

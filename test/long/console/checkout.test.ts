@@ -2,10 +2,10 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openShop } from '../../../examples/checkout/shop.mjs';
+import { openBrowser } from '../../support/browser.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Program } from '../../support/program.ts';
-import { openBrowser } from './browser.ts';
 
 interface Answer {
   readonly status: number;

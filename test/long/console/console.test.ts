@@ -2,11 +2,11 @@ import { OrderedProducer } from '@seriatim/client';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { pause } from '../../../scripts/lib/node-process.mjs';
+import { openBrowser } from '../../support/browser.ts';
 import { seriatim } from '../../support/command.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { callHttp } from '../../support/security-probe.ts';
 import { TestSecurity } from '../../support/test-security.ts';
-import { openBrowser } from './browser.ts';
 import { faultOf, Incident } from './incident.ts';
 
 const SOON = { timeout: 30_000 };

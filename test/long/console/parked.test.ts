@@ -2,8 +2,8 @@ import { OrderedProducer } from '@seriatim/client';
 import type { Overview } from '@seriatim/protocol';
 import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { openBrowser } from '../../support/browser.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { openBrowser } from './browser.ts';
 import { parkWithFiftyCauses } from './incident.ts';
 
 const SOON = { timeout: 30_000 };

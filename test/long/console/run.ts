@@ -1,8 +1,8 @@
 /** See scripts/screenshots.mjs. */
 import { join } from 'node:path';
 import { pause } from '../../../scripts/lib/node-process.mjs';
+import { openBrowser } from '../../support/browser.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { openBrowser } from './browser.ts';
 import { Incident } from './incident.ts';
 
 const SCREENS = [

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { openBrowser } from '../../support/browser.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { parkWithState } from '../ledger/steps/parked-state.ts';
-import { openBrowser } from './browser.ts';
 
 test('the group screen corrects a state, asks in a rewind what happens to it, and deletes a group', async () => {
   const browser = await openBrowser();

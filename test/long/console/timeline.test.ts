@@ -2,8 +2,8 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openShop } from '../../../examples/checkout/shop.mjs';
+import { openBrowser } from '../../support/browser.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { openBrowser } from './browser.ts';
 
 const NOTE = '<img src=x onerror="document.title=1"> größer';
 const STEPS = 10_000;

@@ -1,8 +1,8 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { openBrowser } from '../../support/browser.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { TestSecurity } from '../../support/test-security.ts';
-import { openBrowser } from './browser.ts';
 
 const SOON = { timeout: 30_000 };
 const HOSTILE = '"></pre><img src=x onerror=alert(1)>';

@@ -136,7 +136,9 @@ describe('the reference', () => {
   });
 
   it('describes each call in its service', () => {
-    const protos = sourceFiles('proto', ['.proto']).map(({ text }) => text).join('');
+    const protos = sourceFiles('proto', ['.proto'])
+      .map(({ text }) => text)
+      .join('');
     const calls = all(protos, /^ {2}rpc (\w+)/gm);
     expect(calls).toContain('OrderedProduce');
     expect(all(protos, /^ {2}\/\/ .+\n {2}rpc (\w+)/gm)).toEqual(calls);
@@ -152,7 +154,9 @@ describe('the reference', () => {
 
 describe('the pages for operators', () => {
   const references = [
-    ...['cli', 'limits', 'metrics', 'production', 'rare-cases', 'settings'].map((name) => `docs/reference/${name}.md`),
+    ...['cli', 'limits', 'metrics', 'production', 'rare-cases', 'settings'].map(
+      (name) => `docs/reference/${name}.md`,
+    ),
     'docs/clients/sqs.md',
   ];
   // The commands of kubectl, helm and curl have options of their own.
@@ -180,7 +184,13 @@ describe('the pages for operators', () => {
     const options = sources.flatMap((file) => all(file.text, /'(?:-\w, )?(--[a-z-]+)/g));
     const ofCompose = ['--build', '--rm', '--volumes'];
     const ofAws = '--endpoint-url';
-    const known = new Set(['--config', ofAws, ...ofCompose, ...settingNames.map(({ flag }) => flag), ...options]);
+    const known = new Set([
+      '--config',
+      ofAws,
+      ...ofCompose,
+      ...settingNames.map(({ flag }) => flag),
+      ...options,
+    ]);
     const named = all(text, /[\s`](--[a-z][a-z-]*)/g);
     expect(named.length).toBeGreaterThan(10);
     expect(named.filter((option) => !known.has(option))).toEqual([]);
@@ -250,14 +260,32 @@ describe('links', () => {
   });
 
   it('of the indexes reach every page', () => {
-    const indexes = ['docs/README.md', 'docs/decisions/README.md', 'docs/internals/architecture.md', 'CONTRIBUTING.md'];
+    const indexes = [
+      'docs/README.md',
+      'docs/decisions/README.md',
+      'docs/internals/architecture.md',
+      'CONTRIBUTING.md',
+    ];
     const listed = new Set([...indexes.flatMap(links), ...released].map((target) => target.split('#')[0]));
     const current = pagesIn('docs').filter((path) => path !== 'docs/README.md');
     expect(current.filter((path) => !listed.has(path))).toEqual([]);
   });
 
   it('in alerts, source and scripts lead somewhere', () => {
-    const endings = ['.ts', '.tsx', '.js', '.mjs', '.py', '.go', '.java', '.proto', '.yml', '.yaml', '.json', '.md'];
+    const endings = [
+      '.ts',
+      '.tsx',
+      '.js',
+      '.mjs',
+      '.py',
+      '.go',
+      '.java',
+      '.proto',
+      '.yml',
+      '.yaml',
+      '.json',
+      '.md',
+    ];
     const files = [
       ...['bench', 'clients', 'cluster', 'examples', 'packages', 'proto', 'scripts'].flatMap((folder) =>
         sourceFiles(folder, endings),

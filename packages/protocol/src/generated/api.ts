@@ -9,7 +9,7 @@ export const BROKER_SERVICE_NAME = 'seriatim.v1.Broker';
 
 /**
  * The broker's public API. Any node answers any call. If another node leads the partition, the
- * request is forwarded once.
+ * request is forwarded once. proto/README.md is the guide for authors of clients.
  *
  * Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
  * these trailers:
@@ -654,7 +654,8 @@ export interface WorkersService extends ServiceDefinition {
    * If a stream ends while tasks have no result, the worker counts as crashed. The first message of
    * each such task comes again, alone and with a higher attempt. So the poison policy applies in
    * the end to a message that kills its workers. A node that stops in order sends no more tasks,
-   * waits for the results, and counts no failure.
+   * waits for the results (up to 4 s by default), and counts no failure. A worker also counts as
+   * crashed if the node can't write to it for the lease time.
    *
    * A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
    * now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
@@ -678,19 +679,31 @@ export const TESTING_SERVICE_NAME = 'seriatim.v1.Testing';
 /**
  * For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
  * node answers UNIMPLEMENTED.
+ *
+ * Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+ * When you close the pipe, the node ends, and deletes its data.
+ *
+ * Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+ * connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
  */
 export interface TestingService extends ServiceDefinition {
   /**
    * Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
-   * and waits as Drain does. So handlers see the same events as in real time.
+   * and waits as Drain does. So handlers see the same events as in real time. Leases, heartbeats,
+   * task timeouts and the deadlines of calls use real time. Outside this call, the clock runs at
+   * normal speed.
    */
   readonly AdvanceClock: MethodDefinition<AdvanceClockRequest, AdvanceClockResponse>;
   /**
    * Answers when the connected workers have handled all that they can get, and their emits are
-   * stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+   * stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open. It does not wait for
+   * groups that are parked, paused, postponed or in a back-off.
    */
   readonly Drain: MethodDefinition<DrainRequest, DrainResponse>;
-  /** Stops the node and starts it again, with the same data, clock and address. */
+  /**
+   * Stops the node and starts it again, with the same data, clock and address. Afterwards, Drain
+   * and AdvanceClock wait up to 5 s for the workers to reconnect.
+   */
   readonly Restart: MethodDefinition<RestartRequest, RestartResponse>;
 }
 
@@ -898,7 +911,8 @@ export const FETCH_FROM_TIME = 3;
 /**
  * Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the group
  * has ended and begun again since that epoch, at its first message. Without an epoch, a sequence
- * beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+ * beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE. So does an
+ * epoch above the group's.
  */
 export const FETCH_FROM_AFTER_SEQUENCE = 4;
 /** Only with `follow_group`: with the group's newest `last_messages` messages. */
@@ -908,7 +922,7 @@ export const FETCH_FROM_LAST_MESSAGES = 5;
 
 /**
  * This message and every earlier one of its group are done. The lease time of the group starts
- * again.
+ * again, but an extended lease never gets shorter.
  */
 export const SETTLEMENT_KIND_ACK = 0;
 /**
@@ -940,7 +954,8 @@ export const SETTLEMENT_KIND_POSTPONE = 6;
 /**
  * The head is not to blame, but the group can't go on, for example because its state can't be
  * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
- * only after an ATTACHED event with `parks`; otherwise send REJECT.
+ * only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn the
+ * valid message into a dead letter.
  */
 export const SETTLEMENT_KIND_PARK = 7;
 
@@ -1490,7 +1505,7 @@ export interface OrderedProduceRequest {
    * is the group's last sequence plus 1; 0: any. If several writers expect the same sequence, one
    * run is stored. The others are refused with SEQUENCE_CONFLICT, and
    * `PartitionError.current_sequence` gives the group's last sequence. A retry of a stored run
-   * still counts as a duplicate.
+   * still counts as a duplicate. The run needs a `producer_id` or an id.
    */
   readonly runExpectedSequences: readonly number[];
   /**
@@ -1506,6 +1521,10 @@ export interface OrderedProduceRequest {
    * that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
    * `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
    * request is refused with UNSUPPORTED.
+   *
+   * To compare two runs, the broker looks at the values of the messages, and at the names, values
+   * and `cancel` of the timer changes. It ignores keys, headers, time stamps and due times, and
+   * does not check a repeat's expected sequence.
    */
   readonly runIds?: readonly string[];
   /**
@@ -1583,6 +1602,7 @@ export interface CancelTimerRequest {
   /**
    * Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
    * It needs feature level 9. 0: all pending timers of this name, whoever has set them.
+   * INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
    */
   readonly dueMs?: number;
   /**
@@ -1721,7 +1741,10 @@ export interface FetchRequest {
   readonly topic: string;
   /** From 0. With `follow_group` only FETCH_FROM_OFFSET uses it. */
   readonly partition: number;
-  /** Where to start, between the low and the high watermark. Only with FETCH_FROM_OFFSET. */
+  /**
+   * Where to start, between the low and the high watermark. Only with FETCH_FROM_OFFSET. A lower
+   * offset is accepted if all messages up to the low watermark were of deleted groups.
+   */
   readonly offset: number;
   readonly from: number;
   /** End the stream at the high watermark that the leader confirmed when the call began. */
@@ -1750,7 +1773,7 @@ export interface FetchRequest {
   /**
    * For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
    * count removed messages where a broken one stopped. Send the sequence of your last message, or a
-   * later `passed_sequence` that is not 0.
+   * later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
    */
   readonly afterSequence?: number;
   /** Only with FETCH_FROM_LAST_MESSAGES. */
@@ -1802,7 +1825,8 @@ export interface FetchResponse {
    * Only with `follow_group`: how many messages of the group the stream has left out just before
    * this response, because they are not stored any more. After a start at an offset, at a time or
    * at the end, the stream counts from its first message on, or from `after_sequence`. If the group
-   * ends and begins again, the stream counts from the new sequence 1.
+   * ends and begins again, the stream counts from the new sequence 1. If the group's last messages
+   * are removed, a response without messages reports them, once.
    */
   readonly removedMessages: number;
   /**
@@ -2109,7 +2133,7 @@ export interface Emit {
  * A request from the consumer. Only the first request of a stream has `open`. The `settle_*` arrays
  * are packed and parallel: one row per settlement. The broker handles the rows in order, and
  * numbers them from 1 over the whole stream. A request with more than 65,536 rows or leases is
- * refused with INVALID_REQUEST.
+ * refused with INVALID_REQUEST. If 1,048,576 rows wait for an answer, the stream ends: OVERLOADED.
  */
 export interface ConsumeRequest {
   readonly open: ConsumeOpen | null;
@@ -2119,7 +2143,9 @@ export interface ConsumeRequest {
   readonly creditMessages: number;
   /**
    * How many more bytes of messages the broker may send. The unused credit is at most 268,435,456.
-   * As long as any credit is left, the broker sends the next message, even if it is larger.
+   * As long as any credit is left, the broker sends the next message, even if it is larger. The
+   * credit then becomes negative, and later grants repay it first. A message uses its encoded size,
+   * 1 byte for its tag, and its length prefix: 100 bytes use 102, and 200 use 203.
    */
   readonly creditBytes: number;
   readonly settleKinds: readonly number[];
@@ -2331,7 +2357,7 @@ export interface ConsumeResponse {
   readonly suspectRuns: readonly number[];
   /**
    * The first part of all tokens. It rises with each reset of the subscription, and with each
-   * recovery or restore of the cluster.
+   * recovery or restore of the cluster. These raise it by a large number, so keep all 64 bits.
    */
   readonly generation: number;
   /**
@@ -2931,6 +2957,10 @@ export interface Step {
  * lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
  * if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
  * a step removes a timer from the list when it handles, cancels or replaces that timer.
+ *
+ * Put the header last, and trust it only if just the broker's two timer headers follow it. Remove
+ * it from the headers that a handler gives an emit or a timer. A producer must remove it from a
+ * copy of a timer's message, or consumers skip the copy.
  */
 export interface StoredState {
   /** The application's state; empty: none. */
@@ -3674,7 +3704,8 @@ export interface ReadShardImageResponse {
 
 /**
  * A request from the worker. Only the first request of a stream has `open`. A later request may be
- * empty.
+ * empty. A request ends the stream if it has more than 8 MiB, or more than 1,052,672 protobuf
+ * fields in its `effects`.
  */
 export interface WorkRequest {
   readonly open: WorkOpen | null;
@@ -3800,7 +3831,8 @@ export interface Task {
 
 /**
  * Tells a newer lease of a group from an older one. Compare the fields in their order. Another
- * system should refuse a write if it has seen a higher token for the group.
+ * system should refuse a write if it has seen a higher token for the group. Do this check in the
+ * same transaction as the write.
  */
 export interface FencingToken {
   readonly generation: number;
@@ -3827,7 +3859,8 @@ export interface TaskResult {
   readonly postponeMs: number;
   /**
    * Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
-   * so `done_messages` counts as 0.
+   * so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
+   * `steps`. ExplainGroup gives the reason.
    */
   readonly effects: Effects | null;
 }

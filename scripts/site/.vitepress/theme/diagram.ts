@@ -20,7 +20,8 @@ export const Diagram: Component = defineComponent(
       svg.value = (await mermaid.render(`diagram-${++drawings}`, props.source)).svg;
     };
     onMounted(() => watch(isDark, draw, { immediate: true }));
-    return () => (svg.value === '' ? h('pre', props.source) : h('div', { class: 'diagram', innerHTML: svg.value }));
+    return () =>
+      svg.value === '' ? h('pre', props.source) : h('div', { class: 'diagram', innerHTML: svg.value });
   },
   { props: ['source'] },
 );

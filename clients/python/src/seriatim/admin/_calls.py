@@ -375,7 +375,8 @@ class Admin:
         Args:
             due: Cancels only the timer that has this due time and this `subscription`, as
                 ListTimers gave them. It needs feature level 9. None: all pending timers of this
-                name, whoever has set them.
+                name, whoever has set them. INVALID_REQUEST if several timers fit: those of
+                deleted subscriptions look like a producer's.
             subscription: Only with `due`: the subscription whose handler has set the timer;
                 empty for a producer's.
         """

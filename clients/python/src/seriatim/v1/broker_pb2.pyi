@@ -290,6 +290,7 @@ class _FetchFromEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
     group has ended and begun again since that epoch, at its first message. Without an epoch, a
     sequence beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+    So does an epoch above the group's.
     """
     FETCH_FROM_LAST_MESSAGES: _FetchFrom.ValueType  # 5
     """Only with `follow_group`: with the group's newest `last_messages` messages."""
@@ -310,6 +311,7 @@ FETCH_FROM_AFTER_SEQUENCE: FetchFrom.ValueType  # 4
 """Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
 group has ended and begun again since that epoch, at its first message. Without an epoch, a
 sequence beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+So does an epoch above the group's.
 """
 FETCH_FROM_LAST_MESSAGES: FetchFrom.ValueType  # 5
 """Only with `follow_group`: with the group's newest `last_messages` messages."""
@@ -1180,7 +1182,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         is the group's last sequence plus 1; 0: any. If several writers expect the same sequence, one
         run is stored. The others are refused with SEQUENCE_CONFLICT, and
         `PartitionError.current_sequence` gives the group's last sequence. A retry of a stored run
-        still counts as a duplicate.
+        still counts as a duplicate. The run needs a `producer_id` or an id.
         """
 
     @property
@@ -1198,6 +1200,10 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
         `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
         request is refused with UNSUPPORTED.
+
+        To compare two runs, the broker looks at the values of the messages, and at the names, values
+        and `cancel` of the timer changes. It ignores keys, headers, time stamps and due times, and
+        does not check a repeat's expected sequence.
         """
 
     @property
@@ -1413,6 +1419,7 @@ class CancelTimerRequest(google.protobuf.message.Message):
     due_ms: builtins.int
     """Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
     It needs feature level 9. 0: all pending timers of this name, whoever has set them.
+    INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
     """
     subscription: builtins.str
     """Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's."""
@@ -1773,7 +1780,9 @@ class FetchRequest(google.protobuf.message.Message):
     partition: builtins.int
     """From 0. With `follow_group` only FETCH_FROM_OFFSET uses it."""
     offset: builtins.int
-    """Where to start, between the low and the high watermark. Only with FETCH_FROM_OFFSET."""
+    """Where to start, between the low and the high watermark. Only with FETCH_FROM_OFFSET.
+    A lower offset is accepted if all messages up to the low watermark were of deleted groups.
+    """
     until_end: builtins.bool
     """End the stream at the high watermark that the leader confirmed when the call began."""
     group: builtins.str
@@ -1797,7 +1806,7 @@ class FetchRequest(google.protobuf.message.Message):
     after_sequence: builtins.int
     """For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
     count removed messages where a broken one stopped. Send the sequence of your last message, or a
-    later `passed_sequence` that is not 0.
+    later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
     """
     last_messages: builtins.int
     """Only with FETCH_FROM_LAST_MESSAGES."""
@@ -1865,6 +1874,7 @@ class FetchResponse(google.protobuf.message.Message):
     this response, because they are not stored any more. After a start at an offset, at a time or
     at the end, the stream counts from its first message on, or from `after_sequence`. If the group
     ends and begins again, the stream counts from the new sequence 1.
+    If the group's last messages are removed, a response without messages reports them, once.
     """
     passed_sequence: builtins.int
     """Only with `follow_group`, in a response without messages: a read after this sequence and

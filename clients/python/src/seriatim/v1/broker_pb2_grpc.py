@@ -7,7 +7,7 @@ from seriatim.v1 import broker_pb2 as seriatim_dot_v1_dot_broker__pb2
 
 class BrokerStub(object):
     """The broker's public API. Any node answers any call. If another node leads the partition, the
-    request is forwarded once.
+    request is forwarded once. proto/README.md is the guide for authors of clients.
 
     Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
     these trailers:
@@ -166,7 +166,7 @@ class BrokerStub(object):
 
 class BrokerServicer(object):
     """The broker's public API. Any node answers any call. If another node leads the partition, the
-    request is forwarded once.
+    request is forwarded once. proto/README.md is the guide for authors of clients.
 
     Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
     these trailers:
@@ -574,7 +574,7 @@ def add_BrokerServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class Broker(object):
     """The broker's public API. Any node answers any call. If another node leads the partition, the
-    request is forwarded once.
+    request is forwarded once. proto/README.md is the guide for authors of clients.
 
     Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
     these trailers:

@@ -19,7 +19,7 @@ class _ServicerContext(grpc.ServicerContext, grpc.aio.ServicerContext):  # type:
 
 class BrokerStub:
     """The broker's public API. Any node answers any call. If another node leads the partition, the
-    request is forwarded once.
+    request is forwarded once. proto/README.md is the guide for authors of clients.
 
     Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
     these trailers:
@@ -291,7 +291,7 @@ class BrokerStub:
 
 class BrokerAsyncStub:
     """The broker's public API. Any node answers any call. If another node leads the partition, the
-    request is forwarded once.
+    request is forwarded once. proto/README.md is the guide for authors of clients.
 
     Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
     these trailers:
@@ -562,7 +562,7 @@ class BrokerAsyncStub:
 
 class BrokerServicer(metaclass=abc.ABCMeta):
     """The broker's public API. Any node answers any call. If another node leads the partition, the
-    request is forwarded once.
+    request is forwarded once. proto/README.md is the guide for authors of clients.
 
     Errors. docs/reference/errors.md gives the gRPC status of each code. A refused call also has
     these trailers:

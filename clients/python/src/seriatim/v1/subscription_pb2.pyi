@@ -28,7 +28,7 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
     SETTLEMENT_KIND_ACK: _SettlementKind.ValueType  # 0
     """This message and every earlier one of its group are done. The lease time of the group starts
-    again.
+    again, but an extended lease never gets shorter.
     """
     SETTLEMENT_KIND_NACK: _SettlementKind.ValueType  # 1
     """The head failed, and the lease ends. After the delay, the head and the messages after it are
@@ -55,14 +55,15 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     SETTLEMENT_KIND_PARK: _SettlementKind.ValueType  # 7
     """The head is not to blame, but the group can't go on, for example because its state can't be
     decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-    only after an ATTACHED event with `parks`; otherwise send REJECT.
+    only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
+    the valid message into a dead letter.
     """
 
 class SettlementKind(_SettlementKind, metaclass=_SettlementKindEnumTypeWrapper): ...
 
 SETTLEMENT_KIND_ACK: SettlementKind.ValueType  # 0
 """This message and every earlier one of its group are done. The lease time of the group starts
-again.
+again, but an extended lease never gets shorter.
 """
 SETTLEMENT_KIND_NACK: SettlementKind.ValueType  # 1
 """The head failed, and the lease ends. After the delay, the head and the messages after it are
@@ -89,7 +90,8 @@ UNSUPPORTED, and the lease continues.
 SETTLEMENT_KIND_PARK: SettlementKind.ValueType  # 7
 """The head is not to blame, but the group can't go on, for example because its state can't be
 decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-only after an ATTACHED event with `parks`; otherwise send REJECT.
+only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
+the valid message into a dead letter.
 """
 global___SettlementKind = SettlementKind
 
@@ -372,7 +374,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     """A request from the consumer. Only the first request of a stream has `open`. The `settle_*` arrays
     are packed and parallel: one row per settlement. The broker handles the rows in order, and
     numbers them from 1 over the whole stream. A request with more than 65,536 rows or leases is
-    refused with INVALID_REQUEST.
+    refused with INVALID_REQUEST. If 1,048,576 rows wait for an answer, the stream ends: OVERLOADED.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -402,6 +404,8 @@ class ConsumeRequest(google.protobuf.message.Message):
     credit_bytes: builtins.int
     """How many more bytes of messages the broker may send. The unused credit is at most 268,435,456.
     As long as any credit is left, the broker sends the next message, even if it is larger.
+    The credit then becomes negative, and later grants repay it first. A message uses its encoded
+    size, 1 byte for its tag, and its length prefix: 100 bytes use 102, and 200 use 203.
     """
     leave: builtins.bool
     """The consumer leaves. The broker makes its settlements durable, frees its leases on this node at
@@ -683,7 +687,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     """
     generation: builtins.int
     """The first part of all tokens. It rises with each reset of the subscription, and with each
-    recovery or restore of the cluster.
+    recovery or restore of the cluster. These raise it by a large number, so keep all 64 bits.
     """
     quiet_runs: builtins.int
     """The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
@@ -2161,6 +2165,10 @@ class StoredState(google.protobuf.message.Message):
     lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
     if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
     a step removes a timer from the list when it handles, cancels or replaces that timer.
+
+    Put the header last, and trust it only if just the broker's two timer headers follow it. Remove
+    it from the headers that a handler gives an emit or a timer. A producer must remove it from a
+    copy of a timer's message, or consumers skip the copy.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor

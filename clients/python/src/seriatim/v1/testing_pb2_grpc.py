@@ -8,6 +8,12 @@ from seriatim.v1 import testing_pb2 as seriatim_dot_v1_dot_testing__pb2
 class TestingStub(object):
     """For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
     node answers UNIMPLEMENTED.
+
+    Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+    When you close the pipe, the node ends, and deletes its data.
+
+    Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+    connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
     """
 
     def __init__(self, channel):
@@ -36,11 +42,19 @@ class TestingStub(object):
 class TestingServicer(object):
     """For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
     node answers UNIMPLEMENTED.
+
+    Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+    When you close the pipe, the node ends, and deletes its data.
+
+    Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+    connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
     """
 
     def AdvanceClock(self, request, context):
         """Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
         and waits as Drain does. So handlers see the same events as in real time.
+        Leases, heartbeats, task timeouts and the deadlines of calls use real time. Outside this call,
+        the clock runs at normal speed.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -49,6 +63,7 @@ class TestingServicer(object):
     def Drain(self, request, context):
         """Answers when the connected workers have handled all that they can get, and their emits are
         stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+        It does not wait for groups that are parked, paused, postponed or in a back-off.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -56,6 +71,7 @@ class TestingServicer(object):
 
     def Restart(self, request, context):
         """Stops the node and starts it again, with the same data, clock and address.
+        Afterwards, Drain and AdvanceClock wait up to 5 s for the workers to reconnect.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -89,6 +105,12 @@ def add_TestingServicer_to_server(servicer, server):
 class Testing(object):
     """For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
     node answers UNIMPLEMENTED.
+
+    Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+    When you close the pipe, the node ends, and deletes its data.
+
+    Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+    connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
     """
 
     @staticmethod

@@ -20,6 +20,12 @@ class _ServicerContext(grpc.ServicerContext, grpc.aio.ServicerContext):  # type:
 class TestingStub:
     """For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
     node answers UNIMPLEMENTED.
+
+    Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+    When you close the pipe, the node ends, and deletes its data.
+
+    Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+    connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
     """
 
     def __init__(self, channel: typing.Union[grpc.Channel, grpc.aio.Channel]) -> None: ...
@@ -29,6 +35,8 @@ class TestingStub:
     ]
     """Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
     and waits as Drain does. So handlers see the same events as in real time.
+    Leases, heartbeats, task timeouts and the deadlines of calls use real time. Outside this call,
+    the clock runs at normal speed.
     """
 
     Drain: grpc.UnaryUnaryMultiCallable[
@@ -37,17 +45,26 @@ class TestingStub:
     ]
     """Answers when the connected workers have handled all that they can get, and their emits are
     stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+    It does not wait for groups that are parked, paused, postponed or in a back-off.
     """
 
     Restart: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.testing_pb2.RestartRequest,
         seriatim.v1.testing_pb2.RestartResponse,
     ]
-    """Stops the node and starts it again, with the same data, clock and address."""
+    """Stops the node and starts it again, with the same data, clock and address.
+    Afterwards, Drain and AdvanceClock wait up to 5 s for the workers to reconnect.
+    """
 
 class TestingAsyncStub:
     """For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
     node answers UNIMPLEMENTED.
+
+    Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+    When you close the pipe, the node ends, and deletes its data.
+
+    Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+    connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
     """
 
     AdvanceClock: grpc.aio.UnaryUnaryMultiCallable[
@@ -56,6 +73,8 @@ class TestingAsyncStub:
     ]
     """Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
     and waits as Drain does. So handlers see the same events as in real time.
+    Leases, heartbeats, task timeouts and the deadlines of calls use real time. Outside this call,
+    the clock runs at normal speed.
     """
 
     Drain: grpc.aio.UnaryUnaryMultiCallable[
@@ -64,17 +83,26 @@ class TestingAsyncStub:
     ]
     """Answers when the connected workers have handled all that they can get, and their emits are
     stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+    It does not wait for groups that are parked, paused, postponed or in a back-off.
     """
 
     Restart: grpc.aio.UnaryUnaryMultiCallable[
         seriatim.v1.testing_pb2.RestartRequest,
         seriatim.v1.testing_pb2.RestartResponse,
     ]
-    """Stops the node and starts it again, with the same data, clock and address."""
+    """Stops the node and starts it again, with the same data, clock and address.
+    Afterwards, Drain and AdvanceClock wait up to 5 s for the workers to reconnect.
+    """
 
 class TestingServicer(metaclass=abc.ABCMeta):
     """For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
     node answers UNIMPLEMENTED.
+
+    Start the node with a pipe as its stdin, and read its address from the first line of its stdout.
+    When you close the pipe, the node ends, and deletes its data.
+
+    Before you call Drain or AdvanceClock, await your sends, and wait until your workers are
+    connected. Don't make either call inside a handler. Without a deadline, they wait for 30 s.
     """
 
     @abc.abstractmethod
@@ -85,6 +113,8 @@ class TestingServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.testing_pb2.AdvanceClockResponse, collections.abc.Awaitable[seriatim.v1.testing_pb2.AdvanceClockResponse]]:
         """Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
         and waits as Drain does. So handlers see the same events as in real time.
+        Leases, heartbeats, task timeouts and the deadlines of calls use real time. Outside this call,
+        the clock runs at normal speed.
         """
 
     @abc.abstractmethod
@@ -95,6 +125,7 @@ class TestingServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.testing_pb2.DrainResponse, collections.abc.Awaitable[seriatim.v1.testing_pb2.DrainResponse]]:
         """Answers when the connected workers have handled all that they can get, and their emits are
         stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+        It does not wait for groups that are parked, paused, postponed or in a back-off.
         """
 
     @abc.abstractmethod
@@ -103,6 +134,8 @@ class TestingServicer(metaclass=abc.ABCMeta):
         request: seriatim.v1.testing_pb2.RestartRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.testing_pb2.RestartResponse, collections.abc.Awaitable[seriatim.v1.testing_pb2.RestartResponse]]:
-        """Stops the node and starts it again, with the same data, clock and address."""
+        """Stops the node and starts it again, with the same data, clock and address.
+        Afterwards, Drain and AdvanceClock wait up to 5 s for the workers to reconnect.
+        """
 
 def add_TestingServicer_to_server(servicer: TestingServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

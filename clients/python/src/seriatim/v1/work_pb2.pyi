@@ -86,7 +86,8 @@ global___TaskOutcome = TaskOutcome
 @typing.final
 class WorkRequest(google.protobuf.message.Message):
     """A request from the worker. Only the first request of a stream has `open`. A later request may be
-    empty.
+    empty. A request ends the stream if it has more than 8 MiB, or more than 1,052,672 protobuf
+    fields in its `effects`.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -357,7 +358,8 @@ global___Task = Task
 @typing.final
 class FencingToken(google.protobuf.message.Message):
     """Tells a newer lease of a group from an older one. Compare the fields in their order. Another
-    system should refuse a write if it has seen a higher token for the group.
+    system should refuse a write if it has seen a higher token for the group. Do this check in the
+    same transaction as the write.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -409,7 +411,8 @@ class TaskResult(google.protobuf.message.Message):
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
         """Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
-        so `done_messages` counts as 0.
+        so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
+        `steps`. ExplainGroup gives the reason.
         """
 
     def __init__(

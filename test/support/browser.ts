@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { type Browser, chromium } from 'playwright-core';
-import { findProgram, missingTool } from '../../support/tools.ts';
+import { findProgram, missingTool } from './tools.ts';
 
 /** Starts the browser that CHROMIUM names, or else the `chromium` on the PATH. */
 export function openBrowser(): Promise<Browser> {
