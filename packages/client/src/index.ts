@@ -1,5 +1,5 @@
 /**
- * The client for TypeScript and JavaScript. Begin with {@link Cluster}, which creates the rest:
+ * The client for TypeScript and JavaScript. Begin with {@link Cluster}, which creates the rest.
  *
  * - {@link OrderedProducer} sends messages, sets timers and makes calls.
  * - {@link Consumer} handles messages. With steps, its handler also gets a {@link Step}.
@@ -10,7 +10,7 @@
  * Options for times take a {@link Duration}. Errors are of the class {@link SeriatimError}. In
  * `tsconfig.json`, you need `"module": "nodenext"` or `"moduleResolution": "bundler"`.
  *
- * @packageDocumentation
+ * @module seriatim
  */
 
 // For users of the client.

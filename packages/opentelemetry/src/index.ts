@@ -3,7 +3,7 @@
  * message. {@link contextOf} gives the parent for your own spans. Install `@opentelemetry/api`, and
  * set up your OpenTelemetry SDK as usual.
  *
- * @packageDocumentation
+ * @module seriatim/opentelemetry
  */
 
 export { contextOf } from './creation-context.ts';

@@ -2,7 +2,7 @@
  * `seriatim/testing`: {@link TestBroker} runs a node in the memory of a test, with a virtual clock
  * and faults.
  *
- * @packageDocumentation
+ * @module seriatim/testing
  */
 
 export type { CallName, FaultOptions } from './faults.ts';

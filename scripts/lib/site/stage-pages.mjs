@@ -36,17 +36,18 @@ export function stagePages() {
 }
 
 /**
- * The site needs no repository, so a linked source file or folder gets a page too.
+ * The site needs no repository, so a linked source file gets a page too. A folder's files get
+ * none, since keys or data can be among them.
  * @param {string} path from the repository's top
  * @returns {string}
  */
 function pageOf(path) {
   const file = join(root, path);
   if (path.endsWith('.md')) return (UNSEARCHED.test(path) ? NO_SEARCH : '') + readFileSync(file, 'utf8');
-  const head = `${NO_SEARCH}# ${path}\n\n`;
-  if (statSync(file).isFile()) return `${head}<<< ${file}\n`;
-  const names = readdirSync(file).filter((name) => !/^(?:\.|node_modules$|dist$|generated$)/.test(name));
-  return head + names.map((name) => `- [${name}](${posix.basename(path)}/${name})\n`).join('');
+  const content = statSync(file).isFile()
+    ? `<<< ${file}`
+    : 'Find this folder in your clone of the repository.';
+  return `${NO_SEARCH}# ${path}\n\n${content}\n`;
 }
 
 /**

@@ -3,12 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import {
-  complaints,
-  developmentPython,
-  emptyEnvironment,
-  PYTHON_CLIENT,
-} from '../../support/python-package.ts';
+import { complaints, developmentPython, emptyEnvironment } from '../../support/python-package.ts';
 import { repository } from '../../support/source-files.ts';
 import { followPage } from '../manual/follow-page.ts';
 

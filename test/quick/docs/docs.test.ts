@@ -183,10 +183,10 @@ describe('the pages for operators', () => {
     ];
     const options = sources.flatMap((file) => all(file.text, /'(?:-\w, )?(--[a-z-]+)/g));
     const ofCompose = ['--build', '--rm', '--volumes'];
-    const ofAws = '--endpoint-url';
+    const ofAwsAndNode = ['--endpoint-url', '--max-old-space-size'];
     const known = new Set([
       '--config',
-      ofAws,
+      ...ofAwsAndNode,
       ...ofCompose,
       ...settingNames.map(({ flag }) => flag),
       ...options,

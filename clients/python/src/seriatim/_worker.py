@@ -38,7 +38,7 @@ class Worker:
     work in the background until the block ends.
 
     Args:
-        handler: A plain function runs in a thread. An `async def` runs on your event loop. If either
+        handler: A plain function runs in a thread. An `async def` runs on your loop. If either
             returns one future, such as that of `enqueue`, the worker waits for the future, and
             treats its error as if the handler had raised it. The worker waits for no other send.
         concurrency: The most tasks at a time, each of another group.

@@ -1,6 +1,6 @@
 import { ERRORS, type ErrorCode, type Outcome, RefusalError } from '@seriatim/protocol';
 
-/** A broker's {@link ErrorCode}, or one that the client itself gives. */
+/** A broker's `ErrorCode`, or one that the client itself gives. */
 export type SeriatimErrorCode =
   | ErrorCode
   /** The caller's AbortSignal has ended the call. */
