@@ -18,6 +18,7 @@ import type { Caller } from '../../access/caller.ts';
 import type { TopicId } from '../../contracts/cluster.ts';
 import type { PositionChange, SubscriptionView } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
+import { deletedMeanwhile } from '../../control/admin/subscriptions.ts';
 import { REPAIRS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
@@ -66,8 +67,9 @@ export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
     const { topic, subscription } = requireSubscription(state, topicName, name);
     const changes = changesOf(state, topic, subscription, request);
     await subscriptions.alter(subscription.id, changes, actorOf(request), deadline);
-    const altered = requireSubscription(state, topicName, name);
-    return { subscription: subscriptionInfo(state, altered.subscription) };
+    const altered = state.subscriptionById(subscription.id);
+    if (altered === undefined) throw deletedMeanwhile(name);
+    return { subscription: subscriptionInfo(state, altered) };
   },
 
   async ListSubscriptions({ state }, { topic: name }, _deadline, caller) {

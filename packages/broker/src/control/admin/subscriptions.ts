@@ -149,9 +149,7 @@ export class MetaSubscriptionAdmin {
     const id = await this.#untilEnded(command, name, deadline);
     const view = this.#context.state.subscriptionById(id);
     if (view !== undefined) return view;
-    throw new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription "${name}" was deleted meanwhile`, {
-      outcome: 'unknown',
-    });
+    throw deletedMeanwhile(name);
   }
 
   /**
@@ -168,6 +166,12 @@ export class MetaSubscriptionAdmin {
     return subscription;
   }
 }
+
+/** For a change that took effect. With `not-applied`, it would run again for a new subscription. */
+export const deletedMeanwhile = (name: string): RefusalError =>
+  new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription "${name}" was deleted meanwhile`, {
+    outcome: 'unknown',
+  });
 
 function refuseFault(fault: string | null): void {
   if (fault !== null) throw new RefusalError('INVALID_SUBSCRIPTION', fault);
