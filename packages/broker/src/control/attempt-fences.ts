@@ -12,6 +12,7 @@ const COMMAND_IDS_MAX = 1_024;
 const COMMAND_MILLISECONDS = 1_000;
 const PAUSE_MILLISECONDS = 100;
 const WAIT_MILLISECONDS_MAX = { send: 250, action: 2_000 };
+const SHARE_MILLISECONDS = 100;
 
 type Context = Pick<
   ControlContext,
@@ -65,16 +66,13 @@ export class AttemptFences {
 
   /** Begins to fence the attempts. The other nodes do that too, because this one might stop. */
   add(ids: readonly string[]): void {
-    const { alive, calls, clock, knownNodes, node } = this.#context;
     const fresh = this.#missing(ids).filter((id) => !this.#pending.has(id));
     if (!this.isEnabled || fresh.length === 0) return;
     this.hold(fresh);
-    const others = knownNodes().filter((other) => other !== node && alive(other));
-    const deadline = clock.now() + COMMAND_MILLISECONDS;
-    void Promise.allSettled(others.map((other) => callPeer(calls, other, SHARE_FENCES, fresh, deadline)));
+    void this.#share(fresh, this.#context.clock.now() + COMMAND_MILLISECONDS);
   }
 
-  /** Obeys and writes the fences of a node that has the feature level, even if this one lags. */
+  /** Obeys and writes the fences, but shares none. Their sender has checked the feature level. */
   hold(ids: readonly string[]): void {
     if (ids.length === 0) return;
     const isWriting = !this.#pending.isEmpty;
@@ -84,16 +82,29 @@ export class AttemptFences {
 
   /**
    * Like {@link add}, and waits until this node has applied the fences. Many calls must work
-   * without the meta shard. So the wait is short, and ends when this node has a trouble.
+   * without the meta shard. So the wait is short, and ends when this node has a trouble. A second
+   * node should then have them.
    */
   async commit(ids: readonly string[], deadline: number, kind: 'send' | 'action'): Promise<void> {
     const { clock, fitness } = this.#context;
     const end = clock.now() + Math.min(WAIT_MILLISECONDS_MAX[kind], (deadline - clock.now()) / 2);
     this.add(ids);
     while (this.isEnabled && this.#missing(ids).length > 0) {
-      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) return;
+      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) {
+        const left = Math.min(SHARE_MILLISECONDS, (deadline - clock.now()) / 2);
+        return this.#share(this.#missing(ids), clock.now() + left);
+      }
       await this.#progress.wait(clock, end - clock.now());
     }
+  }
+
+  /** Sends fences to the other nodes. Resolves when one has them, or when all calls have failed. */
+  async #share(ids: readonly string[], deadline: number): Promise<void> {
+    const { alive, calls, knownNodes, node } = this.#context;
+    const others = knownNodes().filter((other) => other !== node && alive(other));
+    await Promise.any(others.map((other) => callPeer(calls, other, SHARE_FENCES, ids, deadline))).catch(
+      () => {},
+    );
   }
 
   #missing(ids: readonly string[]): string[] {

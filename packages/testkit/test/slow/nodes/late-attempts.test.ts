@@ -276,7 +276,10 @@ test('a repeat does not overtake an attempt that waits inside the leader', () =>
     expect(await scene.call('ListTimers', GROUP)).toMatchObject({ total: 1 });
   }));
 
-test('a reset that took effect does not go on to the next subscription of its name', () =>
+test.each([
+  ['ResetSubscription', SUBSCRIPTION],
+  ['AlterSubscription', lease(5_000)],
+] as const)('an applied %s does not go on to the next subscription of its name', (name, fields) =>
   LateScene.run(async (scene) => {
     await scene.call('CreateSubscription', SUBSCRIPTION);
     await scene.sleep(200);
@@ -292,11 +295,12 @@ test('a reset that took effect does not go on to the next subscription of its na
       await scene.call('CreateSubscription', SUBSCRIPTION);
       return answer;
     };
-    await expect(scene.call('ResetSubscription', SUBSCRIPTION, FIRST, follower)).rejects.toMatchObject({
+    await expect(scene.call(name, fields, FIRST, follower)).rejects.toMatchObject({
       code: 'UNKNOWN_SUBSCRIPTION',
       outcome: 'unknown',
     });
-  }));
+  }),
+);
 
 test('a fence spares the other attempts of its client, and the same number of another client', () =>
   LateScene.run(async (scene) => {
@@ -348,7 +352,12 @@ test.each(['OrderedProduce', 'DeleteGroup'] as const)(
     LateScene.run(async (scene) => {
       const { fields } = CASES[name];
       loseCommands(scene.follower, [CALL_KINDS.metaCommand]);
-      await scene.call(name, fields, REPEAT, scene.follower);
+      const stopLosing = loseCommands(scene.follower, [CALL_KINDS.shareFences]);
+      const repeat = scene.call(name, fields, REPEAT, scene.follower);
+      await scene.sleep(100);
+      stopLosing();
+      await repeat;
+      await scene.sleep(20);
       for (const node of scene.world.nodes.values())
         await expect(scene.call(name, { ...fields, topic: 'n' }, FIRST, node)).rejects.toMatchObject(FENCED);
       await scene.sleep(500);
