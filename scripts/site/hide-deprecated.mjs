@@ -1,12 +1,15 @@
-import { Converter } from 'typedoc';
+import { Converter, ReflectionKind } from 'typedoc';
 
 /**
  * A plugin of TypeDoc. Deprecated names keep working, but new programs should not find them.
+ * Only inner names are in namespaces, and TypeDoc misses a tag at `export * as`.
  * @param {import('typedoc').Application} app
  */
 export function load({ converter }) {
   converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
-    const deprecated = Object.values(project.reflections).filter((one) => one.isDeprecated());
-    for (const reflection of deprecated) project.removeReflection(reflection);
+    const hidden = Object.values(project.reflections).filter(
+      (one) => one.isDeprecated() || one.kindOf(ReflectionKind.Namespace),
+    );
+    for (const reflection of hidden) project.removeReflection(reflection);
   });
 }

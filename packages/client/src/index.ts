@@ -169,7 +169,6 @@ export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
 export { NodeAdmin } from './admin/legacy.ts';
 export {
-  /** @hidden */
   argumentChecks,
   type BrokerConnection,
   type BrokerTransport,

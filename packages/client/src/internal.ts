@@ -4,7 +4,6 @@ export { describeNodes } from './connection/node-discovery.ts';
 export { type Embedded, embed, trustSuspects } from './consumer/consumer.ts';
 export type { DeliveredMessage } from './consumer/delivery.ts';
 export type { OpenStep } from './consumer/steps/open-step.ts';
-/** @hidden */
 export * as argumentChecks from './contracts/arguments.ts';
 export { UnreachableError } from './contracts/error.ts';
 export type {

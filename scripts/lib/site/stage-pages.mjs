@@ -9,6 +9,8 @@ import { anchorOf, withTabs, withTargets } from './markdown.mjs';
 const MAIN_ENTRY = 'packages/client/src/index.ts';
 /** The search leaves out what only contributors need, and the pages that only keep old links alive. */
 const UNSEARCHED = /^docs\/(?:internals\/|decisions\/|[a-z]+\.md)/;
+/** @type {Readonly<Record<string, string>>} for the endings that VitePress does not know */
+const LANGUAGES = { '.mjs': '{js}', '.cfg': '{txt}', '.conf': '{txt}' };
 const NO_SEARCH = '---\nsearch: false\n---\n\n';
 
 /** Throws if a page links to a file that does not exist. */
@@ -45,7 +47,7 @@ function pageOf(path) {
   const file = join(root, path);
   if (path.endsWith('.md')) return (UNSEARCHED.test(path) ? NO_SEARCH : '') + readFileSync(file, 'utf8');
   const content = statSync(file).isFile()
-    ? `<<< ${file}`
+    ? `<<< ${file}${LANGUAGES[posix.extname(path)] ?? ''}`
     : 'Find this folder in your clone of the repository.';
   return `${NO_SEARCH}# ${path}\n\n${content}\n`;
 }

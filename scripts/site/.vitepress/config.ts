@@ -15,8 +15,6 @@ export default defineConfig({
   markdown: {
     anchor: { slugify: anchorOf },
     attrs: { disable: true },
-    languages: ['js', 'ini'],
-    languageAlias: { mjs: 'js', cfg: 'ini', conf: 'ini' },
     linkify: false,
     config: adaptMarkdown,
   },

@@ -18,7 +18,10 @@ const fileOf = ({ pathname }: URL): string =>
   join(repository, DIST, decodeURI(pathname).replace(/\/$/, '/index.html'));
 
 beforeAll(async () => {
-  await promisify(execFile)(process.execPath, ['scripts/docs.mjs'], { cwd: repository });
+  await promisify(execFile)(process.execPath, ['scripts/docs.mjs'], {
+    cwd: repository,
+    env: { ...process.env, NODE_ENV: 'production' },
+  }).catch(({ stdout, stderr }) => expect.fail(stdout + stderr));
   browser = await openBrowser();
   page = await browser.newPage({ baseURL: ORIGIN });
   page.on('pageerror', (error) => complaints.push(`${page.url()}: ${error.message}`));
@@ -77,6 +80,6 @@ it('has the signatures of the API, and hides its deprecated names', () => {
   expect(textOf('TypedTopic')).toContain('id="producer"');
   expect(textOf('TopicCalls')).toContain('id="create"');
   expect(textOf('OrderedProducer')).toContain('id="send"');
-  expect(textOf('HoldToken')).toBeUndefined();
+  for (const name of ['HoldToken', 'BrokerTransport', 'Checks']) expect(textOf(name)).toBeUndefined();
   expect(api.filter(({ text }) => text.includes('id="deprecated')).map(({ path }) => path)).toEqual([]);
 });
