@@ -14,8 +14,9 @@ runSiteTool('typedoc', ['--options', join(SITE, 'typedoc.json')]);
 stagePages();
 runSiteTool('vitepress', ['build', SITE]);
 console.log(`The site is in ${join(SITE, 'dist')}.`);
-if (serve) runSiteTool('vitepress', ['preview', SITE, '--port', port]);
-else console.log('Serve that folder with any web server, or run: npm run docs -- --serve');
+// The preview of VitePress would listen on all addresses.
+if (serve) runSiteTool('vite', ['preview', SITE, '--host', '127.0.0.1', '--port', port]);
+else console.log('Serve that folder at the root of a web server, or run: npm run docs -- --serve');
 
 /** @returns {{ serve: boolean, port: string }} */
 function readFlags() {

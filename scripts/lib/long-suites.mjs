@@ -35,7 +35,7 @@ export const NEAR = {
   integration: /\/(api|control|partition-calls|read|reader|retention|sleep|admin)\//,
 };
 
-/** Pages and the tests of other folders change nothing that a long suite runs. */
+/** Pages and the tests of other folders put no suite first. The site waits for its turn. */
 const NEAR_NOTHING = /\.md$|^(docs|bench|test\/(quick|always|long)|packages\/[^/]+\/test)\//;
 
 /**

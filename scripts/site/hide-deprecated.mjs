@@ -2,7 +2,7 @@ import { Converter, ReflectionKind } from 'typedoc';
 
 /**
  * A plugin of TypeDoc. Deprecated names keep working, but new programs should not find them.
- * Only inner names are in namespaces, and TypeDoc misses a tag at `export * as`.
+ * It also hides the inner namespace `argumentChecks`, since TypeDoc ignores tags at `export * as`.
  * @param {import('typedoc').Application} app
  */
 export function load({ converter }) {

@@ -5,7 +5,7 @@
 import { status } from '@grpc/grpc-js';
 import { CODES } from './generated/error-codes.ts';
 
-/** Whether a refused or failed request changed anything. */
+/** Whether a refused or failed request changed anything. @inline */
 export type Outcome = 'not-applied' | 'unknown';
 
 export interface ErrorRow {

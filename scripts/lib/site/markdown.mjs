@@ -4,6 +4,7 @@
 const TABS = { js: 'JavaScript', ts: 'TypeScript', go: 'Go', python: 'Python', java: 'Java' };
 const BLOCK = (/** @type {string} */ language) => `\`\`\`(?:${language})\\n(?:(?!\`\`\`).*\\n)*\`\`\`\\n`;
 const FOUR_LANGUAGES = new RegExp(`^${['js|ts', 'go', 'python', 'java'].map(BLOCK).join('\\n*')}`, 'gm');
+/** Matches code too, so that links in code stay as they are. Captures a link's text and target. */
 const CODE_OR_LINK = /^ *```[\s\S]*?^ *```|`[^`]*`|\[((?:`[^`]*`|[^[\]`])*)\]\(([^)\s]+)\)/gm;
 
 /**

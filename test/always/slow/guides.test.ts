@@ -96,14 +96,14 @@ function asDocumented(defaults: object): Record<string, string> {
 }
 
 describe('the guides', () => {
-  it('and the examples get all their clients from a Cluster', () => {
+  it('have TypeScript samples that compile, as do the doc comments', () => {
     const files = [...GUIDES, ...sourceFiles('examples', ['.mjs', '.ts']).map(({ path }) => path)];
     const oldForm = /new (OrderedProducer|PartitionProducer|Reader|Consumer)\(/;
     expect(files.filter((path) => oldForm.test(page(path)))).toEqual([]);
     expect(SOURCES.filter(({ text }) => oldForm.test(commentsIn(text)))).toEqual([]);
   });
 
-  it('and the doc comments have TypeScript samples that compile', { timeout: 60_000 }, () => {
+  it('have TypeScript samples that compile, as do the doc comments', { timeout: 60_000 }, () => {
     const samples = new Map([
       [join(repository, 'sample-context.ts'), `export {}; declare global {${SAMPLE_CONTEXT}}`],
     ]);

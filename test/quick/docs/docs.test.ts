@@ -264,9 +264,11 @@ describe('links', () => {
       'docs/README.md',
       'docs/decisions/README.md',
       'docs/internals/architecture.md',
+      'docs/operating/runbooks.md',
       'CONTRIBUTING.md',
     ];
-    const listed = new Set([...indexes.flatMap(links), ...released].map((target) => target.split('#')[0]));
+    const forOldLinks = ['docs/operations.md', 'docs/security.md'];
+    const listed = new Set([...indexes.flatMap(links), ...forOldLinks].map((target) => target.split('#')[0]));
     const current = pagesIn('docs').filter((path) => path !== 'docs/README.md');
     expect(current.filter((path) => !listed.has(path))).toEqual([]);
   });

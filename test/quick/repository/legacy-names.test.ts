@@ -6,7 +6,7 @@ import { repository, sourceFiles } from '../../support/source-files.ts';
 
 const CLASSES = /\b(?:(?:Subscription|Node|Access)?Admin|RepairDesk)\b/;
 const LEGACY_FILE = /(?:^|\/)legacy[\w.-]*$|^test\/always\/compatibility\//;
-/** The export of the classes, and the page that says what replaces them. */
+/** The export of the classes. */
 const OTHERS = ['packages/client/src/index.ts'];
 /** The other clients have a class `Admin` of their own. */
 const OTHER_CLIENTS = /^(?:scripts\/clients\/|test\/.*\/java-|docs\/reference\/languages\.md$)/;

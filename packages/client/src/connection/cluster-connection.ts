@@ -84,10 +84,10 @@ export interface ClusterOptions extends SecurityOptions {
   readonly clock?: ClientClock | undefined;
 }
 
-/** The constructor also takes a part of a back-off, and durations with a unit. */
+/** The constructor also takes a part of a back-off, and durations with a unit. @inline */
 type Pauses = { readonly backoff?: (Partial<BackoffConfig> & Durations<keyof BackoffConfig>) | undefined };
 
-/** {@link ClusterOptions} with a token that can also be a supplier. */
+/** {@link ClusterOptions} with a token that can also be a supplier. @inline */
 export type ConnectOptions = Omit<ClusterOptions, 'token'> & SuppliedSecurity;
 
 const addresses = list(

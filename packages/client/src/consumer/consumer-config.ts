@@ -169,12 +169,12 @@ export interface TaskOptions extends RunOptions {
   readonly messagesPerTask: number;
 }
 
-/** Options of {@link Consumer.run} for a handler that takes one message. */
+/** Options of {@link Consumer.run} for a handler that takes one message. @inline */
 export type MessageOptions = RunOptions & { readonly messagesPerTask?: undefined };
 
 type EitherOptions = RunOptions & { readonly messagesPerTask?: number | undefined };
 
-/** Options of {@link Consumer.close}. */
+/** Options of {@link Consumer.close}. @inline */
 export interface CloseOptions extends Durations<'timeoutMilliseconds'> {
   readonly timeoutMilliseconds?: number | undefined;
 }

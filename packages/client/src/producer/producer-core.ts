@@ -19,7 +19,7 @@ import {
 } from './send-intake.ts';
 import { SendLoop } from './send-loop.ts';
 
-/** Options of a call that only takes a timeout. */
+/** Options of a call that only takes a timeout. @inline */
 export type TimeLimit = Omit<SendOptions, 'signal' | 'id'>;
 
 /** Options of a producer's `close`. */

@@ -26,6 +26,7 @@ import type { GroupSendOptions, SendOptions } from './send-intake.ts';
 
 export type { GroupSendOptions, SendOptions };
 
+/** @inline */
 type Sent = OrderedMessage | (OrderedMessage & WithTimers);
 
 /** How to connect to a cluster, or a shared cluster, and the producer's settings. */

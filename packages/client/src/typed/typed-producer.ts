@@ -35,7 +35,7 @@ export interface TypedOrderedMessage<Value> extends Omit<OrderedMessage, 'value'
   readonly value: Value;
 }
 
-/** What the methods of a typed producer take as a message. */
+/** What the methods of a typed producer take as a message. @inline */
 export type Sent<Value> = TypedOrderedMessage<Value> | (TypedOrderedMessage<Value> & WithTimers<Value>);
 
 /** An {@link OrderedProducer} for one topic that sends only values that fit a schema. */

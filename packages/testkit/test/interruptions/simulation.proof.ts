@@ -5,6 +5,8 @@ import { Bundler } from '../mutants/build.ts';
 import { seeds } from '../support/seeds.ts';
 
 const SEEDS_PER_PROCESS = 10;
+/** As in the simulations that have a test for each seed. */
+const SEED_MILLISECONDS = 60_000;
 
 const bundler = new Bundler('testkit/src/bin/simulate-interruptions.ts');
 afterAll(() => bundler.close());
@@ -19,7 +21,9 @@ async function play(seed: number, count: number): Promise<Record<string, number>
   return JSON.parse(stdout);
 }
 
-test('interrupted walks break no rule, at the newest level and at an earlier one', async () => {
+test('interrupted walks break no rule, at the newest level and at an earlier one', {
+  timeout: 4 * SEED_MILLISECONDS,
+}, async () => {
   const counts = await play(3, 4);
   expect(counts).toMatchObject({ seeds: 4, failed: 0, level8: 1 });
   for (const name of ['longRests', 'stepDowns', 'sleep', 'listParked', 'previewReset'])
@@ -27,7 +31,9 @@ test('interrupted walks break no rule, at the newest level and at an earlier one
 });
 
 for (const seed of seeds(0, 100).filter((_, at) => at % SEEDS_PER_PROCESS === 0)) {
-  test(`the seeds from ${seed} on break no rule`, async () => {
+  test(`the seeds from ${seed} on break no rule`, {
+    timeout: SEEDS_PER_PROCESS * SEED_MILLISECONDS,
+  }, async () => {
     expect(await play(seed, SEEDS_PER_PROCESS)).toMatchObject({ seeds: SEEDS_PER_PROCESS, failed: 0 });
   });
 }
