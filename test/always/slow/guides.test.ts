@@ -96,7 +96,7 @@ function asDocumented(defaults: object): Record<string, string> {
 }
 
 describe('the guides', () => {
-  it('have TypeScript samples that compile, as do the doc comments', () => {
+  it('and the examples get all their clients from a Cluster', () => {
     const files = [...GUIDES, ...sourceFiles('examples', ['.mjs', '.ts']).map(({ path }) => path)];
     const oldForm = /new (OrderedProducer|PartitionProducer|Reader|Consumer)\(/;
     expect(files.filter((path) => oldForm.test(page(path)))).toEqual([]);
