@@ -19,8 +19,9 @@ const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) 
  *
  * A client belongs to the first cluster that answers at one of its endpoints. The nodes of any
  * other cluster refuse the client's requests with WRONG_CLUSTER. But if its own cluster does not
- * answer, the client switches to one that was just created, for example by a restore from a backup.
- * To prevent a switch to somebody else's cluster, use TLS and tokens.
+ * answer, the client switches to one whose nodes have not restarted since they formed it, for
+ * example after a restore from a backup. To prevent a switch to somebody else's cluster, use TLS
+ * and tokens.
  *
  * After a switch, producers go on, and consumers start again. Running reads fail with
  * WRONG_CLUSTER. So do requests that the old cluster might have applied.

@@ -46,7 +46,8 @@ export interface StartOptions {
    * position, the read then gives all its new messages. With a plain sequence, it does so only
    * while the group is below that sequence. A text is a sequence, or a position as `'5:17'`.
    *
-   * If the group has not reached the position, the read fails with OFFSET_OUT_OF_RANGE.
+   * If the group has not reached a position with a route epoch, the read fails with
+   * OFFSET_OUT_OF_RANGE.
    */
   readonly after?: number | string | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */
