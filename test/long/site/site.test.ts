@@ -78,6 +78,7 @@ it('has the signatures of the API, and hides its deprecated names', () => {
   const api = sourceFiles(`${DIST}/api`, ['.html']);
   const textOf = (name: string) => api.find(({ path }) => path.endsWith(`/${name}.html`))?.text;
   expect(textOf('TypedTopic')).toContain('id="producer"');
+  expect(textOf('NewSubscription')).toContain('backoffMilliseconds</a> with a unit');
   expect(textOf('TopicCalls')).toContain('id="create"');
   expect(textOf('OrderedProducer')).toContain('id="send"');
   for (const name of ['HoldToken', 'BrokerTransport', 'Checks']) expect(textOf(name)).toBeUndefined();

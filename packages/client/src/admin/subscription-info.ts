@@ -106,7 +106,7 @@ export interface NewSubscription
    */
   readonly backoffMilliseconds?: number | undefined;
   /**
-   * The longest back-off, 1 to 86,400,000.
+   * The longest back-off, 1 to 86,400,000. A longer first back-off raises the default.
    * @defaultValue 30,000
    */
   readonly backoffMaxMilliseconds?: number | undefined;

@@ -128,7 +128,11 @@ function sharedDurationIn<T>(given: object, short: string, long: string, check: 
   } catch (error) {
     if (!(error instanceof SeriatimError)) throw error;
   }
-  warnIgnored(short, 'it is no valid duration', `; give a text such as "1h", or use "${long}"`);
+  warnIgnored(
+    short,
+    'it is no valid duration',
+    `; give a whole number with a unit, such as "500ms" or "1h", or use "${long}"`,
+  );
   return durationIn(longOnly, short, long, check);
 }
 
