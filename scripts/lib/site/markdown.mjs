@@ -44,6 +44,7 @@ export const anchorOf = (heading) =>
 
 /**
  * The links under each heading of the second level.
+ * @public for the sidebar in scripts/site, which is another workspace
  * @param {string} page
  * @returns {{ text: string, items: { text: string, link: string }[] }[]}
  */
