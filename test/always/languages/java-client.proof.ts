@@ -15,7 +15,6 @@ import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../../support/user-project.ts';
 import { followPage } from '../manual/follow-page.ts';
 
-const GUIDE = 'docs/clients/java.md';
 const PACKAGES = ['seriatim.client', 'seriatim.client.serde'];
 const slow = { timeout: INSTALL_MILLISECONDS_MAX };
 
@@ -53,7 +52,7 @@ it('compiles its code in the manual without a warning', slow, async () => {
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const isFile = (code: string): boolean => code.startsWith('// src/');
   const ofLanguages = blocksOf('java', 'docs/reference/languages.md');
-  const ofGuide = blocksOf('java', GUIDE);
+  const ofGuide = blocksOf('java', 'docs/clients/java.md');
   const snippets = [...ofLanguages, ...ofGuide.filter((code) => !isFile(code))];
   const files = [snippetsClass(snippets), ...ofGuide.filter(isFile)].map((code) => {
     const name = `${/class (\w+)/.exec(code)?.[1]}.java`;
@@ -68,8 +67,8 @@ it('compiles its code in the manual without a warning', slow, async () => {
 });
 
 it('works as its guide says, without the optional libraries, and from one jar', slow, async () => {
-  const plugins = blocksOf('xml', GUIDE).filter((code) => code.startsWith('<plugin>'));
-  const { project } = await followPage(GUIDE, {
+  const plugins = blocksOf('xml', 'docs/clients/java.md').filter((code) => code.startsWith('<plugin>'));
+  const { project } = await followPage('docs/clients/java.md', {
     env: { PATH: TOOLS_PATH, MAVEN_OPTS: [...JVM_FLAGS, '-Djansi.noreset=true'].join(' ') },
     prepare: (folder) => {
       mkdirSync(join(folder, '.mvn'));
