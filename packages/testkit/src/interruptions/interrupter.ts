@@ -10,11 +10,8 @@ const SHORT_REST_MILLISECONDS = 5;
 const LONG_REST_MILLISECONDS = 3_000;
 /** Some slices last until their walks end. */
 const WHOLE_SLICE_CHANCE = 0.1;
-/**
- * More looks than this without another event: a walk never ends. An index table takes 2,048, and a
- * node that rebuilds its index stores dozens in one event.
- */
-const LOOKS_MAX = 500_000;
+/** More looks than this without another event: a walk never ends. */
+const LOOKS_MAX = 20_000;
 const LOG_READER = 'broker/partition/read/log-reader';
 
 const searchRests = new WeakMap<Clock, number>();

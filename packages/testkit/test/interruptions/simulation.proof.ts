@@ -4,7 +4,7 @@ import { afterAll, expect, test } from 'vitest';
 import { Bundler } from '../mutants/build.ts';
 import { seeds } from '../support/seeds.ts';
 
-const SEEDS_PER_PROCESS = 10;
+const SEEDS_PER_PROCESS = 5;
 /** As in the simulations that have a test for each seed. */
 const SEED_MILLISECONDS = 60_000;
 
