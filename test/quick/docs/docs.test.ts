@@ -9,6 +9,7 @@ import { settingNames } from '@seriatim/broker';
 import { SeriatimError, type SeriatimErrorCode } from '@seriatim/client';
 import { ERRORS } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
+import { anchorOf } from '../../../scripts/lib/site/markdown.mjs';
 import { repository, sourceFiles } from '../../support/source-files.ts';
 
 const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
@@ -48,8 +49,7 @@ function tableRows(text: string): string[][] {
 /** The anchors that GitHub gives a page: one for each heading. */
 function anchors(path: string): string[] {
   const text = withoutCodeBlocks(page(path));
-  const words = all(text, /^#+ (.+)$/gm).map((heading) => heading.toLowerCase().replace(/[^\w\- ]/g, ''));
-  return words.map((heading) => heading.replaceAll(' ', '-'));
+  return all(text, /^#+ (.+)$/gm).map(anchorOf);
 }
 
 /** Targets of a page's links within the repository, as paths from its top. */
