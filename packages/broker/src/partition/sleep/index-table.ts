@@ -151,13 +151,13 @@ export class IndexTable {
     const pointers = new ByteWriter(1_024);
     const write = (key: number, index: number): unknown => pointers.u32(key >>> 0).varint(this.last - index);
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
-      if (slices.over) await slices.next();
       pointers.reset();
       this.#pointers?.each(bucket, write);
       if (pointers.length === 0) continue;
       this.#checksums[bucket] = checksumOf(pointers.view());
       const value = new ByteWriter(16 + pointers.length).varint(this.last).delimited(pointers.view());
       changes.push([this.#key(shard, bucket), value.view()]);
+      if (slices.over) await slices.next();
     }
     changes.push([this.namesKey(shard), await this.#encodeNames(slices)]);
     const head = new ByteWriter(32 + 4 * BUCKETS).varint(this.last).varint(this.previous);
@@ -201,11 +201,11 @@ export class IndexTable {
   async #encodeNames(slices: TimeSlices): Promise<Uint8Array> {
     const writer = new ByteWriter(8 + 2 * NAME_BUCKETS + 4 * this.records).u32(this.#contentChecksum);
     for (let bucket = 0; bucket < NAME_BUCKETS; bucket++) {
-      if (slices.over) await slices.next();
       const keys: number[] = [];
       this.#pointers?.each(bucket, (key) => keys.push(key));
       writer.varint(keys.length);
       for (const key of keys) writer.u32(key >>> 0);
+      if (keys.length > 0 && slices.over) await slices.next();
     }
     return writer.u32(crc32(writer.view())).view();
   }
