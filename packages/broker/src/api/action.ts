@@ -37,7 +37,7 @@ export async function runAction<Answer>(
   try {
     return await action(actionContext(context, stamp, confirmWaiting));
   } catch (error) {
-    if (toRefusal(error).outcome === 'unknown') fences.add([own]);
+    if (toRefusal(error).outcome === 'unknown') await fences.spread([own], deadline);
     throw error;
   }
 }

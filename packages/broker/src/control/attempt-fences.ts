@@ -72,6 +72,14 @@ export class AttemptFences {
     void this.#share(fresh, this.#context.clock.now() + COMMAND_MILLISECONDS);
   }
 
+  /** Like {@link add}, and waits a moment until a second node has the fences. */
+  async spread(ids: readonly string[], deadline: number): Promise<void> {
+    const { clock } = this.#context;
+    this.add(ids);
+    const left = Math.min(SHARE_MILLISECONDS, (deadline - clock.now()) / 2);
+    if (this.isEnabled) await this.#share(this.#missing(ids), clock.now() + left);
+  }
+
   /** Obeys and writes the fences, but shares none. Their sender has checked the feature level. */
   hold(ids: readonly string[]): void {
     if (ids.length === 0) return;
@@ -90,10 +98,8 @@ export class AttemptFences {
     const end = clock.now() + Math.min(WAIT_MILLISECONDS_MAX[kind], (deadline - clock.now()) / 2);
     this.add(ids);
     while (this.isEnabled && this.#missing(ids).length > 0) {
-      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted) {
-        const left = Math.min(SHARE_MILLISECONDS, (deadline - clock.now()) / 2);
-        return this.#share(this.#missing(ids), clock.now() + left);
-      }
+      if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted)
+        return this.spread(ids, deadline);
       await this.#progress.wait(clock, end - clock.now());
     }
   }

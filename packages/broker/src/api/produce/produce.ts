@@ -211,8 +211,8 @@ export class ProduceHandler {
     });
     return appendToLeader(this.#context, batch, deadline, askFenced).then(async (appended) => {
       if (appended.answer.type !== 'refusal' || appended.answer.notApplied) return appended;
-      // A producer's own repeat needs no fence, and must not wait for one during a fail-over.
-      if (batch.producerId !== 0) fences.add([sendId(own)]);
+      // A producer's own repeat needs no fence, and must not wait for an election of the meta shard.
+      if (batch.producerId !== 0) await fences.spread([sendId(own)], deadline);
       else await fences.commit([sendId(own)], deadline, 'send');
       return appended;
     });

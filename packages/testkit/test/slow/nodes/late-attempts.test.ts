@@ -231,6 +231,25 @@ test.each([
   }),
 );
 
+test.each(['OrderedProduce', 'DeleteGroup'] as const)(
+  'a second node has the fence of a lost %s before the client hears of the loss',
+  (name) =>
+    LateScene.run(async (scene) => {
+      const { producerId } = await scene.call('InitProducer', {});
+      const send = { ...SEND, producerId, producerEpoch: 1, runLengths: [1], runSequences: [1] };
+      await scene.sleep(200);
+      const { follower, world } = scene;
+      const others = [...world.nodes.values()].filter((node) => node !== follower);
+      const holds = others.map(({ context }) => vi.spyOn(context.fences, 'hold'));
+      scene.holdChange(follower, lost());
+      const heldAtReport = await scene
+        .call(name, name === 'DeleteGroup' ? GROUP : send, FIRST, follower)
+        .catch(() => {})
+        .then(() => holds.flatMap(({ mock }) => mock.calls.flat(2)));
+      expect(heldAtReport).toContainEqual(expect.stringContaining(`${follower.context.processToken}/`));
+    }),
+);
+
 describe('for a client that numbers no attempts', () => {
   test('a node fences the command that it repeats', () =>
     LateScene.run(async (scene) => {
