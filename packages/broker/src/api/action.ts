@@ -37,7 +37,7 @@ export async function runAction<Answer>(
   try {
     return await action(actionContext(context, stamp, confirmWaiting));
   } catch (error) {
-    if (toRefusal(error).outcome === 'unknown') await fences.spread([own], deadline);
+    if (toRefusal(error).outcome === 'unknown') await fences.addAndAwaitPeer([own], deadline);
     throw error;
   }
 }

@@ -5,10 +5,11 @@
  */
 
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
-import { ERRORS, RefusalError, type SmallCalls } from '@seriatim/protocol';
+import { ERRORS, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
 import type { Attempt } from '@seriatim/protocol/attempts';
 import type { Caller, Origin } from '../access/caller.ts';
 import type { NodeContext } from '../contracts/context.ts';
+import { attemptId, sendId } from '../meta/fence-table.ts';
 import { CALL_KINDS, callPeer, type PeerCall } from '../peer/call.ts';
 import {
   binary,
@@ -92,6 +93,26 @@ export async function forward<Request, Response>(
   } catch (error) {
     const isRetryable = error instanceof RefusalError && ERRORS[error.code].retryable;
     if (isRetryable && error.outcome === 'not-applied') return null;
+    throw error;
+  }
+}
+
+/** Like {@link forward}. If the client numbers no attempts, this node fences a lost request. */
+export async function forwardProduce(
+  context: ApiContext,
+  to: NodeId,
+  request: ForwardedProduce,
+  deadline: number,
+): Promise<Buffer | null> {
+  const { fences } = context;
+  if (request.attempt !== undefined || !fences.isEnabled)
+    return forward(context, to, FORWARDED_PRODUCE, request, deadline);
+  const attempt = { client: fences.newId(), number: 1, givenUp: [] };
+  try {
+    return await forward(context, to, FORWARDED_PRODUCE, { ...request, attempt }, deadline);
+  } catch (error) {
+    if (toRefusal(error).outcome === 'unknown')
+      await fences.addAndAwaitPeer([sendId(attemptId(attempt))], deadline);
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { FenceTable, fencedRefusal } from '../meta/fence-table.ts';
 import { FENCES_LEVEL } from '../meta/model.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { binary, empty, list, text } from '../peer/codec.ts';
-import { pauseUnless, Waiters } from '../runtime/deadline.ts';
+import { pause, pauseUnless, Waiters } from '../runtime/deadline.ts';
 import type { ControlContext } from './context.ts';
 
 const COMMAND_IDS_MAX = 1_024;
@@ -69,15 +69,16 @@ export class AttemptFences {
     const fresh = this.#missing(ids).filter((id) => !this.#pending.has(id));
     if (!this.isEnabled || fresh.length === 0) return;
     this.hold(fresh);
-    void this.#share(fresh, this.#context.clock.now() + COMMAND_MILLISECONDS);
+    void this.#share(fresh);
   }
 
-  /** Like {@link add}, and waits a moment until a second node has the fences. */
-  async spread(ids: readonly string[], deadline: number): Promise<void> {
+  /** Like {@link add}, and waits a moment for a peer to hold the fences. It may end without one. */
+  async addAndAwaitPeer(ids: readonly string[], deadline: number): Promise<void> {
+    if (!this.isEnabled) return;
     const { clock } = this.#context;
-    this.add(ids);
+    this.hold(ids);
     const left = Math.min(SHARE_MILLISECONDS, (deadline - clock.now()) / 2);
-    if (this.isEnabled) await this.#share(this.#missing(ids), clock.now() + left);
+    await pause(clock, left, (resume) => void this.#share(this.#missing(ids)).then(resume));
   }
 
   /** Obeys and writes the fences, but shares none. Their sender has checked the feature level. */
@@ -90,8 +91,8 @@ export class AttemptFences {
 
   /**
    * Like {@link add}, and waits until this node has applied the fences. Many calls must work
-   * without the meta shard. So the wait is short, and ends when this node has a trouble. A second
-   * node should then have them.
+   * without the meta shard. So the wait is short, and ends when this node has a trouble. It then
+   * falls back to {@link addAndAwaitPeer}.
    */
   async commit(ids: readonly string[], deadline: number, kind: 'send' | 'action'): Promise<void> {
     const { clock, fitness } = this.#context;
@@ -99,14 +100,15 @@ export class AttemptFences {
     this.add(ids);
     while (this.isEnabled && this.#missing(ids).length > 0) {
       if (clock.now() >= end || fitness.trouble !== null || this.#stopping.aborted)
-        return this.spread(ids, deadline);
+        return this.addAndAwaitPeer(ids, deadline);
       await this.#progress.wait(clock, end - clock.now());
     }
   }
 
   /** Sends fences to the other nodes. Resolves when one has them, or when all calls have failed. */
-  async #share(ids: readonly string[], deadline: number): Promise<void> {
-    const { alive, calls, knownNodes, node } = this.#context;
+  async #share(ids: readonly string[]): Promise<void> {
+    const { alive, calls, clock, knownNodes, node } = this.#context;
+    const deadline = clock.now() + COMMAND_MILLISECONDS;
     const others = knownNodes().filter((other) => other !== node && alive(other));
     await Promise.any(others.map((other) => callPeer(calls, other, SHARE_FENCES, ids, deadline))).catch(
       () => {},

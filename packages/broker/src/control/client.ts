@@ -109,11 +109,7 @@ export class MetaClient {
     proposing: Proposing = {},
   ): Promise<MetaResult<Command>> {
     const { index, result } = await this.#propose(command, deadline, proposing);
-    await untilApplied(this.#options, index, deadline, () => {
-      const { reason } = this.#options.fitness;
-      const message = `applied by the cluster at ${index}, but ${reason ?? 'not on this node yet'}`;
-      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
-    });
+    await this.#untilApplied(index, deadline);
     return result as MetaResult<Command>;
   }
 
@@ -123,10 +119,11 @@ export class MetaClient {
     deadline: number,
     proposing: Proposing = {},
   ): Promise<Exclude<MetaResult<Command>, Refused>> {
-    const result = await this.submit(command, deadline, proposing);
+    const { index, result, isRepeat } = await this.#propose(command, deadline, proposing);
+    await this.#untilApplied(index, deadline);
     if (result.type !== 'refused') return result as Exclude<MetaResult<Command>, Refused>;
-    // A fenced attempt may have taken effect before its fence.
-    const outcome = result.code === 'DEADLINE' ? 'unknown' : 'not-applied';
+    // A lost attempt may have taken effect, and so may a fenced one before its fence.
+    const outcome = isRepeat || result.code === 'DEADLINE' ? 'unknown' : 'not-applied';
     throw new RefusalError(result.code, result.message, { outcome });
   }
 
@@ -139,7 +136,20 @@ export class MetaClient {
     this.#options.leader.changes.wake();
   }
 
-  async #propose(command: MetaCommand, deadline: number, proposing: Proposing): Promise<AppliedCommand> {
+  #untilApplied(index: AppliedCommand['index'], deadline: number): Promise<void> {
+    return untilApplied(this.#options, index, deadline, () => {
+      const { reason } = this.#options.fitness;
+      const message = `applied by the cluster at ${index}, but ${reason ?? 'not on this node yet'}`;
+      return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    });
+  }
+
+  /** `isRepeat`: the outcome of an earlier attempt is unknown. */
+  async #propose(
+    command: MetaCommand,
+    deadline: number,
+    proposing: Proposing,
+  ): Promise<AppliedCommand & { readonly isRepeat: boolean }> {
     const { clock, fitness } = this.#options;
     if (this.#underWay >= this.#commandsMax) {
       throw new RefusalError(
@@ -156,7 +166,7 @@ export class MetaClient {
         if (proposing.confirmWaiting !== undefined) await proposing.confirmWaiting();
         if (!mayAttempt()) break;
         const attempt = await this.#numberedAttempt(command, deadline, proposing);
-        if (attempt.type === 'applied') return attempt.applied;
+        if (attempt.type === 'applied') return { ...attempt.applied, isRepeat: unknown };
         unknown ||= attempt.unknown;
         reason = attempt.reason;
         const left = deadline - clock.now();

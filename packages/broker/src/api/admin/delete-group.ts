@@ -1,5 +1,6 @@
 /** The call that deletes a group. See decision 047. */
 import { type DeleteGroupRequest, type DeleteGroupResponse, ERRORS, RefusalError } from '@seriatim/protocol';
+import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
@@ -62,6 +63,7 @@ class StayByStay {
   readonly #context: ApiContext;
   readonly #request: DeleteGroupRequest;
   readonly #deadline: number;
+  #topicId: TopicId | undefined;
 
   constructor(context: ApiContext, request: DeleteGroupRequest, deadline: number) {
     this.#context = context;
@@ -84,16 +86,24 @@ class StayByStay {
     return { existed: true, lastSequence: (last ?? first).lastSequence };
   }
 
+  /** Refuses a topic that has got the name during the deletion. */
+  #topic(): TopicView {
+    const topic = requireTopic(this.#context.state, this.#request.topic);
+    this.#topicId ??= topic.id;
+    if (topic.id === this.#topicId) return topic;
+    throw new RefusalError('UNKNOWN_TOPIC', `topic "${topic.name}" was deleted meanwhile`);
+  }
+
   async #presentStay(): Promise<GroupStay | undefined> {
     const { catchUp, state } = this.#context;
-    const { topic, group } = this.#request;
+    const { group } = this.#request;
     // A node that is behind could miss the route, and deny that the group exists.
     await catchUp(this.#deadline);
     if (state.featureLevel < DELETE_GROUP_LEVEL) {
       const message = `deleting a group needs feature level ${DELETE_GROUP_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
       throw new RefusalError('UNSUPPORTED', message);
     }
-    const { id } = requireTopic(state, topic);
+    const { id } = this.#topic();
     return placeOfGroup(this.#context, id, group, this.#deadline, { mustBeSure: true });
   }
 
@@ -102,9 +112,9 @@ class StayByStay {
     isPresent: boolean,
     refused: readonly SendMark[] = [],
   ): Promise<DeletedStay | null> {
-    const { administration, state } = this.#context;
-    const { topic, group, who, why } = this.#request;
-    const { replicas, shard } = requirePartition(requireTopic(state, topic), partition);
+    const { administration } = this.#context;
+    const { group, who, why } = this.#request;
+    const { replicas, shard } = requirePartition(this.#topic(), partition);
     // A recovery has given this partition up, with all its data.
     if (replicas.length === 0 && !isPresent) return null;
     const stay = { group, routeEpoch, isPresent, refused, who, why };

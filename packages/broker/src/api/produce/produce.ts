@@ -26,7 +26,7 @@ import { SIZES } from '../../runtime/sizes.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
-import { FORWARDED_PRODUCE, forward, forwardingTarget } from '../forwarding.ts';
+import { forwardingTarget, forwardProduce } from '../forwarding.ts';
 import {
   leaderAddress,
   readyTopic,
@@ -102,7 +102,7 @@ export class ProduceHandler {
     const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
     if (target !== undefined && origin !== undefined) {
       const forwarded = { origin, request: bytes, attempt };
-      const response = await forward(this.#context, target, FORWARDED_PRODUCE, forwarded, deadline);
+      const response = await forwardProduce(this.#context, target, forwarded, deadline);
       if (response !== null) return withRetryable(response);
     }
     requireProducer(this.#context.state, walked.producerId);
@@ -211,8 +211,8 @@ export class ProduceHandler {
     });
     return appendToLeader(this.#context, batch, deadline, askFenced).then(async (appended) => {
       if (appended.answer.type !== 'refusal' || appended.answer.notApplied) return appended;
-      // A producer's own repeat needs no fence, and must not wait for an election of the meta shard.
-      if (batch.producerId !== 0) await fences.spread([sendId(own)], deadline);
+      // A producer's own repeat needs no fence, and must not wait for a meta election.
+      if (batch.producerId !== 0) await fences.addAndAwaitPeer([sendId(own)], deadline);
       else await fences.commit([sendId(own)], deadline, 'send');
       return appended;
     });

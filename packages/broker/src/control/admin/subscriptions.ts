@@ -167,7 +167,7 @@ export class MetaSubscriptionAdmin {
   }
 }
 
-/** For a change that took effect. With `not-applied`, it would run again for a new subscription. */
+/** For a change that took effect. After `not-applied`, `confirmAbsence` would repeat the call. */
 export const deletedMeanwhile = (name: string): RefusalError =>
   new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription "${name}" was deleted meanwhile`, {
     outcome: 'unknown',

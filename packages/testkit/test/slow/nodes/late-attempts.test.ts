@@ -242,15 +242,30 @@ test.each(['OrderedProduce', 'DeleteGroup'] as const)(
       const others = [...world.nodes.values()].filter((node) => node !== follower);
       const holds = others.map(({ context }) => vi.spyOn(context.fences, 'hold'));
       scene.holdChange(follower, lost());
-      const heldAtReport = await scene
-        .call(name, name === 'DeleteGroup' ? GROUP : send, FIRST, follower)
-        .catch(() => {})
-        .then(() => holds.flatMap(({ mock }) => mock.calls.flat(2)));
+      const report = scene.call(name, name === 'DeleteGroup' ? GROUP : send, FIRST, follower);
+      await expect(report).rejects.toMatchObject({ outcome: 'unknown' });
+      const heldAtReport = holds.flatMap(({ mock }) => mock.calls.flat(2));
       expect(heldAtReport).toContainEqual(expect.stringContaining(`${follower.context.processToken}/`));
     }),
 );
 
 describe('for a client that numbers no attempts', () => {
+  test('a node with a stalled disk fences the request that it has forwarded and lost', () =>
+    LateScene.run(async (scene) => {
+      const { producerId } = await scene.call('InitProducer', {});
+      const send = { ...SEND, producerId, producerEpoch: 1, runLengths: [1], runSequences: [1] };
+      const contents = await scene.contents();
+      const { follower } = scene;
+      const deliver = scene.holdChange(follower, lost());
+      vi.spyOn(follower.fitness, 'trouble', 'get').mockReturnValue('stalled-disk');
+      await expect(scene.call('OrderedProduce', send, undefined, follower)).rejects.toMatchObject({
+        outcome: 'unknown',
+      });
+      await scene.sleep(200);
+      await deliver();
+      expect(await scene.contents()).toEqual(contents);
+    }));
+
   test('a node fences the command that it repeats', () =>
     LateScene.run(async (scene) => {
       await scene.call('CreateTopic', NEW_TOPIC);
@@ -296,30 +311,52 @@ test('a repeat does not overtake an attempt that waits inside the leader', () =>
   }));
 
 test.each([
-  ['ResetSubscription', SUBSCRIPTION],
-  ['AlterSubscription', lease(5_000)],
-] as const)('an applied %s does not go on to the next subscription of its name', (name, fields) =>
+  ['ResetSubscription', 'late', SUBSCRIPTION],
+  ['AlterSubscription', 'late', lease(5_000)],
+  ['AlterSubscription', 'lost', lease(5_000)],
+] as const)(
+  'a %s with a %s answer does not go on to the next subscription of its name',
+  (name, fate, fields) =>
+    LateScene.run(async (scene) => {
+      await scene.call('CreateSubscription', SUBSCRIPTION);
+      await scene.sleep(200);
+      const { follower } = scene;
+      const { calls } = follower.context;
+      const pass = calls.call.bind(calls);
+      calls.call = async (to, kind, ...rest) => {
+        if (kind !== CALL_KINDS.metaCommand) return pass(to, kind, ...rest);
+        calls.call = pass;
+        const answer = await pass(to, kind, ...rest);
+        await scene.sleep(300);
+        await scene.call('DeleteSubscription', SUBSCRIPTION);
+        await scene.call('CreateSubscription', SUBSCRIPTION);
+        if (fate === 'lost') throw lost();
+        return answer;
+      };
+      await expect(scene.call(name, fields, FIRST, follower)).rejects.toMatchObject({
+        code: 'UNKNOWN_SUBSCRIPTION',
+        outcome: 'unknown',
+      });
+    }),
+);
+
+test('the deletion of a group does not go on to the next topic of its name', () =>
   LateScene.run(async (scene) => {
-    await scene.call('CreateSubscription', SUBSCRIPTION);
-    await scene.sleep(200);
     const { follower } = scene;
     const { calls } = follower.context;
     const pass = calls.call.bind(calls);
     calls.call = async (to, kind, ...rest) => {
-      if (kind !== CALL_KINDS.metaCommand) return pass(to, kind, ...rest);
+      if (kind !== CALL_KINDS.fencedAdministration) return pass(to, kind, ...rest);
       calls.call = pass;
-      const answer = await pass(to, kind, ...rest);
-      await scene.sleep(300);
-      await scene.call('DeleteSubscription', SUBSCRIPTION);
-      await scene.call('CreateSubscription', SUBSCRIPTION);
-      return answer;
+      await scene.call('DeleteTopic', { name: 't' });
+      await scene.call('CreateTopic', { name: 't', partitions: 1 });
+      await scene.send('new');
+      throw new RefusalError('NOT_LEADER', 'the partition is gone');
     };
-    await expect(scene.call(name, fields, FIRST, follower)).rejects.toMatchObject({
-      code: 'UNKNOWN_SUBSCRIPTION',
-      outcome: 'unknown',
+    await expect(scene.call('DeleteGroup', GROUP, FIRST, follower)).rejects.toMatchObject({
+      code: 'UNKNOWN_TOPIC',
     });
-  }),
-);
+  }));
 
 test('a fence spares the other attempts of its client, and the same number of another client', () =>
   LateScene.run(async (scene) => {

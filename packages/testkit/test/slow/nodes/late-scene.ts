@@ -13,6 +13,7 @@ const IDS = [1, 2, 3] as NodeId[];
 const CHANGES: readonly number[] = [
   CALL_KINDS.metaCommand,
   CALL_KINDS.append,
+  CALL_KINDS.forwardedProduce,
   CALL_KINDS.fencedAppend,
   CALL_KINDS.fencedAdministration,
   CALL_KINDS.fencedCancelTimer,
