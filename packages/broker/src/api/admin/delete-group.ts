@@ -29,7 +29,7 @@ export async function deleteGroup(
   for (;;) {
     try {
       response ??= await deletion.attempt();
-      await forgetFailures(context, request, deadline);
+      await forgetFailures(context, request, deletion, deadline);
       return response;
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
@@ -46,12 +46,14 @@ export async function deleteGroup(
 async function forgetFailures(
   { catchUp, clock, state, submitChecked }: ApiContext,
   { topic, group }: DeleteGroupRequest,
+  deletion: StayByStay,
   deadline: number,
 ): Promise<void> {
   // A repair may have begun during the deletion. But a failure here must not ask for a repeat.
   await catchUp(Math.min(deadline, clock.now() + CATCH_UP_MILLISECONDS)).catch((error: unknown) => {
     if (!(error instanceof RefusalError)) throw error;
   });
+  if (deletion.hasLostTopic) return;
   const repairs = [...state.repairs.values()].filter((repair) => repair.topic === topic);
   if (repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
     await submitChecked({ type: 'forgetFailures', topic, group }, deadline);
@@ -86,12 +88,19 @@ class StayByStay {
     return { existed: true, lastSequence: (last ?? first).lastSequence };
   }
 
-  /** Refuses a topic that has got the name during the deletion. */
+  /** True if the topic in which the deletion began is gone. Another may have its name now. */
+  get hasLostTopic(): boolean {
+    return (
+      this.#topicId !== undefined && this.#context.state.topic(this.#request.topic)?.id !== this.#topicId
+    );
+  }
+
   #topic(): TopicView {
-    const topic = requireTopic(this.#context.state, this.#request.topic);
-    this.#topicId ??= topic.id;
-    if (topic.id === this.#topicId) return topic;
-    throw new RefusalError('UNKNOWN_TOPIC', `topic "${topic.name}" was deleted meanwhile`);
+    const { topic: name } = this.#request;
+    if (this.hasLostTopic) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted meanwhile`);
+    const topic = requireTopic(this.#context.state, name);
+    this.#topicId = topic.id;
+    return topic;
   }
 
   async #presentStay(): Promise<GroupStay | undefined> {
@@ -125,6 +134,7 @@ class StayByStay {
 }
 
 function unfinished(error: RefusalError): RefusalError {
-  const message = `${error.message}; the group may be deleted in part, so repeat the call`;
-  return new RefusalError(error.code, message, { outcome: 'unknown', cause: error });
+  const advice =
+    error.code === 'UNKNOWN_TOPIC' ? '' : '; the group may be deleted in part, so repeat the call';
+  return new RefusalError(error.code, error.message + advice, { outcome: 'unknown', cause: error });
 }
