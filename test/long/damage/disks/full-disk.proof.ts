@@ -2,7 +2,7 @@
  * Consumers on nodes whose disks are too full for messages: what is stored flows and is settled, a
  * dead letter waits.
  */
-import { type ConsumedMessage, OrderedProducer, Reader, SeriatimError } from '@seriatim/client';
+import { Cluster, type ConsumedMessage, OrderedProducer, Reader, SeriatimError } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../../../../scripts/lib/node-process.mjs';
 import { ProcessCluster } from '../../../support/process-cluster.ts';
@@ -26,6 +26,20 @@ async function restartWith(settings: Readonly<Record<string, unknown>>): Promise
   await Promise.all(cluster.nodes.map((node) => cluster.stop(node)));
   for (const node of cluster.nodes) node.settings = { ...node.settings, ...settings };
   await cluster.startAll();
+}
+
+/** A retry could be on its way when the time ends, and the outcome would rightly be unknown. */
+async function sendOnce(): Promise<SeriatimError | null> {
+  const backoff = { firstMilliseconds: 60_000, maxMilliseconds: 60_000 };
+  const client = new Cluster({ endpoints: cluster.endpoints, backoff });
+  return client
+    .producer()
+    .send(TOPIC, { group: 'healthy-0', value: '3' }, { timeoutMilliseconds: 5_000 })
+    .then(
+      () => null,
+      (error: SeriatimError) => error,
+    )
+    .finally(() => client.close());
 }
 
 describe('a full disk', () => {
@@ -75,12 +89,11 @@ describe('a full disk', () => {
     }
 
     await restartWith({ freeSpace: { produceBytesMin: 2 ** 52 } });
-    const refused = await producer
-      .send(TOPIC, { group: 'healthy-0', value: '3' }, { timeoutMilliseconds: 5_000 })
-      .then(
-        () => null,
-        (error: SeriatimError) => error,
-      );
+    let refused: SeriatimError | null = null;
+    await until('an answer of the leader', WAIT_MILLISECONDS, async () => {
+      refused = await sendOnce();
+      return refused === null || refused.code === 'DISK_FULL';
+    });
     expect(refused).toBeInstanceOf(SeriatimError);
     expect(refused).toMatchObject({ code: 'DISK_FULL', outcome: 'not-applied' });
 
