@@ -295,6 +295,7 @@ export class FakeCluster {
         isEnabled: false,
         newId: () => 'own',
         add: () => {},
+        addAndAwaitPeer: async () => {},
         commit: async () => {},
         uncommittedActions: [],
       },
