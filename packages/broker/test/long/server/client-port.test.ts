@@ -255,10 +255,13 @@ test('sends no more than there is memory for, and resets a stream that others wa
   ];
   await expect.poll(() => server.unsentBytes).toBeGreaterThanOrEqual(UNSENT_BYTES_MAX);
   expect(server.unsentBytes).toBeLessThan(2 * UNSENT_BYTES_MAX);
+  // Time jumps only once. A response that the server writes afterwards would never grow old.
+  await expect.poll(() => unread.state.localWindowSize).toBe(0);
   const ended = new Promise((resolve) => unread.once('close', () => resolve(unread.rstCode)));
   gone.close();
   late.close();
   const waiting = call(client, 'Fetch', READ_EARLIEST);
+  await expect.poll(() => waiting.state.localWindowSize).toBe(0);
   await expect.poll(() => server.unsentBytes).toBeGreaterThanOrEqual(UNSENT_BYTES_MAX);
   time += 20_000;
   expect(await ended).toBe(constants.NGHTTP2_REFUSED_STREAM);
