@@ -28,19 +28,11 @@ async function restartWith(settings: Readonly<Record<string, unknown>>): Promise
   await cluster.startAll();
 }
 
-/** A retry could be on its way when the time ends, and the outcome would rightly be unknown. */
-async function sendOnce(): Promise<SeriatimError | null> {
-  const backoff = { firstMilliseconds: 60_000, maxMilliseconds: 60_000 };
-  const client = new Cluster({ endpoints: cluster.endpoints, backoff });
-  return client
-    .producer()
-    .send(TOPIC, { group: 'healthy-0', value: '3' }, { timeoutMilliseconds: 5_000 })
-    .then(
-      () => null,
-      (error: SeriatimError) => error,
-    )
-    .finally(() => client.close());
-}
+const refusalOf = (producer: OrderedProducer): Promise<SeriatimError | null> =>
+  producer.send(TOPIC, { group: 'healthy-0', value: '3' }, { timeoutMilliseconds: 5_000 }).then(
+    () => null,
+    (error: SeriatimError) => error,
+  );
 
 describe('a full disk', () => {
   it('of one node stops nobody: the others lead', async () => {
@@ -89,13 +81,13 @@ describe('a full disk', () => {
     }
 
     await restartWith({ freeSpace: { produceBytesMin: 2 ** 52 } });
-    let refused: SeriatimError | null = null;
-    await until('an answer of the leader', WAIT_MILLISECONDS, async () => {
-      refused = await sendOnce();
-      return refused === null || refused.code === 'DISK_FULL';
-    });
+    const refused = await refusalOf(producer);
     expect(refused).toBeInstanceOf(SeriatimError);
-    expect(refused).toMatchObject({ code: 'DISK_FULL', outcome: 'not-applied' });
+    expect(refused).toMatchObject({ code: 'DISK_FULL' });
+    // A retry that is on its way at the deadline has an unknown outcome. This client makes none.
+    const once = new Cluster({ endpoints, backoff: { firstMilliseconds: 60_000, maxMilliseconds: 60_000 } });
+    const certain = await refusalOf(new OrderedProducer({ cluster: once })).finally(() => once.close());
+    expect(certain).toMatchObject({ code: 'DISK_FULL', outcome: 'not-applied' });
 
     const handled = new Map<string, string[]>();
     const consumer = cluster.cluster.consumer({ topic: TOPIC, subscription: 's' });
