@@ -278,6 +278,15 @@ groups:
           summary: The disk of node {{ $labels.instance }} is full. The node takes no more messages.
           runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
 
+      # Refusals lower the pressure for a moment, so the rule looks at the last minutes.
+      - alert: SeriatimMemoryShort
+        expr: max_over_time(seriatim_memory_pressure[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} is near its memory budget. It slows down or refuses sends.
+          runbook_url: docs/operating/runbooks/nodes.md#26-memory-is-short
+
       # An upgrade starts each node once, and a second try is no loop yet.
       - alert: SeriatimRestartLoop
         expr: changes(process_start_time_seconds{job=~"seriatim.*"}[15m]) > 2

@@ -353,6 +353,22 @@ tests:
               summary: The disk of node 1 is full. The node takes no more messages.
               runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
 
+  - name: nodes that are near their memory budgets again and again, and only once
+    interval: 1m
+    input_series:
+      - series: 'seriatim_memory_pressure{job="seriatim", instance="1"}'
+        values: "0 0 0 1 0 2 0 2 0 3 0 1"
+      - series: 'seriatim_memory_pressure{job="seriatim", instance="2"}'
+        values: "0x8 2 0x5"
+    alert_rule_test:
+      - alertname: SeriatimMemoryShort
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: Node 1 is near its memory budget. It slows down or refuses sends.
+              runbook_url: docs/operating/runbooks/nodes.md#26-memory-is-short
+
   - name: a node that restarts every 3 minutes
     interval: 1m
     input_series:

@@ -15,6 +15,7 @@ export { DELETE_GROUP_LEVEL, FEATURE_LEVEL, SAFEGUARDS_LEVEL, STEPS_LEVEL } from
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
 export { NodeRemoved } from './node/known-members.ts';
+export { MemoryGauge } from './node/memory/memory-gauge.ts';
 export { type Links, statusFor } from './node/peers.ts';
 export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';

@@ -33,7 +33,7 @@ interface Slice {
  * back.
  */
 export class EntryCache {
-  readonly #bytesMax: number;
+  #bytesMax: number;
   /** In the order of application; those before `#first` were released. */
   #slices: Slice[] = [];
   #first = 0;
@@ -62,6 +62,16 @@ export class EntryCache {
     account.bytes += bytes;
     this.#slices.push({ account, last: last.index, bytes });
     this.#bytes += bytes;
+    this.#evict();
+  }
+
+  /** Changes the limit, and releases what is above it. */
+  resize(bytesMax: number): void {
+    this.#bytesMax = bytesMax;
+    this.#evict();
+  }
+
+  #evict(): void {
     while (this.#bytes > this.#bytesMax) this.#releaseOldest();
     if (this.#first < COMPACT_MIN || this.#first * 2 < this.#slices.length) return;
     this.#slices = this.#slices.slice(this.#first);

@@ -55,6 +55,7 @@ export class Api {
   /** The streams that this node passes to other nodes, or serves for them. */
   readonly relay: ConsumeRelay;
   readonly heapGuard: HeapGuard;
+  readonly memory: ApiContext['memory'];
   /** The callers that wait for a reply. */
   readonly callHandler: CallHandler;
   readonly #context: ApiContext;
@@ -71,6 +72,7 @@ export class Api {
     this.#workers = workers;
     this.#succession = new WorkerSuccession(context, workers);
     this.#context = context;
+    this.memory = context.memory;
     this.heapGuard = new HeapGuard(context);
     this.#produce = new ProduceHandler(context);
     this.produced = this.#produce.counters;

@@ -2,6 +2,7 @@ import type { ProduceLimits, SmallCalls } from '@seriatim/protocol';
 import type { AdmitRelayed, Caller } from '../access/caller.ts';
 import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import type { NodeContext } from '../contracts/context.ts';
+import type { MemoryAdmission } from '../contracts/memory.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { MetaService } from '../control/service.ts';
 import type { Stamp } from '../meta/fence-table.ts';
@@ -29,6 +30,8 @@ export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 
   readonly confirmWaiting?: ConfirmWaiting;
   /** Set in the context of an action. Such a change goes through it. */
   readonly askFenced?: AskLeader | undefined;
+  /** Missing on a node without a budget: in a simulation, or in a user's test. */
+  readonly memory?: MemoryAdmission | undefined;
   readonly limits: ProduceLimits;
   readonly admitRelayed: AdmitRelayed;
   /** What the node reports of itself. */

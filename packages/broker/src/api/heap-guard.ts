@@ -31,7 +31,7 @@ interface Heap {
 
 /**
  * Topics and streams have no fixed limit, but each takes memory. This guard refuses further ones
- * with OVERLOADED before they fill the heap. It refuses nothing until {@link watch} is called.
+ * with OVERLOADED before they fill the heap or the node's budget. It needs {@link watch} first.
  */
 export class HeapGuard {
   readonly #context: ApiContext;
@@ -84,23 +84,30 @@ export class HeapGuard {
 
   /** Checks the heaps of all nodes that can get partitions. So draining a full node helps. */
   async #checkMeasured(): Promise<void> {
-    const { alive, state } = this.#context;
+    const { alive, memory, state } = this.#context;
     const isActive = (id: NodeId): boolean =>
       (memberOf(state.membership, id)?.state ?? 'active') === 'active';
     const nodes = state.nodes().filter(({ id }) => alive(id) && isActive(id));
     const uses = await Promise.all(nodes.map(async ({ id }) => ({ id, percent: await this.#ask(id) })));
     const full = uses.find(({ percent }) => percent >= USED_PERCENT_MAX);
-    if (full === undefined) return;
+    const what = 'partitions or subscriptions';
+    const ids = nodes.map(({ id }) => id);
+    const message =
+      full === undefined ? memory?.complaintOf(ids, what) : complaint(full.id, full.percent, what);
     // This node may be behind, and what the call asks for may exist already.
-    throw new AbsentError('OVERLOADED', complaint(full.id, full.percent, 'partitions or subscriptions'));
+    if (message) throw new AbsentError('OVERLOADED', message);
   }
 
   /** Checks a new stream of a reader or a consumer. The node has `others` besides it. */
   admitStream(others: number): void {
     if (others < STREAMS_MIN) return;
     const percent = this.#usedPercent;
-    if (percent < USED_PERCENT_MAX) return;
-    throw new RefusalError('OVERLOADED', complaint(this.#context.node, percent, 'streams'));
+    const { memory, node } = this.#context;
+    const message =
+      percent < USED_PERCENT_MAX
+        ? memory?.complaintOf([node], 'streams')
+        : complaint(node, percent, 'streams');
+    if (message) throw new RefusalError('OVERLOADED', message);
   }
 
   get #usedPercent(): number {

@@ -385,6 +385,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   routeCount(topic: TopicId): number {
     return this.#tables.routes.get(topic)?.count ?? 0;
   }
+  routeBytes(topic: TopicId): number {
+    return this.#tables.routes.get(topic)?.memoryBytes ?? 0;
+  }
   sleepProgress(topic: TopicId): SleepProgress | undefined {
     return this.#tables.routes.get(topic)?.sleepProgress;
   }

@@ -3,8 +3,9 @@ import { RefusalError } from '@seriatim/protocol';
 import { type IndexStore, MemoryIndexStore } from '@seriatim/storage';
 import type { TopicId } from '../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../contracts/consume.ts';
+import type { MemoryAdmission } from '../contracts/memory.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
-import type { LocalPartitions, Partition } from '../contracts/partition.ts';
+import type { LocalPartitions } from '../contracts/partition.ts';
 import type { FoundGroups } from '../contracts/sleep.ts';
 import { discardCommandLine } from '../contracts/sleep-damage.ts';
 import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts/steps.ts';
@@ -68,6 +69,7 @@ interface Context extends PartitionPorts, Pick<ControlContext, 'clock' | 'state'
   readonly log: Pick<Logger, 'warn'>;
   readonly disk: PartitionStorage;
   readonly clockTrusted: () => boolean;
+  readonly memory?: MemoryAdmission | undefined;
   readonly retentionMs: number;
   readonly timersPerSecondMax: number;
 }
@@ -134,18 +136,23 @@ export class NodePartitions implements LocalPartitions {
     // A request that waits for a free place appends nothing, so the leaders would not notice it.
     context.state.onRoutes((topics) => {
       for (const { topic } of topics ?? []) {
-        const { groupsMax = 0, partitions = [] } = context.state.topicById(topic) ?? {};
-        if (context.state.routeCount(topic) < groupsMax) continue;
-        for (const { shard } of partitions) this.#open.get(shard)?.topicIsFull();
+        const { groupsMax = 0 } = context.state.topicById(topic) ?? {};
+        if (context.state.routeCount(topic) >= groupsMax) this.reviewSleep(topic);
       }
     });
+  }
+
+  /** Lets the leaders of a topic check whether its groups must sleep early. */
+  reviewSleep(topic: TopicId): void {
+    for (const { shard } of this.#context.state.topicById(topic)?.partitions ?? [])
+      this.#open.get(shard)?.topicIsFull();
   }
 
   get(shard: ShardId): OpenPartition | undefined {
     return this.#open.get(shard);
   }
 
-  all(): Iterable<Partition> {
+  all(): Iterable<OpenPartition> {
     return this.#open.values();
   }
 
@@ -188,6 +195,7 @@ export class NodePartitions implements LocalPartitions {
       partitionOf: (group) => services.partitionOf(wanted.topic.id, group),
       partitionCount: () => state.loads(wanted.topic.id).length,
       ledCount: () => this.#ledCount(wanted.topic.id),
+      memory: this.#context.memory?.of(wanted.topic.id, shard),
       indexStore: this.#indexStore,
       nameFilters: this.#nameFilters,
       askOtherReplicas: (names, applied) => services.askOtherReplicas(shard, names, applied),

@@ -40,7 +40,7 @@ interface Foundation
       'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'isReplaying' | 'onReplaced'
     >,
     Pick<MetaServiceOptions, 'awaitsRepair' | 'repairedSegments' | 'olderLevel'>,
-    Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
+    Pick<ApiContext, 'fitness' | 'health' | 'memory' | 'onProduced'>,
     PartitionPorts,
     Partial<Pick<ApiContext, 'admitRelayed'>> {
   readonly config: NodeConfig;

@@ -11,8 +11,11 @@ import { StopList } from '../runtime/stop-list.ts';
 import { GrpcServer } from '../server/grpc-server.ts';
 import { HttpApi } from '../server/http-api.ts';
 import { grpcSettings } from './config/grpc-settings.ts';
+import { memorySize } from './config/memory-size.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
 import { openStorage } from './disk/open-storage.ts';
+import { MemoryGauge } from './memory/memory-gauge.ts';
+import { processMemory } from './memory/process-memory.ts';
 import { NodeMetrics } from './metrics/metrics.ts';
 import { openPage, type Page } from './metrics/node-page.ts';
 import { StallRecord } from './metrics/stall-record.ts';
@@ -77,6 +80,8 @@ async function openMachine(
   test: TestParts | undefined,
 ): Promise<Machine> {
   const { clock, config, log } = options;
+  // It runs before the data is read, because a start makes much garbage.
+  const gauge = test === undefined ? startGauge(options, stops) : undefined;
   await releaseReserve(nodeFileSystem(), config.dataDirectory);
   const storage = await openStorage({
     ...options,
@@ -117,7 +122,8 @@ async function openMachine(
     processToken: randomUUID(),
     tls: security.tls,
     admitRelayed: security.guard.admitRelayed,
-    busyMilliseconds: () => performance.eventLoopUtilization().active,
+    gauge,
+    busyMilliseconds,
     recentStalls: () => options.stalls.recent(),
     onClock: (time) => security.audit.stampWith(time),
     tell: (state) => {
@@ -125,6 +131,20 @@ async function openMachine(
     },
     onProduced: (milliseconds) => page.metrics?.produced(milliseconds),
   };
+}
+
+const busyMilliseconds = (): number => performance.eventLoopUtilization().active;
+
+function startGauge({ clock, config }: NodeOptions, stops: StopList): MemoryGauge {
+  const gauge = new MemoryGauge({
+    bytesMax: memorySize(config),
+    busyMilliseconds,
+    clock,
+    process: processMemory(),
+  });
+  gauge.start();
+  stops.add('memory gauge', () => gauge.stop());
+  return gauge;
 }
 
 async function serve(

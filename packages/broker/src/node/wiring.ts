@@ -2,6 +2,7 @@
  * Wires a node above its machine: clock, peers, consensus and services. A process, the simulations
  * and the test broker all start a node here. Each step says how to stop it; a stop goes backwards.
  */
+
 import {
   type Clock,
   defaultHostConfig,
@@ -29,6 +30,7 @@ import { paceBackground, timeSlices } from '../runtime/time-slices.ts';
 import { NodeClock, type NodeClockOptions } from './clock/node-clock.ts';
 import { timeStore } from './clock/time-store.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
+import { bufferBytesMax } from './config/memory-size.ts';
 import { FullDiskWatch } from './disk/full-disk.ts';
 import { tellLostMetaState } from './disk/lost-state.ts';
 import { trimMetaLog } from './disk/meta-retention.ts';
@@ -40,6 +42,9 @@ import { watchFitness } from './fitness/fitness-watch.ts';
 import { watchedCalls } from './fitness/watched-calls.ts';
 import { type ClusterPart, takePart } from './joining.ts';
 import { KnownMembers } from './known-members.ts';
+import { MemoryBudget, type MemoryBudgetOptions } from './memory/memory-budget.ts';
+import type { MemoryGauge } from './memory/memory-gauge.ts';
+import { Shortages } from './memory/shortages.ts';
 import { nodeHealth } from './metrics/node-health.ts';
 import type { PartitionPorts } from './node-partitions.ts';
 import { admit, type Links } from './peers.ts';
@@ -70,6 +75,8 @@ export interface Machine extends PartitionPorts {
   readonly token: () => string;
   /** Differs for each start of each node. The ids of its attempts begin with it. */
   readonly processToken: string;
+  /** Without it, the node has no memory budget. */
+  readonly gauge?: MemoryGauge | undefined;
   readonly tls?: Security['tls'];
   /** A simulation lets the node register with the feature level of an earlier release. */
   readonly olderLevel?: number | undefined;
@@ -107,6 +114,7 @@ export interface OpenNode extends Base, ClusterPart, Services {
   /** True while a replica applies entries from before the node's start. */
   readonly isReplaying: () => boolean;
   readonly state: MetaState;
+  readonly budget: MemoryBudget | undefined;
   /** Why shards were closed. */
   readonly faults: ReadonlyMap<ShardId, Error>;
   /** From now on, no leader hands over to this node. */
@@ -123,11 +131,13 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   // Only now: a node that must start over has got a new store.
   const { store } = storage;
   tell('the node is being registered and opens its replicas');
-  const { host, faults, isReplaying, silenceOf } = await openConsensus(base, stops);
+  const { cache, host, faults, isReplaying, silenceOf } = await openConsensus(base, stops);
   const state = await openMeta(base, host, part);
   stops.add('meta retention', trimMetaLog(config, clock, store.segments));
-  const services = openServices({
+  const memory = machine.gauge && new Shortages(state, machine.gauge);
+  const services: Services = openServices({
     ...base,
+    memory,
     ...part,
     host,
     state,
@@ -138,6 +148,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       ...nodeHealth(config, storage, { tls }),
       clock: clock.health(),
       isDiskStalled: base.fitness.trouble === 'stalled-disk',
+      memory: budget?.report(),
       paths: paths.reports(),
       stalls: machine.recentStalls?.(),
     }),
@@ -154,6 +165,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   });
   const { meta, partitions } = services;
   stops.add('partitions', () => partitions.closeAll());
+  const budget = memory && openBudget({ ...base, ...services, cache, state, shortages: memory }, stops);
   const disks = new FullDiskWatch({
     ...base,
     host,
@@ -174,9 +186,25 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     host,
     isReplaying,
     state,
+    budget,
     faults,
     declineLeaderships: () => disks.declineAlways(),
   };
+}
+
+function openBudget(
+  parts: Base & Services & Pick<MultiRaft, 'cache'> & Pick<MemoryBudgetOptions, 'shortages' | 'state'>,
+  stops: StopList,
+): MemoryBudget | undefined {
+  const { cache, config, gauge, workers } = parts;
+  if (gauge === undefined) return undefined;
+  workers.memory.limit(bufferBytesMax(gauge.bytesMax, 'tasks'));
+  const limitCaches = (bytesMax: number): void => {
+    cache.resize(Math.min(bytesMax, config.entryCacheBytesMax));
+  };
+  const budget = new MemoryBudget({ ...parts, gauge, limitCaches });
+  stops.add('memory budget', budget.start());
+  return budget;
 }
 
 function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base {
@@ -227,7 +255,8 @@ async function openConsensus(
   { clock, config, fitness, leaders, log, members, node, paths, random, storage }: Base,
   stops: StopList,
 ): Promise<
-  Pick<OpenNode, 'host' | 'faults' | 'isReplaying'> & { readonly silenceOf: (node: NodeId) => number }
+  Pick<OpenNode, 'host' | 'faults' | 'isReplaying'> &
+    Pick<MultiRaft, 'cache'> & { readonly silenceOf: (node: NodeId) => number }
 > {
   stops.add('clock', () => clock.stop());
   await clock.start(timeStore(storage));
@@ -256,6 +285,7 @@ async function openConsensus(
   stops.add('consensus', () => raft.stop());
   watchFitness({ clock, fitness, leaders, log, members, paths }, raft);
   return {
+    cache: raft.cache,
     host: observedHost(raft, leaders),
     faults,
     isReplaying: () => raft.isReplaying,

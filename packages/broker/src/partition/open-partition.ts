@@ -46,6 +46,7 @@ import { DamagedCommands } from './sleep/damaged-commands.ts';
 import { findGroups, listGroups, screenGroups } from './sleep/group-directory.ts';
 import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
+import { slowedAnswer } from './slowed-answer.ts';
 import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
@@ -72,7 +73,7 @@ export interface OpenPartition extends Partition {
   readonly leader: Leadership | null;
   /** Call it when the definition of a subscription of this topic changed. */
   definitionsChanged(): void;
-  /** Call it when the topic has reached `groupsMax`. */
+  /** Call it when the topic has reached `groupsMax`, or its groups fill a node's memory. */
   topicIsFull(): void;
   /** Answers waiting appends and wakes waiting readers. Call it before you close the shard. */
   close(): void;
@@ -244,10 +245,10 @@ class LocalPartition implements OpenPartition {
   }
 
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
-    return (
-      this.#leader?.append(batch, deadline) ??
-      Promise.resolve(refusalWithoutLeader(this.#acrossTerms.answers))
-    );
+    if (this.#leader === null) return Promise.resolve(refusalWithoutLeader(this.#acrossTerms.answers));
+    const { clock, memory } = this.#options;
+    const appended = this.#leader.append(batch, deadline);
+    return memory?.isHeavy('tight') ? slowedAnswer(clock, batch, appended, deadline) : appended;
   }
 
   appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null {

@@ -45,6 +45,7 @@ export const CALL_KINDS = {
   fencedAdministration: 124,
   fencedCancelTimer: 125,
   shareFences: 126,
+  tellMemory: 127,
 } as const;
 
 /** The kind of work of the calls that serve only one purpose. */

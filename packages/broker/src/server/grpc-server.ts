@@ -50,6 +50,8 @@ export interface GrpcLimits {
    * OVERLOADED. The same limit applies separately to requests that are still arriving.
    */
   readonly requestBytesInFlightMax: number;
+  /** Lowers the limit for arriving requests, on a node with little memory. */
+  readonly arrivingBytesMax?: number;
   /** Most bytes that clients were sent but have not taken yet (128 MiB). Above it, streams wait. */
   readonly unsentBytesMax: number;
   readonly connections: ConnectionLimits;
@@ -141,7 +143,10 @@ export class GrpcServer {
       prepare: (path) => this.#standard.prepare(path),
       clock: options.clock,
       connections: limits.connections,
-      arrivingBytesMax: limits.requestBytesInFlightMax,
+      arrivingBytesMax: Math.min(
+        limits.requestBytesInFlightMax,
+        limits.arrivingBytesMax ?? Number.POSITIVE_INFINITY,
+      ),
       keepalive: limits.keepaliveMilliseconds,
       guard: options.guard,
       tls: options.tls,
@@ -377,6 +382,7 @@ export class GrpcServer {
         `${total} bytes of requests are being handled, the limit is ${limit}; nothing was applied, try again later`,
       );
     }
+    this.#options.api.memory?.requireSpace(this.#bytesInFlight, request.length);
     this.#bytesInFlight = total;
     try {
       const checked = check(deadline);

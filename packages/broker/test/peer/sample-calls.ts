@@ -16,6 +16,7 @@ import { SHARE_FENCES } from '../../src/control/attempt-fences.ts';
 import { META_INDEX } from '../../src/control/catch-up.ts';
 import { META_COMMAND } from '../../src/control/client.ts';
 import { AGENT } from '../../src/control/member/node-agent.ts';
+import { TELL_MEMORY } from '../../src/node/memory/memory-budget.ts';
 import { RECORDS } from '../../src/node/replica-links.ts';
 import { ADMINISTRATION } from '../../src/partition-calls/administration.ts';
 import { CHANGES } from '../../src/partition-calls/changes.ts';
@@ -430,5 +431,15 @@ export const SAMPLE_CALLS = {
   123: withStamp(PLAIN_CALLS[1]),
   124: withStamp(PLAIN_CALLS[7]),
   125: withStamp(PLAIN_CALLS[67]),
+  127: samples(
+    TELL_MEMORY,
+    [
+      [
+        { pressure: 'short', usedBytes: 5, bytesMax: 6, heavy: [{ topic: 7, use: 'ids', bytes: 4 }] },
+        hex('0102050601070104'),
+      ],
+    ],
+    [[null, hex('')]],
+  ),
   126: samples(SHARE_FENCES, [[['a'], hex('01010161')]], [[null, hex('')]]),
 };

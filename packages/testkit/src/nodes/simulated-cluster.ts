@@ -42,6 +42,8 @@ export class SimulatedCluster {
   olderLevel: number | undefined;
   /** Further ports for the nodes that start now. */
   ports: Pick<Parameters<typeof broker.openNode>[2], 'onClock' | 'watchState'> = {};
+  /** Gives a node that starts now a memory budget. */
+  gaugeOf: (node: NodeId, process: SimulatedProcess) => broker.MemoryGauge | undefined = () => undefined;
   /** Gives the milliseconds for which a node holds back its next answer to a peer's call. */
   answerDelay: () => number = () => 0;
   readonly #random: Random;
@@ -180,6 +182,7 @@ export class SimulatedCluster {
     const stops = new broker.StopList(() => {});
     const opened = await broker.openNode(options, stops, {
       ...this.ports,
+      gauge: this.gaugeOf(node, process),
       storage,
       indexStore: this.index(node).open(process),
       indexTableCommandsMax: 1 + (process.id % 2),

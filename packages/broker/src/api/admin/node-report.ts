@@ -1,6 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { PathReport } from '../../contracts/cluster.ts';
+import type { MemoryReport } from '../../contracts/memory.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SleepDamage } from '../../contracts/sleep-damage.ts';
@@ -33,6 +34,8 @@ export interface NodeHealth {
   readonly clock?: ClockHealth;
   /** Nodes of earlier releases do not report it. */
   readonly isDiskStalled?: boolean;
+  /** Nodes of earlier releases do not report it. */
+  readonly memory?: MemoryReport | undefined;
   /** Leaves out peers whose state has just changed. Nodes of earlier releases do not report it. */
   readonly paths?: readonly PathReport[];
   /** Nodes of earlier releases do not report them. */

@@ -19,6 +19,7 @@ import {
   topicFindings,
 } from './findings.ts';
 import { isBehindCutLink, linkFindings } from './link-findings.ts';
+import { memoryFindings } from './memory-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
@@ -113,5 +114,6 @@ export function overviewOf(
   findings.sort((a, b) => Number(b.critical) - Number(a.critical));
   // Scripts take any finding for a fault, but an ordinary import can cause a stall.
   const notes = reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls));
+  notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
 }

@@ -220,6 +220,7 @@ export class CallHandler {
       const message = `${this.waiting} callers wait at this node, the limit is ${WAITING_CALLERS_MAX}; try again later`;
       throw new RefusalError('OVERLOADED', message);
     }
+    if (bytes > 0) this.#context.memory?.requireSpace(this.bytes, bytes);
     if (this.bytes + bytes > CALL_BYTES_MAX) {
       const message = `this node holds ${this.bytes} bytes for calls, the limit is ${CALL_BYTES_MAX}; try again later`;
       throw new RefusalError('OVERLOADED', message);

@@ -8,7 +8,7 @@ import type { EmitBatch, EmitRun, EmitSender, EmitWriter } from '../../contracts
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { ApiContext } from '../context.ts';
-import { readyTopic, withoutRoute } from '../look-up.ts';
+import { readyTopic, requireGroupMemory, withoutRoute } from '../look-up.ts';
 
 const ATTEMPT_MILLISECONDS = 5_000;
 
@@ -39,7 +39,9 @@ async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSen
     left = appendRouted(context, batch, sender, left, deadline);
     if (left.length === 0) return;
     const names = left.map(({ group }) => Buffer.from(group, 'utf8'));
-    await assigner.assign(readyTopic(state, name).id, names, deadline);
+    const topic = readyTopic(state, name);
+    requireGroupMemory(context, topic, 'step');
+    await assigner.assign(topic.id, names, deadline);
     left = appendRouted(context, batch, sender, left, deadline);
     if (left.length > 0) fail(sender, left, withoutRoute(context, readyTopic(state, name)));
   } catch (error) {

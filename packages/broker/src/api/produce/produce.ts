@@ -30,6 +30,7 @@ import { forwardingTarget, forwardProduce } from '../forwarding.ts';
 import {
   leaderAddress,
   readyTopic,
+  requireGroupMemory,
   requireIds,
   requirePartition,
   requireProducer,
@@ -246,6 +247,7 @@ export class ProduceHandler {
     let failure: unknown = null;
     let ahead = null as Promise<void> | null;
     try {
+      requireGroupMemory(this.#context, topic, 'producer');
       await this.#context.assigner.assign(topic.id, names, deadline, (route) => {
         if (this.#fenceOf(sending.attempt) !== null) return;
         ahead = this.#appendAhead(sending, unrouted, topic, route);

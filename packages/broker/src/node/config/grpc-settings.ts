@@ -1,17 +1,20 @@
 import { descriptorLimits, openFilesMax } from '../../runtime/descriptors.ts';
 import { defaultGrpcLimits, type GrpcServerOptions } from '../../server/grpc-server.ts';
 import { type NodeConfig, splitAddress } from './config.ts';
+import { bufferBytesMax, memorySize } from './memory-size.ts';
 
 /** The options of the gRPC server that follow from a node's configuration. */
 export const grpcSettings = ({
   listen,
   limits,
+  ...config
 }: NodeConfig): Pick<GrpcServerOptions, 'listen' | 'limits'> => ({
   listen: splitAddress(listen.client),
   limits: {
     ...defaultGrpcLimits,
     requestBytesInFlightMax: limits.requestBytesInFlightMax,
-    unsentBytesMax: limits.unsentBytesMax,
+    arrivingBytesMax: bufferBytesMax(memorySize(config), 'arriving'),
+    unsentBytesMax: Math.min(limits.unsentBytesMax, bufferBytesMax(memorySize(config), 'unsent')),
     connections: {
       connectionsMax: limits.clientConnectionsMax,
       descriptorMax: descriptorLimits(openFilesMax()).client,

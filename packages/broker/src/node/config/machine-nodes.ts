@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { SECRET_FILE } from '../../peer/cluster-secret.ts';
 import { type NodeConfig, splitAddress, validate } from './config.ts';
 import { ConfigError } from './config-error.ts';
+import { memorySize } from './memory-size.ts';
 
 /**
  * The configurations of the `processes` nodes that one file stands for. The file describes the
@@ -39,6 +40,7 @@ export function machineNodes({ processes, ...first }: NodeConfig): readonly Node
       advertise: mapValues(first.advertise, (address) => raisePort(address, distance)),
       tls: tls && mapValues(tls, (file) => file.replaceAll('{id}', String(nodeId))),
       clusterSecretFile: first.clusterSecretFile ?? join(dataDirectory, SECRET_FILE),
+      memoryBytesMax: memorySize(first, processes),
       machine: first.machine ?? hostname(),
     });
   });

@@ -65,6 +65,8 @@ export interface Settings {
   };
   /** Times of consensus for all shards. They must be the same on all nodes. */
   readonly raft: { readonly electionTimeoutMilliseconds: number; readonly heartbeatMilliseconds: number };
+  /** All that the node may keep in memory. Default: its share of the container or the machine. */
+  readonly memoryBytesMax?: number | undefined;
   /** Log entries that all shards of the node together keep in memory after they were applied. */
   readonly entryCacheBytesMax: number;
   /** What the node sends from its disk to all new replicas together, until they vote. */
@@ -91,6 +93,8 @@ export interface Settings {
 }
 
 const MEBIBYTE: number = 1024 * 1024;
+/** An idle node needs about half of this. */
+export const MEMORY_BYTES_MIN: number = 128 * MEBIBYTE;
 
 const whole = (min: number, max: number) => {
   const error = `must be a whole number from ${min} to ${max}`;
@@ -154,6 +158,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
       heartbeatMilliseconds: whole(25, 10_000).default(100),
     })
     .prefault({}),
+  memoryBytesMax: whole(MEMORY_BYTES_MIN, Number.MAX_SAFE_INTEGER).optional(),
   entryCacheBytesMax: whole(MEBIBYTE, 65_536 * MEBIBYTE).default(128 * MEBIBYTE),
   catchUpBytesPerSecondMax: whole(MEBIBYTE, 65_536 * MEBIBYTE).default(32 * MEBIBYTE),
   retentionCheckMilliseconds: whole(100, 86_400_000).default(10_000),

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { Clock, NodeId, RecoveredShard } from '@seriatim/multiraft';
 import { META_SHARD } from '@seriatim/multiraft';
 import {
+  defaultStorageConfig,
   type FileSystem,
   listSetAside,
   lockDirectory,
@@ -18,6 +19,7 @@ import type { Membership } from '../../meta/membership.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { RealClock } from '../../runtime/real-clock.ts';
 import type { NodeConfig } from '../config/config.ts';
+import { bufferBytesMax, memorySize } from '../config/memory-size.ts';
 import { shardDescriptors } from '../config/shard-descriptors.ts';
 
 /** What {@link openStorage} needs. */
@@ -50,6 +52,10 @@ export async function openStorage(options: StorageOptions): Promise<NodeStorage>
       freeBytesRefuse: config.freeSpace.produceBytesMin,
       freeBytesStop: config.freeSpace.runBytesMin,
       segmentBytes: config.storage.segmentBytes,
+      segmentBacklogBytesMax: Math.min(
+        defaultStorageConfig.segmentBacklogBytesMax,
+        bufferBytesMax(memorySize(config), 'segments'),
+      ),
       checkpointBytes: config.storage.imageAfterBytes,
       scrubIntervalMilliseconds: config.storage.scrubIntervalMilliseconds,
       scrubBytesPerSecondMax: config.storage.scrubBytesPerSecondMax,

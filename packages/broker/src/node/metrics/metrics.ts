@@ -2,6 +2,7 @@
  * What Prometheus reads. Most values are read only when Prometheus asks for them, so they cost
  * nothing between two scrapes. A test copies the help texts into docs/reference/metrics.md.
  */
+
 import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
@@ -15,6 +16,7 @@ import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
 import type { OpenNode } from '../wiring.ts';
 import { Durations } from './durations.ts';
+import { memoryMetrics } from './memory-metrics.ts';
 import {
   by,
   byEach,
@@ -74,6 +76,7 @@ export class NodeMetrics {
       ...routingMetrics(sources),
       ...shardMetrics(sources),
       ...fitnessMetrics(sources),
+      ...memoryMetrics(sources),
       ...stallMetrics(sources),
       ...timerMetrics(sources),
       ...idMetrics(sources),

@@ -3,6 +3,7 @@ import type { TopicSettings } from '@seriatim/protocol';
 import type { IndexStore } from '@seriatim/storage';
 import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../../contracts/consume.ts';
+import type { TopicMemory } from '../../contracts/memory.ts';
 import type { PartitionMoves } from '../../contracts/move.ts';
 import type { FoundGroups } from '../../contracts/sleep.ts';
 import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contracts/steps.ts';
@@ -56,6 +57,8 @@ export interface NodeServices {
   /** True when all nodes know the sleep of groups with states, timers or earlier stays. */
   readonly canSleepLasting: () => boolean;
   readonly indexStore: IndexStore;
+  /** Missing on a node without a budget. */
+  readonly memory?: TopicMemory | undefined;
   /** Calls Partition.findGroups at any other replica of this partition. */
   readonly askOtherReplicas: (names: readonly Uint8Array[], applied: number) => Promise<FoundGroups>;
   /** The leader of any partition of the topic, for groups that move. */

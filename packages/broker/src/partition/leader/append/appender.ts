@@ -32,6 +32,7 @@ export interface AppenderOptions
     | 'diskHasRoom'
     | 'keepsHandlerTimers'
     | 'knowsIds'
+    | 'memory'
     | 'term'
     | 'state'
   > {

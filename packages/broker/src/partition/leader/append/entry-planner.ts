@@ -58,6 +58,7 @@ export class EntryPlanner {
   readonly #ids = new PendingIds();
   readonly #fences = new WriterFences();
   readonly #timers: PendingTimers;
+  readonly #memory: LeaderContext['memory'];
   readonly #knowsIds: LeaderContext['knowsIds'];
   readonly #checker: RunChecker;
   readonly #builder = new AppendBuilder();
@@ -79,9 +80,10 @@ export class EntryPlanner {
   constructor(
     state: PartitionState,
     timers: PendingTimers,
-    options: Pick<LeaderContext, 'config' | 'knowsIds'>,
+    options: Pick<LeaderContext, 'config' | 'knowsIds' | 'memory'>,
   ) {
     this.#timers = timers;
+    this.#memory = options.memory;
     this.#state = state;
     this.#knowsIds = options.knowsIds;
     this.#checker = new RunChecker(state, this.#pending, this.#fences, this.#ids, options.config);
@@ -234,7 +236,13 @@ export class EntryPlanner {
     for (let run = 0; run < batch.runs; run++) {
       if (checker.check(batch, run, this.#nextGroup) !== VERDICT_TAKE || !checker.isNew) return false;
     }
-    return batch.timers === undefined;
+    return batch.timers === undefined && this.#idComplaint(batch) === null;
+  }
+
+  /** Why the replicas have no memory for the ids of a batch, or for the replies that they get. */
+  #idComplaint({ ids }: AppendBatch): string | null {
+    if (ids === undefined || this.#memory === undefined) return null;
+    return this.#memory.complaint('ids', 'producer') ?? this.#memory.complaint('replies', 'producer');
   }
 
   /** Adds a batch to the entry; what becomes of each run is noted in `pending`. */
@@ -242,6 +250,9 @@ export class EntryPlanner {
     const batch = pending.batch;
     const checker = this.#checker;
     pending.begin(this.#timestamp);
+    const idComplaint = this.#idComplaint(batch);
+    const adder = batch.forwarded === undefined ? 'producer' : 'step';
+    const timerComplaint = (batch.timers && this.#memory?.complaint('timers', adder)) ?? null;
     let place = 0;
     let start = 0;
     // Start of the accepted bytes that the builder does not have yet.
@@ -253,8 +264,10 @@ export class EntryPlanner {
       let verdict = checker.check(batch, run, this.#nextGroup);
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
         verdict = checker.checkMark(batch, batch.forwarded, run);
+      if (verdict === VERDICT_TAKE && idComplaint !== null && hasId(batch.ids, run))
+        verdict = checker.refuse('OVERLOADED', idComplaint);
       if (verdict === VERDICT_TAKE && timers !== null)
-        verdict = this.#takeTimers(pending, timers, batch.count[run] as number);
+        verdict = this.#takeTimers(pending, timers, batch.count[run] as number, timerComplaint);
       if (verdict !== VERDICT_TAKE || timersOnly) {
         if (start > taken) this.#builder.body(batch.body.subarray(taken, start));
         taken = end;
@@ -297,10 +310,10 @@ export class EntryPlanner {
   }
 
   /** Adds the timer changes of a run that the checker has accepted. Returns the final verdict. */
-  #takeTimers(pending: PendingBatch, timers: RunTimers, count: number): number {
+  #takeTimers(pending: PendingBatch, timers: RunTimers, count: number, complaint: string | null): number {
     const { group, lastSequence } = this.#checker;
     const place = { sequence: lastSequence + 1, offset: this.#nextOffset, timestamp: this.#timestamp };
-    const added = this.#timers.add(this.#pending.next, group, timers, place);
+    const added = this.#timers.add(this.#pending.next, group, timers, place, complaint);
     if ('code' in added) return this.#checker.refuse(added.code, added.message);
     this.#builder.timers(timers.timersOnly ? count : 0, added.changes);
     if (added.cancelled !== null) pending.noteCancels(added.cancelled);

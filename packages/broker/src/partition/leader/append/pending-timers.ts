@@ -76,12 +76,13 @@ export class PendingTimers {
     for (const charge of this.#refused.splice(0)) this.#budget.giveBack(charge);
   }
 
-  /** Notes the changes of a run, or refuses them. */
+  /** Notes the changes of a run, or refuses them. With a `complaint`, they must add nothing. */
   add(
     run: number,
     group: GroupNumber,
     wanted: RunTimers,
     place: RunPlace,
+    complaint: string | null = null,
   ): AddedTimers | Omit<RunError, 'run'> {
     if (wanted.changes.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
       this.#start ??= timerStart(this.#options.clock);
@@ -120,6 +121,10 @@ export class PendingTimers {
     if (excess !== null) {
       this.#refused.push(charge);
       return { code: 'TOO_MANY_TIMERS', message: `${excess}; cancel timers, or wait until some have fired` };
+    }
+    if (complaint !== null && !wanted.byLeader && (flight.addedCount > 0 || addedBytes > 0)) {
+      this.#refused.push(charge);
+      return { code: 'OVERLOADED', message: complaint };
     }
     this.#flights.push(flight);
     this.#newest.set(group, flight);

@@ -12,11 +12,13 @@ import { IdOffsets } from './id-offsets.ts';
 const STAMPS_PER_WINDOW = 32;
 /** At a limit, replies leave until this part of both limits is free. */
 const FREED_PART = 1 / 16;
+/** A partition keeps this many replies, however short the memory is. */
+const CEILING_MIN = 10_000;
 const CATCH_UP_MILLISECONDS = 2_000;
 
 export type ReplyExpirerOptions = Pick<
   LeaderContext,
-  'catchUp' | 'clock' | 'clockTrusted' | 'config' | 'settings' | 'state' | 'term'
+  'catchUp' | 'clock' | 'clockTrusted' | 'config' | 'memory' | 'settings' | 'state' | 'term'
 >;
 
 /** Says if a reply stays, given that its group has a live id which may cover it. */
@@ -44,6 +46,8 @@ export class ReplyExpirer {
   /** Run it regularly. A later round repeats what fails. */
   readonly round: Round;
   readonly #options: ReplyExpirerOptions;
+  /** The replies at the time when they began to endanger a replica; null: they don't. */
+  #ceiling: number | null = null;
 
   constructor(options: ReplyExpirerOptions) {
     this.#options = options;
@@ -149,9 +153,14 @@ export class ReplyExpirer {
 
   /** What the table has beyond this part of its limits. */
   #excess(part = 1 - FREED_PART): Amount {
-    const { config, state } = this.#options;
+    const { config, memory, state } = this.#options;
+    // Steps must go on, because ids wait for them. So their replies replace the oldest ones.
+    this.#ceiling = memory?.isHeavy('critical', 'replies')
+      ? (this.#ceiling ?? Math.max(state.replies.count, CEILING_MIN))
+      : null;
+    const repliesMax = Math.min(config.repliesMax, this.#ceiling ?? config.repliesMax);
     return {
-      rows: state.replies.count - Math.floor(config.repliesMax * part),
+      rows: state.replies.count - Math.floor(repliesMax * part),
       bytes: state.replies.bytes - Math.floor(config.replyBytesMax * part),
     };
   }

@@ -34,7 +34,7 @@ const UNASKED_GROUPS_MAX = 500_000;
 const WOKEN_PART_MAX = 0.25;
 
 type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
-type Routing = 'ledCount' | 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
+type Routing = 'ledCount' | 'memory' | 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
 type GroupTest = (group: GroupNumber) => boolean;
 
 export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>, SleepReasonsOptions {
@@ -106,7 +106,14 @@ export class IdleGroups {
   }
 
   get #isNearlyFull(): boolean {
-    return this.#options.routeCount() > NEARLY_FULL * this.#options.settings().groupsMax;
+    return this.#options.routeCount() > NEARLY_FULL * this.#groupsMax;
+  }
+
+  /** A topic whose groups fill a node's memory is full with the groups that it has. */
+  get #groupsMax(): number {
+    const { memory, routeCount, settings } = this.#options;
+    const { groupsMax } = settings();
+    return memory?.isHeavy('tight', 'groups') ? Math.min(groupsMax, routeCount()) : groupsMax;
   }
 
   get #needsRoom(): boolean {
@@ -126,8 +133,8 @@ export class IdleGroups {
 
   /** Puts this partition's part of the surplus to sleep, the longest idle groups first. */
   async #sleepEarly(): Promise<number> {
-    const { routeCount, routes, settings, state } = this.#options;
-    const { groupsMax } = settings();
+    const { routeCount, routes, state } = this.#options;
+    const groupsMax = this.#groupsMax;
     const isIdle = this.#earlyIdleTest();
     const isFree = this.#freeTest();
     const stride = Math.ceil(state.records.end / SAMPLES);

@@ -1,0 +1,24 @@
+import { totalmem } from 'node:os';
+import { MEMORY_BYTES_MIN, type Settings } from './settings.ts';
+
+/** A node's memory budget: the setting, or else its share of the container or the machine. */
+export function memorySize({ memoryBytesMax }: Pick<Settings, 'memoryBytesMax'>, nodes = 1): number {
+  // Without a limit, Node reports nothing, 0, or a number near 2^63.
+  const available = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
+  return memoryBytesMax ?? Math.max(MEMORY_BYTES_MIN, Math.floor(available / nodes));
+}
+
+type BufferKind = 'arriving' | 'readAhead' | 'segments' | 'tasks' | 'unsent';
+
+/** The part of the budget that each kind of buffer may fill. With 2 GiB, no default is above it. */
+const BUFFER_PARTS: Readonly<Record<BufferKind, number>> = {
+  arriving: 1 / 8,
+  readAhead: 1 / 8,
+  segments: 1 / 16,
+  tasks: 1 / 8,
+  unsent: 1 / 16,
+};
+
+/** The most bytes that the budget allows for one kind of buffer. */
+export const bufferBytesMax = (budgetBytes: number, kind: BufferKind): number =>
+  Math.floor(budgetBytes * BUFFER_PARTS[kind]);
