@@ -103,7 +103,8 @@ export class LevelIndexStore implements IndexStore {
     const child = fork(new URL(PROGRAM, import.meta.url), [this.#options.directory, mode], {
       execArgv: ['--max-semi-space-size=2', '--expose-gc'],
       // NODE_OPTIONS stays, because Yarn's Plug'n'Play needs it to find modules.
-      env: { ...process.env, UV_THREADPOOL_SIZE: '2' },
+      // With a fixed threshold, glibc gives each large block back as soon as it is freed.
+      env: { ...process.env, MALLOC_MMAP_THRESHOLD_: '131072', UV_THREADPOOL_SIZE: '2' },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     });

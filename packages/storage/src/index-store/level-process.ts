@@ -10,10 +10,14 @@ const READ_BYTES = 1024 * 1024;
 const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 /** What a read counts for besides its values. */
 const ITERATOR_BYTES = 16 * 1024;
+/** Further reads wait, because each open iterator holds memory. This many keep the threads busy. */
+const READS_MAX = 8;
 
 const [directory = '', mode] = process.argv.slice(2);
 const opened = open();
-let written: Promise<unknown> = opened;
+/** The ends of the newest calls. A call takes the place of the oldest one, and runs after it. */
+const reads = new Array<Promise<unknown>>(READS_MAX).fill(opened);
+const changes: Promise<unknown>[] = [opened];
 let uncollectedBytes = 0;
 
 // A terminal and a service manager signal all processes of a node. This one ends with its node.
@@ -22,12 +26,10 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 process.on('message', ({ id, question }: { readonly id: number; readonly question: LevelQuestion }) => {
   const reply = (answer: LevelAnswer): unknown => process.send?.(answer);
-  const answered = (question.type === 'read' ? opened : written).then(() => answer(question));
-  if (question.type !== 'read') written = answered;
-  answered.then(
-    (values) => reply({ id, values }),
-    (error: Error) => reply({ id, values: [], failure: String(error.cause ?? error) }),
-  );
+  const queue = question.type === 'read' ? reads : changes;
+  const replied = (queue.shift() ?? opened).then(async () => reply({ id, values: await answer(question) }));
+  queue.push(replied);
+  replied.catch((error: Error) => reply({ id, values: [], failure: String(error.cause ?? error) }));
 });
 opened.catch(() => {});
 
@@ -42,6 +44,10 @@ async function open(): Promise<Level<string, Uint8Array>> {
 
 async function answer(question: LevelQuestion): Promise<readonly Uint8Array[]> {
   const level = await opened;
+  if (uncollectedBytes >= BYTES_PER_COLLECTION) {
+    uncollectedBytes = 0;
+    globalThis.gc?.();
+  }
   switch (question.type) {
     case 'read': {
       const read = async (prefix: string): Promise<Uint8Array> => {
@@ -50,13 +56,10 @@ async function answer(question: LevelQuestion): Promise<readonly Uint8Array[]> {
         uncollectedBytes += ITERATOR_BYTES + joined.length;
         return joined;
       };
-      if (uncollectedBytes >= BYTES_PER_COLLECTION) {
-        uncollectedBytes = 0;
-        globalThis.gc?.();
-      }
       return Promise.all(question.prefixes.map(read));
     }
     case 'write':
+      for (const [, value] of question.changes) uncollectedBytes += value?.length ?? 0;
       await level.batch(
         question.changes.map(([key, value]) =>
           value === null ? { type: 'del', key } : { type: 'put', key, value },
