@@ -80,6 +80,7 @@ function stagePart(directory, name) {
     // An entry can set the global `require`.
     sideEffects: undefined,
     dependencies: thirdPartyDependenciesOf(needed),
+    optionalDependencies: thirdPartyDependenciesOf(needed, 'optionalDependencies'),
     peerDependencies: Object.fromEntries(
       Object.entries(peerDependencies).filter(([peer]) => !peer.startsWith(SCOPE)),
     ),

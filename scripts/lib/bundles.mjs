@@ -27,6 +27,7 @@ const BUNDLED = [INLINED, 'prom-client', 'zod'];
  * @property {Record<string, { 'seriatim-source': string, default: string }>} exports
  * @property {Record<string, string>} [bin]
  * @property {Record<string, string>} [dependencies]
+ * @property {Record<string, string>} [optionalDependencies]
  * @property {Record<string, string>} [peerDependencies]
  */
 

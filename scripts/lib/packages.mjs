@@ -22,11 +22,12 @@ export const bundled = () => withDependencies(['cli', 'testing', 'opentelemetry'
 /**
  * The packages of other projects that these packages of ours need, with their versions.
  * @param {readonly string[]} names
+ * @param {'dependencies' | 'optionalDependencies'} [field]
  */
-export const thirdPartyDependenciesOf = (names) =>
+export const thirdPartyDependenciesOf = (names, field = 'dependencies') =>
   Object.fromEntries(
     names
-      .flatMap((name) => Object.entries(manifestOf(name).dependencies ?? {}))
+      .flatMap((name) => Object.entries(manifestOf(name)[field] ?? {}))
       .filter(([dependency]) => !dependency.startsWith(SCOPE) && dependency !== INLINED),
   );
 

@@ -112,6 +112,15 @@ it('names no package of ours as a dependency, so that no registry is asked for o
   }
 });
 
+it.each(['seriatim', 'seriatim-broker', 'seriatim-cli'])('%s asks for ffi-rs as an option', async (name) => {
+  const manifest = await run(
+    'tar',
+    ['-xOf', `${name}-${version}.tgz`, 'package/package.json'],
+    packed.directory,
+  );
+  expect(JSON.parse(manifest).optionalDependencies).toHaveProperty('ffi-rs');
+});
+
 // Jest depends on `@types/node` too, so this project has only our package.
 it("gives a project Node's types, and carries no second copy of them", SLOW, async () => {
   const project = await install(packed.client);
@@ -207,7 +216,9 @@ describe('the package seriatim in a CommonJS project', () => {
 it('installs the client without the broker, to be imported and type-checked', SLOW, async () => {
   const project = await install(packed.client);
   const installed = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
-  expect(installed.filter((path) => /@seriatim.broker|(?:^|node_modules.)level$/.test(path))).toEqual([]);
+  expect(
+    installed.filter((path) => /@seriatim.broker|(?:^|node_modules.)(?:level|ffi-rs)$/.test(path)),
+  ).toEqual([]);
   const source = `
     import { Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
     const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });

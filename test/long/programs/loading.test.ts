@@ -12,7 +12,13 @@ it('loads only the libraries that each node needs', () => {
   const program = JSON.stringify(join(BROKER, 'dist/node/program/main.js'));
   const { stdout } = node('-p', `require(${program}); Object.keys(require.cache).join('\\n')`);
   const loaded = new Set(stdout.replaceAll('\\', '/').match(/(?<=node_modules\/)(@[^/]+\/)?[^/]+/g));
-  const late = ['@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check', 'hpack.js'];
+  const late = [
+    '@grpc/proto-loader',
+    '@grpc/reflection',
+    'grpc-health-check',
+    'hpack.js',
+    `@yuuang/ffi-rs-linux-${process.arch}-gnu`,
+  ];
   const bundled = ['prom-client', 'zod'];
   expect(loaded).toContain('@grpc/grpc-js');
   expect([...late, ...bundled].filter((name) => loaded.has(name))).toEqual([]);

@@ -37,6 +37,7 @@ const packageNames = Object.keys(arrows);
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly optionalDependencies?: Readonly<Record<string, string>>;
   readonly peerDependencies?: Readonly<Record<string, string>>;
   readonly devDependencies?: Readonly<Record<string, string>>;
 }
@@ -91,7 +92,10 @@ describe('packages', () => {
   });
 
   it('have the dependencies of the package seriatim, which bundles them', () => {
-    expect((readJson('package.json') as Manifest).dependencies).toEqual(thirdPartyDependenciesOf(bundled()));
+    for (const field of ['dependencies', 'optionalDependencies'] as const)
+      expect((readJson('package.json') as Manifest)[field]).toEqual(
+        thirdPartyDependenciesOf(bundled(), field),
+      );
   });
 
   it.each(packageNames.filter((name) => name !== 'testkit'))('%s does not reach the testkit', (name) => {

@@ -20,7 +20,9 @@ export function loadMallocTrim(): (() => void) | undefined {
     // The package's entry chooses its binary from a diagnostic report. For that, Node looks up the
     // host name of each open socket, and blocks meanwhile. So we load the binary ourselves.
     const entry = createRequire(import.meta.url).resolve('ffi-rs');
-    const binding: Binding = createRequire(entry)(`@yuuang/ffi-rs-linux-${process.arch}-gnu`);
+    const system = `linux-${process.arch}-gnu`;
+    // With the file's name: Node never reads a package.json again that it once could not open.
+    const binding: Binding = createRequire(entry)(`@yuuang/ffi-rs-${system}/ffi-rs.${system}.node`);
     binding.open({ library: GLIBC, path: GLIBC });
     const trim = (): void =>
       void binding.load({

@@ -7,11 +7,17 @@ import { ResidentMemory } from './resident-memory.ts';
 export interface ProcessMemory {
   /** What a container's limit can't reclaim: see {@link ResidentMemory}. Takes microseconds. */
   residentBytes(): number;
-  /** Collects all garbage, and frees dead buffers. The pause grows with the live objects. */
+  /** Frees all garbage and dead buffers. It blocks for 2 to 5 ms for each MiB of live objects. */
   collect(): void;
   /** Gives the free memory of glibc's allocator back to the system. Call it after `collect`. */
   release(): void;
 }
+
+/**
+ * From Node 22 on, a collection of the last resort also shrinks the heap. After a plain one, Node 24
+ * keeps all empty pages. Node 20 frees them, and takes any option to mean a young collection.
+ */
+const HAS_LAST_RESORT = Number.parseInt(process.versions.node, 10) >= 22;
 
 /** It keeps a descriptor open, so all nodes of a process share it. */
 let shared: ResidentMemory | undefined;
@@ -26,7 +32,8 @@ export function processMemory(): ProcessMemory {
     residentBytes: () => resident.bytes(performance.now()),
     collect: () => {
       gc ??= exposeCollector();
-      gc();
+      if (HAS_LAST_RESORT) gc({ type: 'major', flavor: 'last-resort' });
+      else gc();
       // A thread may still be freeing the dead buffers. The next collection waits for it.
       gc({ type: 'minor' });
     },
