@@ -2,7 +2,7 @@
  * Key bytes of a {@link GroupTable}, in pages of 64 KiB. A record is: number (4 bytes), length (2),
  * key. Removed records leave holes. When holes make up a quarter of the pages, the records of the
  * emptiest page move to other pages. So one removal copies at most one page, which takes well under
- * a millisecond.
+ * a millisecond. An empty page gives its memory back.
  */
 import type { ByteReader } from '@seriatim/bytes';
 import { bug } from '../runtime/invariant.ts';
@@ -11,6 +11,7 @@ import { Column, SharedPages } from './shared-pages.ts';
 const PAGE_BITS = 16;
 const PAGE_BYTES = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_BYTES - 1;
+const NO_PAGE = new Uint8Array(0);
 const RECORD_HEADER_BYTES = 6;
 /** Up to this length, a loop copies faster than the runtime. */
 const LOOP_BYTES_MAX = 64;
@@ -46,7 +47,7 @@ export class KeySlab {
 
   /** Memory held. */
   get memoryBytes(): number {
-    return this.#usage.length * PAGE_BYTES + this.#at.memoryBytes;
+    return this.#busyBytes + this.#at.memoryBytes;
   }
 
   /** Whether `number` has a key. */
@@ -108,7 +109,7 @@ export class KeySlab {
     page.live -= RECORD_HEADER_BYTES + length;
     this.#live -= RECORD_HEADER_BYTES + length;
     if (page.live === 0) this.#recycle(pageNumber);
-    const busyBytes = (this.#usage.length - this.#emptyPages.length) * PAGE_BYTES;
+    const busyBytes = this.#busyBytes;
     if (busyBytes - this.#live > busyBytes / 4 + 2 * PAGE_BYTES) this.#emptyWorstPage();
   }
 
@@ -150,6 +151,10 @@ export class KeySlab {
     reader.open(this.#bytes.pages[at >>> PAGE_BITS] as Uint8Array, position, position + this.length(number));
   }
 
+  get #busyBytes(): number {
+    return (this.#usage.length - this.#emptyPages.length) * PAGE_BYTES;
+  }
+
   #usageOf(pageNumber: number): Usage {
     const usage = this.#usage[pageNumber];
     if (usage === undefined) bug(`no page ${pageNumber}`);
@@ -172,7 +177,10 @@ export class KeySlab {
 
   #takePage(): number {
     const empty = this.#emptyPages.pop();
-    if (empty !== undefined) return empty;
+    if (empty !== undefined) {
+      this.#bytes.replace(empty, new Uint8Array(PAGE_BYTES));
+      return empty;
+    }
     this.#bytes.push(new Uint8Array(PAGE_BYTES));
     this.#usage.push({ used: 0, live: 0 });
     return this.#usage.length - 1;
@@ -180,7 +188,9 @@ export class KeySlab {
 
   #recycle(pageNumber: number): void {
     this.#usageOf(pageNumber).used = 0;
-    if (pageNumber !== this.#current) this.#emptyPages.push(pageNumber);
+    if (pageNumber === this.#current) return;
+    this.#bytes.replace(pageNumber, NO_PAGE);
+    this.#emptyPages.push(pageNumber);
   }
 
   #emptyWorstPage(): void {

@@ -22,6 +22,12 @@ export class SharedPages<P> {
     this.#own.push(page);
   }
 
+  /** Puts a page that nobody else changes in the place of another. Copies keep the other one. */
+  replace(place: number, page: P): void {
+    this.pages[place] = page;
+    this.#own[place] = page;
+  }
+
   /** A page that may be changed until the next {@link copy}. */
   change(place: number): P {
     return this.#own[place] ?? this.#take(place);
@@ -38,8 +44,7 @@ export class SharedPages<P> {
 
   #take(place: number): P {
     const page = this.#copyPage(this.pages[place] as P);
-    this.pages[place] = page;
-    this.#own[place] = page;
+    this.replace(place, page);
     return page;
   }
 }
