@@ -5,6 +5,8 @@ import type { SleepCommand, SleepRecord } from '../state/sleep-record.ts';
 
 /** Above this many names, the oldest results are dropped. */
 const NAMES_MAX = 2_048;
+/** The same for the bytes of their records, which include states and timers. */
+const BYTES_MAX = 1024 * 1024;
 /** The results of a large search stay this long, unless their groups wake. */
 const KEEP_MILLISECONDS = 10_000;
 
@@ -21,6 +23,7 @@ export class RecentRecords {
   readonly #options: Pick<PartitionContext, 'clock' | 'state'>;
   /** The oldest first. */
   readonly #results = new Map<string, Result>();
+  #bytes = 0;
 
   constructor(options: Pick<PartitionContext, 'clock' | 'state'>) {
     this.#options = options;
@@ -35,8 +38,9 @@ export class RecentRecords {
     for (const [at, records] of found.entries()) {
       if (records.length === 0) continue;
       const key = nameKey(names[at] as Uint8Array);
-      this.#results.delete(key);
+      this.#drop(key);
       this.#results.set(key, { records, keptUntil });
+      this.#bytes += bytesOf(records);
     }
     this.trim();
   }
@@ -44,21 +48,37 @@ export class RecentRecords {
   /** Call it with each sleep command. */
   outdate({ data, records }: SleepCommand): void {
     if (this.#results.size === 0) return;
-    for (const { nameStart, nameEnd } of records) this.#results.delete(nameKey(data, nameStart, nameEnd));
+    for (const { nameStart, nameEnd } of records) this.#drop(nameKey(data, nameStart, nameEnd));
   }
 
   trim(): void {
     const { clock, state } = this.#options;
-    if (this.#results.size <= NAMES_MAX) return;
+    if (this.#fill <= 1) return;
     const now = clock.now();
     for (const [key, { records, keptUntil }] of this.#results) {
       const isNeeded = now < keptUntil && records.some((record) => isAsleep(state, record));
-      if (isNeeded || this.#results.size <= NAMES_MAX / 2) return;
-      this.#results.delete(key);
+      if (isNeeded || this.#fill <= 1 / 2 || this.#results.size === 1) return;
+      this.#drop(key);
     }
   }
 
   clear(): void {
     this.#results.clear();
+    this.#bytes = 0;
+  }
+
+  /** The part of the nearer limit that is in use. */
+  get #fill(): number {
+    return Math.max(this.#results.size / NAMES_MAX, this.#bytes / BYTES_MAX);
+  }
+
+  #drop(key: string): void {
+    const result = this.#results.get(key);
+    if (result === undefined) return;
+    this.#bytes -= bytesOf(result.records);
+    this.#results.delete(key);
   }
 }
+
+const bytesOf = (records: readonly SleepRecord[]): number =>
+  records.reduce((sum, { start, end }) => sum + end - start, 0);
