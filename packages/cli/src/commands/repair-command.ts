@@ -53,12 +53,15 @@ const linesOf = (level: string, { problem, advice, runbook }: Finding): string[]
   '',
 ];
 
-/** `doctor`. Returns true if nothing is wrong now. */
-export function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
+/** `doctor`. Returns true if it has no finding, and with `strict` also no note. */
+export function doctor(
+  terminal: Terminal,
+  options: CommonOptions & { readonly strict?: boolean },
+): Promise<boolean> {
   return reading(terminal, options, async (admin, call, outage) => {
     const overview = await admin.cluster.overview(undefined, call);
     const { findings, nodes, topics, subscriptions } = overview;
-    // A stuck drain harms no message, so it is a note and leaves the exit code alone.
+    // A stuck drain harms no message, so it is only a note.
     const drains = outage.noLeader ? [] : await findStuckDrains(admin, options).catch(() => []);
     const notes = [...drains, ...(overview.notes ?? [])];
     const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
@@ -71,11 +74,12 @@ export function doctor(terminal: Terminal, options: CommonOptions): Promise<bool
       if (findings.length + notes.length > 0 && serving !== undefined)
         note(terminal, `Node ${serving.id} listens for HTTP on ${serving.httpAddress}.`);
       const checked = `${count(nodes.length, 'node')}, ${count(topics.length, 'topic')} and ${count(subscriptions.length, 'subscription')}`;
-      note(terminal, `Checked ${checked}: ${count(findings.length, 'finding')}.`);
+      const noted = options.strict ? ` and ${count(notes.length, 'note')}` : '';
+      note(terminal, `Checked ${checked}: ${count(findings.length, 'finding')}${noted}.`);
       if (silent > 0)
         note(terminal, `The backlogs and parked groups of ${count(silent, 'partition')} are unknown.`);
     }
-    return findings.length === 0;
+    return findings.length === 0 && (!options.strict || notes.length === 0);
   });
 }
 

@@ -164,6 +164,8 @@ export function addRepairCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     root,
     'doctor',
-    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. A note, such as one about an earlier stall of a node, does not count as a problem.',
-  ).action(run(repairs, 'doctor'));
+    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. A note, such as one about an earlier stall of a node, counts as a problem only with --strict.',
+  )
+    .option('--strict', 'also exit with 1 if there is a note')
+    .action(run(repairs, 'doctor'));
 }

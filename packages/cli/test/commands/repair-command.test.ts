@@ -10,11 +10,13 @@ const STALLS = [{ critical: false, problem: 'Node 1 stalled.', advice: '', runbo
 const DISK: Finding = { critical: false, problem: 'A disk is full.', advice: '', runbook: 2, topic: '' };
 
 /** Runs `doctor` on a cluster with these findings, in which node 1 has stalled. */
-async function doctor(findings: readonly Finding[], ...flags: string[]) {
+const doctor = (findings: readonly Finding[], ...flags: string[]) => doctorWith(findings, STALLS, flags);
+
+async function doctorWith(findings: readonly Finding[], notes: readonly Finding[], flags: readonly string[]) {
   const { server, endpoint } = await serveSubscriptions();
   onTestFinished(() => server.forceShutdown());
   giveView('GetOverview', {
-    overview: { findings, notes: STALLS, nodes: [], topics: [], subscriptions: [] },
+    overview: { findings, notes, nodes: [], topics: [], subscriptions: [] },
   });
   const [stdout, stderr] = [new Sink(), new Sink()];
   const code = await run(['doctor', ...flags], { stdout, stderr, env: { SERIATIM_ENDPOINTS: endpoint } });
@@ -33,6 +35,17 @@ it('doctor also lists stalls in JSON, and exits with 0', async () => {
 it('doctor exits with 1 for a warning beside the stalls', async () => {
   const stdout = expect.stringContaining('Warning: A disk is full.');
   expect(await doctor([DISK])).toEqual({ code: 1, stdout });
+});
+
+it.each([
+  { what: 'a note', findings: [], notes: STALLS, code: 1 },
+  { what: 'a finding', findings: [DISK], notes: [], code: 1 },
+  { what: 'neither', findings: [], notes: [], code: 0 },
+])('doctor --strict exits with $code for $what, and lists the same', async ({ findings, notes, code }) => {
+  for (const format of [[], ['--json']]) {
+    const { stdout } = await doctorWith(findings, notes, format);
+    expect(await doctorWith(findings, notes, [...format, '--strict'])).toEqual({ code, stdout });
+  }
 });
 
 const STUCK = { settled: true, nodes: [{ id: 3, state: 'leaving', alive: true, replicas: 8, movesLeft: 8 }] };
