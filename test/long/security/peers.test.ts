@@ -15,7 +15,12 @@ const [own, foreign] = [await createAuthority(), await createAuthority()];
 async function secured(id: number, { name = `seriatim-node-${id}`, days = 1, authority = own } = {}) {
   const { certificate, key } = await issue(authority, { name, days, hosts: ['127.0.0.1'] });
   const options = { cert: certificate, key, ca: own.certificate };
-  const certificates = { options, context: createSecureContext(options), expiresAt: 0 };
+  const certificates = {
+    options,
+    context: createSecureContext(options),
+    expiresAt: 0,
+    authorityExpiresAt: 0,
+  };
   const clock = new RealClock();
   const refusals: string[] = [];
   const audit = new AuditLog(id, clock, ({ detail }) => refusals.push(detail));

@@ -8,6 +8,8 @@ export interface Certificates {
   readonly context: SecureContext;
   /** When the node's certificate expires, milliseconds since 1970. */
   readonly expiresAt: number;
+  /** When the authorities behind that certificate expire, including intermediate ones. */
+  readonly authorityExpiresAt: number;
 }
 
 /** The fastest first. */
@@ -30,7 +32,8 @@ export function parseCertificates(
     throw new Error(`the certificate is valid only from ${own.validFrom} to ${own.validTo}`);
   }
   if (!namesNode(own, node)) throw new Error(`the certificate lacks the name ${nodeCertificateName(node)}`);
-  if (!certificatesIn(ca, 'authority').some(({ publicKey }) => chain.some((one) => one.verify(publicKey)))) {
+  const trusted = certificatesIn(ca, 'authority');
+  if (!trusted.some(({ publicKey }) => chain.some((one) => one.verify(publicKey)))) {
     throw new Error('no authority in the authority file has signed the certificate');
   }
   if (!key.includes('PRIVATE KEY')) throw new Error('the key file holds no key');
@@ -45,7 +48,28 @@ export function parseCertificates(
     ciphers: CIPHERS,
     ecdhCurve: GROUPS,
   };
-  return { options, context: createSecureContext(options), expiresAt };
+  const authorityExpiresAt = trustedUntil(own, [...chain.slice(1), ...trusted], trusted) ?? expiresAt;
+  return { options, context: createSecureContext(options), expiresAt, authorityExpiresAt };
+}
+
+/**
+ * When the last path from a certificate through `others` to a `trusted` authority ends. A path ends
+ * as soon as one of its authorities expires. Undefined: there is no path.
+ */
+function trustedUntil(
+  certificate: X509Certificate,
+  others: readonly X509Certificate[],
+  trusted: readonly X509Certificate[],
+): number | undefined {
+  const issuers = others.filter((one) => certificate.checkIssued(one) && certificate.verify(one.publicKey));
+  const rest = others.filter((one) => !issuers.includes(one));
+  const ends = issuers.flatMap((issuer) => {
+    const own = Date.parse(issuer.validTo);
+    const above = trustedUntil(issuer, rest, trusted);
+    if (above !== undefined) return [Math.min(own, above)];
+    return trusted.includes(issuer) ? [own] : [];
+  });
+  return ends.length === 0 ? undefined : Math.max(...ends);
 }
 
 /** True if the node's name is the certificate's common name, or one of its DNS names. */

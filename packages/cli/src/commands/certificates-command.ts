@@ -1,11 +1,11 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { decodePem, drawToken, IDENTITY_NAME, nodeCertificateName } from '@seriatim/protocol';
 import { UsageError } from '../options/usage.ts';
 import { note, type Terminal } from '../output/terminal.ts';
-import { createAuthority, issue, type KeyPair, type Subject } from './authority.ts';
+import { createAuthority, DAY_MILLISECONDS, issue, type KeyPair, type Subject } from './authority.ts';
 
 /** Options of `certificates create`. */
 export interface CertificateOptions {
@@ -43,7 +43,8 @@ export async function createCertificates(terminal: Terminal, options: Certificat
   if (has('authority.pem') !== has('authority.key')) {
     throw new UsageError(`${out} must have both authority.pem and authority.key, or neither`);
   }
-  if (!has('authority.pem')) {
+  if (has('authority.pem')) warnOfExpiry(terminal, read('authority.pem'), days);
+  else {
     note(
       terminal,
       `The folder ${out} has no authority, so this creates a new one. An existing cluster won't trust it.`,
@@ -57,6 +58,15 @@ export async function createCertificates(terminal: Terminal, options: Certificat
   note(
     terminal,
     'Keep authority.key away from nodes and clients. In the repository of Seriatim, docs/operating/install.md says where each file goes.',
+  );
+}
+
+function warnOfExpiry(terminal: Terminal, authority: string, days: number): void {
+  const { validTo } = new X509Certificate(authority);
+  if (Date.parse(validTo) >= Date.now() + days * DAY_MILLISECONDS) return;
+  note(
+    terminal,
+    `Warning: the authority is valid only until ${validTo}, and so are these certificates. docs/operating/security.md says how to replace it.`,
   );
 }
 
