@@ -14,7 +14,7 @@ export interface ProcessMemory {
 }
 
 /**
- * From Node 22 on, a collection of the last resort also shrinks the heap. After a plain one, Node 24
+ * From Node 22 on, a last-resort collection also shrinks the heap. After a plain one, Node 24
  * keeps all empty pages. Node 20 frees them, and takes any option to mean a young collection.
  */
 const HAS_LAST_RESORT = Number.parseInt(process.versions.node, 10) >= 22;

@@ -4,7 +4,7 @@ const CHILDREN_LOOK_MILLISECONDS = 2_000;
 const STATUS_BYTES_MAX = 16 * 1024;
 
 /**
- * Measures resident memory. On Linux, that is the anonymous memory of this process and its children,
+ * Measures resident memory. On Linux, it is the anonymous memory of this process and its children,
  * such as LevelDB's: the kernel can drop the pages of files. Elsewhere, it is this process's RSS.
  */
 export class ResidentMemory {
