@@ -1,9 +1,7 @@
 /** Finds what a request names, or refuses it with the name in the message. */
-
 import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
-import type { Adder } from '../contracts/memory.ts';
 import type { AwakeGroups } from '../control/awake-groups.ts';
 import { IDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 
@@ -165,14 +163,4 @@ function requireLevel(
 /** Where clients reach a node, or the empty string. */
 export function leaderAddress(state: MetaView, node: number): string {
   return node === 0 ? '' : (state.node(node as NodeId)?.clientAddress ?? '');
-}
-
-/** Throws OVERLOADED if a node has no memory for further awake groups of a topic. */
-export function requireGroupMemory(
-  { memory }: Pick<ApiContext, 'memory'>,
-  topic: TopicView,
-  adder: Adder,
-): void {
-  const complaint = memory?.of(topic.id).complaint('groups', adder);
-  if (complaint) throw new RefusalError('OVERLOADED', complaint);
 }

@@ -145,7 +145,7 @@ export class NodePartitions implements LocalPartitions {
   /** Lets the leaders of a topic check whether its groups must sleep early. */
   reviewSleep(topic: TopicId): void {
     for (const { shard } of this.#context.state.topicById(topic)?.partitions ?? [])
-      this.#open.get(shard)?.topicIsFull();
+      this.#open.get(shard)?.reviewSleep();
   }
 
   get(shard: ShardId): OpenPartition | undefined {

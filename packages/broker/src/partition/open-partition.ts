@@ -74,7 +74,7 @@ export interface OpenPartition extends Partition {
   /** Call it when the definition of a subscription of this topic changed. */
   definitionsChanged(): void;
   /** Call it when the topic has reached `groupsMax`, or its groups fill a node's memory. */
-  topicIsFull(): void;
+  reviewSleep(): void;
   /** Answers waiting appends and wakes waiting readers. Call it before you close the shard. */
   close(): void;
 }
@@ -219,7 +219,7 @@ class LocalPartition implements OpenPartition {
   get timers(): PartitionTimers {
     return this.#leader?.timers ?? (REFUSING as PartitionTimers);
   }
-  topicIsFull(): void {
+  reviewSleep(): void {
     if (this.#leader?.term.isConfirmed) this.#leader.idleGroups.check();
   }
   definitionsChanged(): void {

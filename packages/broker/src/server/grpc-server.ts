@@ -143,10 +143,7 @@ export class GrpcServer {
       prepare: (path) => this.#standard.prepare(path),
       clock: options.clock,
       connections: limits.connections,
-      arrivingBytesMax: Math.min(
-        limits.requestBytesInFlightMax,
-        limits.arrivingBytesMax ?? Number.POSITIVE_INFINITY,
-      ),
+      arrivingBytesMax: limits.arrivingBytesMax ?? limits.requestBytesInFlightMax,
       keepalive: limits.keepaliveMilliseconds,
       guard: options.guard,
       tls: options.tls,

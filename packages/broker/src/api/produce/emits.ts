@@ -8,7 +8,8 @@ import type { EmitBatch, EmitRun, EmitSender, EmitWriter } from '../../contracts
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { ApiContext } from '../context.ts';
-import { readyTopic, requireGroupMemory, withoutRoute } from '../look-up.ts';
+import { readyTopic, withoutRoute } from '../look-up.ts';
+import { assignRoutes } from './assign-routes.ts';
 
 const ATTEMPT_MILLISECONDS = 5_000;
 
@@ -25,7 +26,7 @@ export function emitWriter(context: ApiContext): EmitWriter {
 
 /** Groups with a route wait for no other group. */
 async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSender): Promise<void> {
-  const { assigner, catchUp, clock, state } = context;
+  const { catchUp, clock, state } = context;
   const deadline = clock.now() + ATTEMPT_MILLISECONDS;
   let left = batch.runs;
   try {
@@ -39,9 +40,7 @@ async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSen
     left = appendRouted(context, batch, sender, left, deadline);
     if (left.length === 0) return;
     const names = left.map(({ group }) => Buffer.from(group, 'utf8'));
-    const topic = readyTopic(state, name);
-    requireGroupMemory(context, topic, 'step');
-    await assigner.assign(topic.id, names, deadline);
+    await assignRoutes(context, { topic: readyTopic(state, name).id, names, adder: 'step', deadline });
     left = appendRouted(context, batch, sender, left, deadline);
     if (left.length > 0) fail(sender, left, withoutRoute(context, readyTopic(state, name)));
   } catch (error) {

@@ -17,6 +17,7 @@ import { askLeader } from '../../partition-calls/leader-call.ts';
 import { OPEN_WRITER } from '../../partition-calls/open-writer.ts';
 import type { ApiContext } from '../context.ts';
 import { leaderAddress, readyTopic, requireProducer, withoutRoute } from '../look-up.ts';
+import { assignRoutes } from './assign-routes.ts';
 
 /** Matches no epoch. The answer then gives the newest one, and the client asks again. */
 const NO_EPOCH = -1;
@@ -154,10 +155,11 @@ async function askedOf(
   names: readonly Buffer[],
   deadline: number,
 ): Promise<{ readonly asked: readonly Asked[]; readonly unrouted: readonly number[] }> {
-  const { state, assigner } = context;
+  const { state } = context;
   const find = (name: Buffer): number => state.findRoute(topic.id, name, 0, name.length);
   const unknown = names.filter((name) => find(name) < 0);
-  if (unknown.length > 0) await assigner.assign(topic.id, unknown, deadline);
+  if (unknown.length > 0)
+    await assignRoutes(context, { topic: topic.id, names: unknown, adder: 'producer', deadline });
   const unrouted: number[] = [];
   // A new route may lead to a partition that the topic has got meanwhile.
   const { partitions } = state.topicById(topic.id) ?? topic;

@@ -30,7 +30,6 @@ import { forwardingTarget, forwardProduce } from '../forwarding.ts';
 import {
   leaderAddress,
   readyTopic,
-  requireGroupMemory,
   requireIds,
   requirePartition,
   requireProducer,
@@ -38,6 +37,7 @@ import {
   requireTimers,
   withoutRoute,
 } from '../look-up.ts';
+import { assignRoutes } from './assign-routes.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { type ProbeMiss, probesOf, type Retries, retriesOf, withProbes } from './late-retries.ts';
 import { ProduceAnswer, withRetryable } from './produce-answer.ts';
@@ -247,8 +247,7 @@ export class ProduceHandler {
     let failure: unknown = null;
     let ahead = null as Promise<void> | null;
     try {
-      requireGroupMemory(this.#context, topic, 'producer');
-      await this.#context.assigner.assign(topic.id, names, deadline, (route) => {
+      await assignRoutes(this.#context, { topic: topic.id, names, adder: 'producer', deadline }, (route) => {
         if (this.#fenceOf(sending.attempt) !== null) return;
         ahead = this.#appendAhead(sending, unrouted, topic, route);
       });

@@ -13,11 +13,22 @@ export const grpcSettings = ({
   limits: {
     ...defaultGrpcLimits,
     requestBytesInFlightMax: limits.requestBytesInFlightMax,
-    arrivingBytesMax: bufferBytesMax(memorySize(config), 'arriving'),
-    unsentBytesMax: Math.min(limits.unsentBytesMax, bufferBytesMax(memorySize(config), 'unsent')),
+    arrivingBytesMax: fitted(
+      limits,
+      'requestBytesInFlightMax',
+      bufferBytesMax(memorySize(config), 'arriving'),
+    ),
+    unsentBytesMax: fitted(limits, 'unsentBytesMax', bufferBytesMax(memorySize(config), 'unsent')),
     connections: {
       connectionsMax: limits.clientConnectionsMax,
       descriptorMax: descriptorLimits(openFilesMax()).client,
     },
   },
 });
+
+/** Lowers a default to what the memory budget allows. An operator's own value stays. */
+const fitted = (
+  limits: NodeConfig['limits'],
+  name: 'requestBytesInFlightMax' | 'unsentBytesMax',
+  bytesMax: number,
+): number => (limits[name] === defaultGrpcLimits[name] ? Math.min(limits[name], bytesMax) : limits[name]);

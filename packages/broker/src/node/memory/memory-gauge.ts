@@ -19,6 +19,8 @@ const RECHECK_TIME_PART = 1 / 20;
 /** A calm node checks this often whether a load has left memory behind. */
 const TIDY_MILLISECONDS = 5_000;
 const TIDY_BYTES_MIN = 96 * MIB;
+/** The collection of a larger heap could cause an election. It waits until memory is short. */
+const QUICK_HEAP_BYTES_MAX = 128 * MIB;
 const IDLE_BUSY_PART_MAX = 0.1;
 
 export interface MemoryGaugeOptions {
@@ -31,7 +33,7 @@ export interface MemoryGaugeOptions {
 
 /**
  * Measures how near the process is to its budget. V8 does not know that budget, so the gauge
- * collects garbage itself. Garbage never counts as pressure.
+ * collects garbage itself. Garbage causes no refusal.
  */
 export class MemoryGauge {
   readonly bytesMax: number;
@@ -62,7 +64,7 @@ export class MemoryGauge {
     let resident = process.residentBytes();
     this.#liveBytes = Math.min(this.#liveBytes, resident);
     const isNear = this.#pressureAt(resident) !== 'calm';
-    if (isNear ? this.#mustCollect(resident) : this.#mayTidy(resident)) resident = this.#collect();
+    if (isNear ? this.#mustCollect(resident) : this.#mayTidy(resident)) resident = this.#collect(resident);
     this.usedBytes = isNear ? this.#liveBytes : resident;
     this.pressure = this.#pressureAt(this.usedBytes);
     const safe = (this.bytesMax - this.reserveBytes - resident) / GROWTH_BYTES_PER_MILLISECOND;
@@ -103,10 +105,11 @@ export class MemoryGauge {
     return busyPart <= IDLE_BUSY_PART_MAX && resident - this.#liveBytes + this.#freedBytes >= TIDY_BYTES_MIN;
   }
 
-  #collect(): number {
+  #collect(resident: number): number {
     const { clock, process } = this.#options;
     const start = clock.now();
-    process.collect();
+    if (reaches(this.#pressureAt(resident), 'short') || process.heapBytes() <= QUICK_HEAP_BYTES_MAX)
+      process.collect();
     process.release();
     this.#collection = { at: clock.now(), milliseconds: clock.now() - start };
     this.#freedBytes = 0;

@@ -1,4 +1,4 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { loadMallocTrim } from './malloc-trim.ts';
 import { ResidentMemory } from './resident-memory.ts';
@@ -7,6 +7,8 @@ import { ResidentMemory } from './resident-memory.ts';
 export interface ProcessMemory {
   /** What a container's limit can't reclaim: see {@link ResidentMemory}. Takes microseconds. */
   residentBytes(): number;
+  /** The objects in the JavaScript heap, live or not. */
+  heapBytes(): number;
   /** Frees all garbage and dead buffers. It blocks for 2 to 5 ms for each MiB of live objects. */
   collect(): void;
   /** Gives the free memory of glibc's allocator back to the system. Call it after `collect`. */
@@ -30,6 +32,7 @@ export function processMemory(): ProcessMemory {
   let trim: (() => void) | undefined;
   return {
     residentBytes: () => resident.bytes(performance.now()),
+    heapBytes: () => getHeapStatistics().used_heap_size,
     collect: () => {
       gc ??= exposeCollector();
       if (HAS_LAST_RESORT) gc({ type: 'major', flavor: 'last-resort' });

@@ -86,9 +86,9 @@ export class Shortages implements MemoryAdmission {
       if (!reaches(report.pressure, 'short') || !this.#keeps(node, shard, use)) continue;
       const own = report.heavy.find((one) => one.topic === topic && one.use === use);
       const isCritical = report.pressure === 'critical';
-      // Many small uses can fill a node together, and then none is heavy.
-      const isBlamed = own !== undefined || (isCritical && report.heavy.length === 0);
-      if (adder === 'step' ? !(isBlamed && isCritical) : !(isBlamed || isCritical)) continue;
+      const isHeavy = own !== undefined;
+      const isRefused = adder === 'step' ? isHeavy && isCritical : isHeavy || isCritical;
+      if (!isRefused) continue;
       // The caller may have no right to know other topics.
       const nameOf = (id: TopicId): string | undefined =>
         id === topic ? this.#state.topicById(id)?.name : undefined;

@@ -3,9 +3,10 @@ import { TABLE_USES, type TableUse, type TopicUse } from '../../contracts/memory
 import type { MetaState } from '../../meta/state.ts';
 import type { OpenPartition } from '../../partition/index.ts';
 
-/** A use is heavy from this part of the largest use on, and from this part of the reserve. */
+/** A use is heavy from this part of the largest use on. */
 const HEAVY_PART_OF_LARGEST = 1 / 4;
-const HEAVY_PART_OF_RESERVE = 1 / 16;
+/** Tables that together take less than this part of the reserve are not the cause. */
+const BLAMED_PART_OF_RESERVE = 1 / 2;
 const HEAVY_USES_MAX = 256;
 
 /** Adds up the tables of each topic on this node, with one step for each topic and replica. */
@@ -33,8 +34,8 @@ export function* tableCensus(
 
 /** The uses that are to blame for a shortage, the largest first. */
 export function heavyUses(uses: readonly TopicUse[], reserveBytes: number): TopicUse[] {
-  const large = uses.filter(({ bytes }) => bytes >= HEAVY_PART_OF_RESERVE * reserveBytes);
-  large.sort((a, b) => b.bytes - a.bytes);
+  if (bytesOfUses(uses) < BLAMED_PART_OF_RESERVE * reserveBytes) return [];
+  const large = [...uses].sort((a, b) => b.bytes - a.bytes);
   const least = HEAVY_PART_OF_LARGEST * (large[0]?.bytes ?? 0);
   return large.filter(({ bytes }) => bytes >= least).slice(0, HEAVY_USES_MAX);
 }

@@ -5,7 +5,7 @@ const MIB = 2 ** 20;
 
 /** A process whose sizes are in MiB. */
 function setUp(budget = 512) {
-  const process = { live: 60, garbage: 0, collections: 0, collectMilliseconds: 0, busyPart: 1 };
+  const process = { live: 60, heap: 40, garbage: 0, collections: 0, collectMilliseconds: 0, busyPart: 1 };
   let now = 0;
   let busy = 0;
   let next = { at: 0, task: () => gauge.start() };
@@ -21,6 +21,7 @@ function setUp(budget = 512) {
     },
     process: {
       residentBytes: () => (process.live + process.garbage) * MIB,
+      heapBytes: () => process.heap * MIB,
       collect: () => {
         process.collections++;
         now += process.collectMilliseconds;
@@ -95,4 +96,14 @@ test('a calm node gives memory back once it is idle, and again when its tables h
   gauge.noteFreed(400 * MIB);
   pass(60_000);
   expect(process).toMatchObject({ collections: 2, garbage: 0 });
+});
+
+test('a large heap is collected only when memory is short', () => {
+  const { pass, process } = setUp(2048);
+  Object.assign(process, { live: 1_800, heap: 600 });
+  pass(60_000);
+  expect(process.collections).toBe(0);
+  process.garbage = 100;
+  pass(100);
+  expect(process.collections).toBe(1);
 });

@@ -8,8 +8,8 @@ import { SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3];
-/** So small that tables of 0.4 MB are heavy. */
-const BYTES_MAX = 32_000_000;
+/** So small that tables of 0.8 MB are heavy. */
+const BYTES_MAX = 8_000_000;
 const PARTS = { calm: 0.1, tight: 0.7, short: 0.85, critical: 0.95 };
 const many = (length, make) => Array.from({ length }, (_, at) => make(at));
 const timer = (name) => ({ [name]: { after: '7d', value: 'x'.repeat(100) } });
@@ -20,7 +20,7 @@ async function withNodes(work) {
   const used = new Map();
   world.gaugeOf = (node, { clock }) => {
     const residentBytes = () => Math.round(BYTES_MAX * (used.get(node) ?? PARTS.calm));
-    const process = { residentBytes, collect: () => {}, release: () => {} };
+    const process = { residentBytes, heapBytes: () => 0, collect: () => {}, release: () => {} };
     const gauge = new MemoryGauge({ bytesMax: BYTES_MAX, clock, process, busyMilliseconds: () => 0 });
     gauge.start();
     return gauge;
@@ -115,6 +115,7 @@ test('heavy groups sleep early, and still take messages', () =>
     await press('tight');
     await sleep(20_000);
     expect(state.sleep.count).toBeGreaterThan(2_500);
+    await press('short');
     expect(await send('mail', messages.slice(0, 100))).toBe('stored');
   }));
 

@@ -153,16 +153,20 @@ export class ReplyExpirer {
 
   /** What the table has beyond this part of its limits. */
   #excess(part = 1 - FREED_PART): Amount {
-    const { config, memory, state } = this.#options;
-    // Steps must go on, because ids wait for them. So their replies replace the oldest ones.
-    this.#ceiling = memory?.isHeavy('critical', 'replies')
-      ? (this.#ceiling ?? Math.max(state.replies.count, CEILING_MIN))
-      : null;
-    const repliesMax = Math.min(config.repliesMax, this.#ceiling ?? config.repliesMax);
+    const { config, state } = this.#options;
+    const repliesMax = this.#updateLimit();
     return {
       rows: state.replies.count - Math.floor(repliesMax * part),
       bytes: state.replies.bytes - Math.floor(config.replyBytesMax * part),
     };
+  }
+
+  /** Steps must go on when memory is short, as ids wait for them. Their replies replace old ones. */
+  #updateLimit(): number {
+    const { config, memory, state } = this.#options;
+    if (memory?.isHeavy('critical', 'replies')) this.#ceiling ??= Math.max(state.replies.count, CEILING_MIN);
+    else this.#ceiling = null;
+    return Math.min(config.repliesMax, this.#ceiling ?? config.repliesMax);
   }
 
   /** The time for the replies that have none; 0: it is too early, or the clocks disagree. */
