@@ -152,6 +152,11 @@ export class GrpcServer {
     this.#unsent = new UnsentBytes(options.clock, limits.unsentBytesMax);
   }
 
+  /** Of the produce requests that are being handled. */
+  get bytesInFlight(): number {
+    return this.#bytesInFlight;
+  }
+
   /** Rejects when the address is taken. Resolves with the port. */
   listen(): Promise<number> {
     return this.#port.listen(this.#options.listen);

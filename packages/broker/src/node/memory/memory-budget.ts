@@ -1,5 +1,5 @@
 import type { Clock, NodeId } from '@seriatim/multiraft';
-import type { PeerCalls, TopicId } from '../../contracts/cluster.ts';
+import type { PeerCalls } from '../../contracts/cluster.ts';
 import {
   explainMemory,
   type MemoryReport,
@@ -11,7 +11,7 @@ import {
 } from '../../contracts/memory.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.ts';
-import { binary, empty, type Field, list, oneOf, record, varint } from '../../peer/codec.ts';
+import { binary, empty, list, oneOf, record, varint } from '../../peer/codec.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { RepeatLog } from '../../runtime/repeat-log.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
@@ -40,7 +40,7 @@ export const TELL_MEMORY: PeerCall<MemoryReport, null> = {
       bytesMax: varint,
       heavy: list(
         record<TopicUse>({
-          topic: varint as Field<TopicId>,
+          topic: varint,
           use: oneOf(TABLE_USES, 'unknown use of memory'),
           bytes: varint,
         }),
