@@ -72,6 +72,8 @@ export class Guard {
   readonly #options: GuardOptions;
   /** The callers of each connection, by their header `authorization`. A proxy may have several. */
   readonly #admitted = new Map<Socket, Map<string, Admission>>();
+  /** The admitted connections that take no new calls because of their age, the oldest first. */
+  readonly #retired = new Set<Socket>();
   readonly #quotas = new Map<string, { readonly identity: Identity; readonly quota: Quota }>();
   /** How to end each relayed stream that this node serves. */
   readonly #relayed = new Map<Origin, (refusal: RefusalError) => void>();
@@ -102,6 +104,14 @@ export class Guard {
   /** True once a caller on this connection has shown valid credentials. */
   knows(socket: Socket): boolean {
     return this.#admitted.has(socket);
+  }
+
+  /**
+   * The connection takes no new calls. Its streams may never end, so it gives way to a new one if
+   * an identity has reached its limit of connections.
+   */
+  retired(socket: Socket): void {
+    if (this.knows(socket)) this.#retired.add(socket);
   }
 
   /**
@@ -175,20 +185,36 @@ export class Guard {
     // The name was revoked and created again. Streams with its former rights must end.
     if (known !== undefined) socket.destroy();
     if (socket.destroyed) throw new RefusalError('NOT_READY', 'the connection is closed; connect again');
-    const caller = new Caller(
-      identity,
-      socket.remoteAddress ?? '',
-      this.#quotaOf(identity),
-      this.#options.audit,
-    );
+    const quota = this.#quotaOf(identity);
+    if (!this.#retired.has(socket) && quota.refusal('connections') !== null) this.#dismissRetired(identity);
+    const caller = new Caller(identity, socket.remoteAddress ?? '', quota, this.#options.audit);
     admissions.set(header, { caller, credentials, release: caller.hold(action, 'connections') });
     if (this.#admitted.has(socket)) return caller;
     this.#admitted.set(socket, admissions);
     socket.once('close', () => {
       this.#admitted.delete(socket);
+      this.#retired.delete(socket);
       for (const { release } of admissions.values()) release();
     });
     return caller;
+  }
+
+  #dismissRetired(identity: Identity): void {
+    for (const socket of this.#retired) {
+      for (const [header, admission] of this.#admitted.get(socket) ?? []) {
+        if (!isSame(identity, admission.caller.identity)) continue;
+        this.#dismiss(socket, header, admission);
+        return;
+      }
+    }
+  }
+
+  #dismiss(socket: Socket, header: string, { caller, release }: Admission): void {
+    const admissions = this.#admitted.get(socket);
+    admissions?.delete(header);
+    release();
+    if (admissions?.size === 0) socket.destroy();
+    else caller.revoke();
   }
 
   #find(credentials: Credentials): Identity | undefined {
@@ -242,12 +268,9 @@ export class Guard {
 
   #look(): void {
     for (const [socket, admissions] of this.#admitted) {
-      for (const [header, { caller, credentials, release }] of admissions) {
-        if (isSame(caller.identity, this.#find(credentials))) continue;
-        admissions.delete(header);
-        release();
-        if (admissions.size === 0) socket.destroy();
-        else caller.revoke();
+      for (const [header, admission] of admissions) {
+        if (isSame(admission.caller.identity, this.#find(admission.credentials))) continue;
+        this.#dismiss(socket, header, admission);
       }
     }
     for (const [origin, end] of this.#relayed) {

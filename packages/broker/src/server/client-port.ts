@@ -45,6 +45,11 @@ const STREAM_WINDOW_BYTES: number = 1024 * 1024;
 const FIRST_RESETS_MAX = 100;
 /** A connection that has never shown valid credentials is retired after this many refused calls. */
 const UNAUTHENTICATED_CALLS_MAX = 64;
+/**
+ * A connection is retired at this stream id, because HTTP/2 has none from 2^31 on. The SDK replaces
+ * its connection earlier. grpc-go would do so later, but the guard would not hear of that.
+ */
+export const RETIRING_STREAM_ID: number = 2 ** 30 + 2 ** 28;
 /** Refusals that come before a caller has shown valid credentials. */
 const STRANGER_CODES: readonly string[] = ['UNAUTHENTICATED', 'WRONG_CLUSTER', 'NEW_CLUSTER'];
 /**
@@ -102,6 +107,7 @@ interface GrpcCall {
  * The TCP port below grpc-js. It does what grpc-js has no options for:
  * - it checks the credentials of a call before its request is read;
  * - it limits who may connect, and how much a client may send ahead;
+ * - it retires a connection before its stream ids run out;
  * - it stops clients that open calls only to cancel them, never finish a request or never read.
  *
  * Call `listen` first, and `close` before the gRPC server is shut down.
@@ -160,6 +166,10 @@ export class ClientPort {
       // Calls that had arrived before their connection was closed still come here.
       const connection = stream.session === undefined ? undefined : this.#connections.get(stream.session);
       if (connection === undefined || !connection.cancels.takes(stream)) return;
+      if ((stream.id ?? 0) >= RETIRING_STREAM_ID) {
+        connection.cancels.retire();
+        options.guard.retired(connection.socket);
+      }
       void this.#admit(stream, headers, connection, () => {
         for (const answer of answers) answer.call(http2, stream, headers, ...rest);
       });

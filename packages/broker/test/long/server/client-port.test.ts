@@ -1,8 +1,10 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { Guard } from '../../../src/access/guard.ts';
 import type { TlsOptions } from '../../../src/net/tls-gate.ts';
 import { CANCELS_MAX, CANCELS_PER_SECOND } from '../../../src/server/cancel-budget.ts';
+import { RETIRING_STREAM_ID } from '../../../src/server/client-port.ts';
 import { defaultGrpcLimits, GrpcServer } from '../../../src/server/grpc-server.ts';
 import { FakeCluster } from '../../api/fakes.ts';
 import { openAccess } from '../../api/open-access.ts';
@@ -121,6 +123,19 @@ test.each([constants.NGHTTP2_CANCEL, constants.NGHTTP2_NO_ERROR, constants.NGHTT
     good.destroy();
   },
 );
+
+test('retires a connection long before its stream ids end, and keeps its open calls', async () => {
+  const retired = vi.spyOn(Guard.prototype, 'retired');
+  onTestFinished(() => retired.mockRestore());
+  const client = await session();
+  const goAway = new Promise((resolve) => client.once('goaway', (code, last) => resolve([code, last])));
+  (client as unknown as { setNextStreamID(id: number): void }).setNextStreamID(RETIRING_STREAM_ID - 1);
+  const [kept] = await readers(client, 1);
+  expect(await statusOf(call(client, 'ListTopics'))).toBe(200);
+  expect(await goAway).toEqual([constants.NGHTTP2_NO_ERROR, RETIRING_STREAM_ID + 1]);
+  expect([kept?.closed, retired.mock.calls.length]).toEqual([false, 1]);
+  client.destroy();
+});
 
 /** Calls that are opened and cancelled, as the bytes of one connection. */
 function flood(calls: number): Buffer {
