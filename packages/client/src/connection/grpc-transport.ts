@@ -81,7 +81,10 @@ interface StreamPlace {
 class GrpcConnection implements BrokerConnection {
   readonly #address: string;
   readonly #attempts: Attempts;
-  readonly #channel: NodeChannel;
+  readonly #credentials: Credentials;
+  #channel: NodeChannel;
+  /** Replaced channels that still have calls, such as the stream of a consumer. */
+  readonly #agedChannels = new Set<NodeChannel>();
   readonly #cluster: ExpectedCluster | undefined;
   readonly #metadata: Metadata;
   readonly #callOptions: Credentials['call'];
@@ -92,7 +95,7 @@ class GrpcConnection implements BrokerConnection {
   #preparing: Promise<void> | null = null;
   /** The last error of `#prepareStreams`. */
   #streamFailure: unknown = null;
-  readonly #produceStream: ProduceStream;
+  #produceStream: ProduceStream;
   readonly #replyStreams = new ReplyStreams((first, onEnd) => this.#replyStream(first, onEnd));
   /** False after a node has refused OrderedProduceStream as unsupported. */
   #streams = true;
@@ -110,6 +113,7 @@ class GrpcConnection implements BrokerConnection {
     this.#address = address;
     this.#attempts = attempts;
     this.#cluster = cluster;
+    this.#credentials = credentials;
     this.#metadata = credentials.metadata.clone();
     this.#callOptions = credentials.call;
     this.#channel = new NodeChannel(address, credentials);
@@ -119,11 +123,15 @@ class GrpcConnection implements BrokerConnection {
       connect: () => new GrpcConnection(address, credentials, attempts, cluster),
       callsMax: () => this.#channel.callsMax,
     });
-    this.#produceStream = new ProduceStream({
+    this.#produceStream = this.#newProduceStream();
+  }
+
+  #newProduceStream(): ProduceStream {
+    return new ProduceStream({
       open: () =>
         this.#duplex(
           brokerService.OrderedProduceStream,
-          this.#headersOf({ client: attempts.client, number: 0, givenUp: [] }),
+          this.#headersOf({ client: this.#attempts.client, number: 0, givenUp: [] }),
         ),
       translate: (error) => this.#translate(error),
     });
@@ -191,7 +199,10 @@ class GrpcConnection implements BrokerConnection {
   }
 
   reconnect(): void {
-    if (this.#channel.leave()) this.#produceStream.close();
+    if (this.#channel.leave()) {
+      this.#produceStream.close();
+      this.#closeAgedChannels();
+    }
     this.#replyStreams.retire();
     for (const connection of this.#pool.added) connection.reconnect();
   }
@@ -200,11 +211,33 @@ class GrpcConnection implements BrokerConnection {
     this.#produceStream.close();
     this.#replyStreams.retire();
     this.#channel.close();
+    this.#closeAgedChannels();
     this.#pool.close();
   }
 
   ready(): boolean {
     return this.#channel.state() === connectivityState.READY;
+  }
+
+  /** New calls go to a new channel. The aged one stays open and watched until its calls end. */
+  #replaceAgedChannel(): void {
+    const aged = this.#channel;
+    if (aged.closed || !aged.isAged) return;
+    this.#channel = new NodeChannel(this.#address, this.#credentials);
+    this.#confirmed = null;
+    this.#produceStream.finish();
+    this.#produceStream = this.#newProduceStream();
+    this.#replyStreams.retire();
+    this.#agedChannels.add(aged);
+    void aged.idle().then(() => {
+      if (this.#agedChannels.delete(aged)) aged.close();
+    });
+  }
+
+  /** Their streams end at the next ping, and consumers and readers open them again. */
+  #closeAgedChannels(): void {
+    for (const channel of this.#agedChannels) channel.close();
+    this.#agedChannels.clear();
   }
 
   /** True if the channel is connected, and the cluster of its current socket needs no check. */
@@ -231,6 +264,7 @@ class GrpcConnection implements BrokerConnection {
    * has the outcome `not-applied`, because the caller's request is not sent yet.
    */
   async #prepare(timeoutMilliseconds: number, signal?: AbortSignal): Promise<void> {
+    this.#replaceAgedChannel();
     if (this.#usable) return;
     if (this.#cluster === undefined) return this.#connected(timeoutMilliseconds);
     try {
@@ -248,8 +282,10 @@ class GrpcConnection implements BrokerConnection {
     signal: AbortSignal | undefined,
   ): Promise<DescribeClusterResponse> {
     const deadline = Date.now() + timeoutMilliseconds;
+    this.#replaceAgedChannel();
     if (!this.ready()) await this.#connected(timeoutMilliseconds);
-    const { socketCount } = this.#channel;
+    const channel = this.#channel;
+    const { socketCount } = channel;
     const description = await this.#send(METHODS.DescribeCluster, request, deadline, signal);
     const { clusterId } = description;
     // A node that has just started may not know its cluster yet.
@@ -258,7 +294,7 @@ class GrpcConnection implements BrokerConnection {
     // An older node ignores the header. It can't say whether its cluster is new, so assume it is.
     if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster(true);
     this.#cluster.confirmed(clusterId);
-    this.#confirmed = socketCount;
+    if (channel === this.#channel) this.#confirmed = socketCount;
     return description;
   }
 
@@ -269,6 +305,7 @@ class GrpcConnection implements BrokerConnection {
     signal?: AbortSignal,
   ): Promise<Response> {
     const deadline = Date.now() + timeoutMilliseconds;
+    this.#replaceAgedChannel();
     if (this.#usable) return this.#send(method, request, deadline, signal);
     return this.#prepare(timeoutMilliseconds, signal).then(() =>
       this.#send(method, request, deadline, signal),
@@ -466,6 +503,7 @@ class GrpcConnection implements BrokerConnection {
     if (trouble !== undefined) return trouble;
     // Idle streams must not use up the identity's limit.
     if (refusal.reached?.name === 'streams') this.#replyStreams.retire();
+    if (refusal.reached?.name === 'connections') this.#closeAgedChannels();
     const isNew = refusal.code === 'NEW_CLUSTER';
     if (isNew || refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster(isNew);
     if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;

@@ -1,4 +1,4 @@
-import { type EventEmitter, setMaxListeners } from 'node:events';
+import type { EventEmitter } from 'node:events';
 import type { ClientHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { setTimeout } from 'node:timers';
@@ -6,6 +6,7 @@ import { type ChannelCredentials, type ChannelOptions, Client, connectivityState
 import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
 import { TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import { UnreachableError } from '../contracts/error.ts';
+import { ConnectAttempts } from './connect-attempts.ts';
 import type { Credentials } from './credentials.ts';
 import { SocketWatch } from './socket-watch.ts';
 
@@ -33,6 +34,11 @@ const PATIENT_MILLISECONDS = 120_000;
 
 /** A node allows this many calls on one connection at a time. A proxy may allow fewer. */
 const CALLS_MAX = 1_024;
+/**
+ * Half of HTTP/2's stream ids. grpc-js keeps a connection that has none left. A node sends GOAWAY
+ * later than this, because that ends the streams of grpc-js at its next ping.
+ */
+export const AGED_STREAM_ID: number = 2 ** 30;
 
 const CHANNEL_OPTIONS: ChannelOptions = {
   // Pings make a healthy node send bytes. An answer can wait behind data, so it has no time limit.
@@ -76,12 +82,12 @@ export class NodeChannel {
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #client: Client;
-  /** Ends the TCP connection attempts of the client. */
-  #attempts = new AbortController();
+  #attempts = new ConnectAttempts();
   #dialledAt = Number.NEGATIVE_INFINITY;
   #dialLooks = 0;
   #dialLooksMax = DIAL_LOOKS.first;
   #closed = false;
+  #onIdle: (() => void) | null = null;
 
   constructor(address: string, credentials: Credentials) {
     this.#address = address;
@@ -99,6 +105,22 @@ export class NodeChannel {
       ({ transport }) => transport?.session.remoteSettings?.maxConcurrentStreams ?? CALLS_MAX,
     );
     return Math.min(CALLS_MAX, ...limits);
+  }
+
+  /** True if the connection has carried so many calls that a new channel must take over. */
+  get isAged(): boolean {
+    for (const { transport } of this.#subchannels) {
+      if ((transport?.session.state.nextStreamID ?? 0) >= AGED_STREAM_ID) return true;
+    }
+    return false;
+  }
+
+  /** Resolves when the channel has no calls. Only one caller may wait. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#calls.size === 0) resolve();
+      else this.#onIdle = resolve;
+    });
   }
 
   /** True if a call waits inside HTTP/2, because earlier calls take all places. */
@@ -126,7 +148,10 @@ export class NodeChannel {
     if (this.#closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
     const call = open(this.#client);
     this.#calls.add(call);
-    call.once('status', () => this.#calls.delete(call));
+    call.once('status', () => {
+      this.#calls.delete(call);
+      if (this.#calls.size === 0) this.#onIdle?.();
+    });
     this.#watch();
     return call;
   }
@@ -160,8 +185,8 @@ export class NodeChannel {
       else this.#add(socket);
     });
     const client = new Client(this.#address, observed, { ...CHANNEL_OPTIONS, ...options, ...proxy });
-    this.#attempts = new AbortController();
-    abortAttemptsWith(client, this.#attempts.signal);
+    this.#attempts = new ConnectAttempts();
+    abortAttemptsWith(client, this.#attempts);
     this.#subchannels.clear();
     observeSubchannels(client, (subchannel) => this.#subchannels.add(subchannel));
     return client;
@@ -218,7 +243,10 @@ export class NodeChannel {
 
   #lookAtDial(): void {
     const state = this.#client.getChannel().getConnectivityState(false);
-    if (state === connectivityState.READY) this.#dialLooksMax = DIAL_LOOKS.first;
+    if (state === connectivityState.READY) {
+      this.#dialLooksMax = DIAL_LOOKS.first;
+      this.#attempts.succeeded();
+    }
     if (state !== connectivityState.CONNECTING && state !== connectivityState.TRANSIENT_FAILURE) {
       this.#dialLooks = 0;
     } else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
@@ -259,18 +287,14 @@ function lookNow(): void {
  * process alive for minutes. The channel's own pool passes each address on to `net.connect`, so a
  * signal in the address reaches the socket.
  */
-function abortAttemptsWith(client: Client, signal: AbortSignal): void {
+function abortAttemptsWith(client: Client, attempts: ConnectAttempts): void {
   const pool = subchannelPoolOf(client);
   const create = pool.getOrCreateSubchannel.bind(pool);
-  // A host name can have many addresses.
-  setMaxListeners(0, signal);
   pool.getOrCreateSubchannel = (target, address, ...rest) => {
     const abortable = {
       ...address,
-      // With a signal that has aborted already, Node.js reports an error but still connects.
       get signal(): AbortSignal {
-        signal.throwIfAborted();
-        return signal;
+        return attempts.signal();
       },
     };
     return create(target, abortable, ...rest);

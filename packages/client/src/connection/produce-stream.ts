@@ -78,6 +78,11 @@ export class ProduceStream {
     });
   }
 
+  /** Ends the stream after the answers to its open calls. No call may follow. */
+  finish(): void {
+    this.#stream?.end();
+  }
+
   close(): void {
     this.#stream?.end();
     this.#lost(
