@@ -3,6 +3,7 @@ import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { RequestSender } from '../connection/request-sender.ts';
 import { SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
 import type { IncomingStream } from '../contracts/ports.ts';
+import { RecentMap } from '../runtime/recent-map.ts';
 
 /** After this time, a call checks its subscription again. Somebody may have deleted it. */
 const VALID_MILLISECONDS = 10 * 60_000;
@@ -21,7 +22,7 @@ interface RunningCheck {
 export class SubscriptionChecks {
   readonly #cluster: ClusterConnection;
   /** When each passed check expires, in monotonic milliseconds. */
-  readonly #passed = new Map<string, number>();
+  readonly #passed = new RecentMap<number>();
   readonly #running = new Map<string, RunningCheck>();
   #generation = 0;
 

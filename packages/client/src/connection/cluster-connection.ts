@@ -281,6 +281,7 @@ export class ClusterConnection {
   /** @hidden Applies a node's description of the cluster, and closes the links to removed nodes. */
   learn(description: DescribeClusterResponse): void {
     this.view.learn(description);
+    this.view.forgetUnused(this.clock.now());
     if (this.#owesRotation) this.view.rotateBootstrap(this.clock.random());
     this.#owesRotation = false;
     for (const [address, link] of this.#links) {

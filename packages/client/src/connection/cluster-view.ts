@@ -3,6 +3,11 @@ import type { DescribeClusterResponse } from '@seriatim/protocol';
 /** A node, by its id or by its advertised address. Several nodes might advertise one address. */
 export type NodeName = number | string;
 
+/** A view with more topics forgets the unused ones. No node tells it of a deleted topic. */
+export const KEPT_TOPICS_MAX = 1_000;
+/** A topic is unused if nobody has asked for it or described it for this long. */
+export const UNUSED_MILLISECONDS: number = 10 * 60_000;
+
 interface KnownLeader {
   /** 0: an answer gave only the address, and that does not identify a node. */
   readonly node: number;
@@ -24,6 +29,9 @@ export class ClusterView {
   readonly #advertised = new Set<string>();
   #candidates: readonly string[];
   #newestIndex = 0;
+  /** Topics that have not been used since `#sweptAt`. */
+  #unused = new Set<string>();
+  #sweptAt = Number.NEGATIVE_INFINITY;
 
   /** `bootstrap`: addresses (host:port) to begin with, at least one. */
   constructor(bootstrap: readonly string[]) {
@@ -52,6 +60,17 @@ export class ClusterView {
     for (const known of [this.#addresses, this.#leaders, this.#partitions, this.#advertised]) known.clear();
     this.#candidates = this.endpoints;
     this.#newestIndex = 0;
+  }
+
+  /** @internal Call this now and then. `now` is in monotonic milliseconds. */
+  forgetUnused(now: number): void {
+    if (this.#partitions.size <= KEPT_TOPICS_MAX || now - this.#sweptAt < UNUSED_MILLISECONDS) return;
+    for (const topic of this.#unused) {
+      this.#partitions.delete(topic);
+      this.#leaders.delete(topic);
+    }
+    this.#unused = new Set(this.#partitions.keys());
+    this.#sweptAt = now;
   }
 
   /** True if the address is a candidate, or an answer has named it as a leader. */
@@ -89,16 +108,19 @@ export class ClusterView {
 
   /** The number of known partitions of the topic. A description of the cluster never lowers it. */
   partitions(topic: string): number {
+    this.#unused.delete(topic);
     return this.#partitions.get(topic) ?? 0;
   }
 
   /** A topic can have fewer partitions than before, if somebody has deleted and created it. */
   setPartitions(topic: string, partitions: number): void {
+    this.#unused.delete(topic);
     this.#partitions.set(topic, partitions);
   }
 
   /** Address of the partition's leader; undefined: not known. */
   leader(topic: string, partition: number): string | undefined {
+    this.#unused.delete(topic);
     return this.#leaders.get(topic)?.get(partition)?.address;
   }
 

@@ -1,4 +1,5 @@
 import type { ClientClock } from '../contracts/ports.ts';
+import { RecentMap } from '../runtime/recent-map.ts';
 
 /** Minimum time between two rounds, unless the second one is urgent. */
 const PAUSE_MILLISECONDS = 100;
@@ -27,7 +28,7 @@ export interface RefreshPorts {
 /** Gathers the topics whose leaders a client wants to know, and asks one question at a time. */
 export class RefreshRounds {
   readonly #ports: RefreshPorts;
-  readonly #askedBefore: Round['topics'] = new Set();
+  readonly #askedBefore = new RecentMap<true>();
   #sent: Round | null = null;
   #sentAt = Number.NEGATIVE_INFINITY;
   #fallbackUntil = Number.NEGATIVE_INFINITY;
@@ -59,7 +60,7 @@ export class RefreshRounds {
     if (clock.now() < this.#fallbackUntil) topics.add(ALL_TOPICS);
     if (pause > 0 && !this.#isUrgent(round)) await this.#ports.sleep(pause);
     const names = [...topics].filter((topic) => topic !== ALL_TOPICS);
-    for (const name of names) this.#askedBefore.add(name);
+    for (const name of names) this.#askedBefore.set(name, true);
     this.#waiting = null;
     this.#sent = round;
     this.#sentAt = clock.now();
@@ -74,6 +75,9 @@ export class RefreshRounds {
 
   /** A new topic does not wait, unless the round asks for all topics, which is much more work. */
   #isUrgent({ topics }: Round): boolean {
-    return !topics.has(ALL_TOPICS) && [...topics].some((topic) => !this.#askedBefore.has(topic));
+    return (
+      !topics.has(ALL_TOPICS) &&
+      [...topics].some((topic) => topic !== ALL_TOPICS && !this.#askedBefore.has(topic))
+    );
   }
 }

@@ -14,6 +14,7 @@ import {
   toSeriatimError,
 } from '../contracts/error.ts';
 import { Backoff } from '../runtime/backoff.ts';
+import { RecentMap } from '../runtime/recent-map.ts';
 import type { IdentitySource } from './identity-source.ts';
 import type { Lane, ProducerIdentity, TopicLanes } from './lane.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
@@ -53,7 +54,7 @@ export class LaneOpener {
   readonly #producerName: string;
   readonly #waiting = new Map<TopicLanes, Set<Lane>>();
   /** Topics for which all partitions were asked to fence, with the cluster's generation then. */
-  readonly #fenced = new Map<string, number>();
+  readonly #fenced = new RecentMap<number>();
   readonly #backoff: Backoff;
 
   constructor(

@@ -52,6 +52,7 @@ export class LaneSweeper {
     if (this.#cluster.closed) return;
     this.#schedule();
     if (!this.#needsNewId || (await this.#renewId())) this.#lanes.forgetStale();
+    this.#lanes.forgetEmptyTopics();
     this.#lanes.clearUsed();
   }
 

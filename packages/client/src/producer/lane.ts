@@ -14,6 +14,8 @@ import type { SendCall } from './send-call.ts';
 
 /** Refusals that an election causes. */
 const ELECTION_CODES: ReadonlySet<string> = new Set(['NO_LEADER', 'NOT_LEADER', 'PEER_UNREACHABLE']);
+/** A queue that never becomes empty drops the lanes that it has given when they are this many. */
+const TAKEN_LANES_MAX = 1_024;
 /** A killed leader is replaced within this time. Until then, the pauses stay short. */
 const ELECTION_MILLISECONDS = 300;
 /** A queue with more lanes than this has a backlog. */
@@ -303,6 +305,9 @@ export class LaneQueue {
     if (this.#head === this.#lanes.length) {
       this.#lanes = [];
       this.#head = 0;
+    } else if (this.#head > TAKEN_LANES_MAX && this.#head * 2 > this.#lanes.length) {
+      this.#lanes = this.#lanes.slice(this.#head);
+      this.#head = 0;
     }
     return lane;
   }
@@ -340,6 +345,11 @@ export class TopicLanes {
     this.name = name;
     this.#backoff = backoff;
     this.#clock = clock;
+  }
+
+  get hasQueuedLanes(): boolean {
+    for (const queue of this.queues.values()) if (!queue.empty) return true;
+    return false;
   }
 
   lane(group: string): Lane {

@@ -21,6 +21,7 @@ import {
 import { toSeriatimError, UnreachableError } from '../contracts/error.ts';
 import type { LegacyContent } from '../contracts/legacy.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
+import { RecentMap } from '../runtime/recent-map.ts';
 import { topicName } from './producer-core.ts';
 import { optionalTimeout } from './send-intake.ts';
 import { sendChannel, traceSend } from './traced-send.ts';
@@ -54,7 +55,7 @@ const callOptions = optionsOf<CallOptions>({
  */
 export class PartitionProducer extends ClusterClient {
   /** When this producer last asked for the leaders of each topic. */
-  readonly #refreshedAt = new Map<string, number>();
+  readonly #refreshedAt = new RecentMap<number>();
 
   /**
    * Copies the messages before it returns. Throws a SeriatimError; with outcome `unknown` the

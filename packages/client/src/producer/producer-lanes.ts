@@ -20,10 +20,14 @@ import type { SendCall } from './send-call.ts';
 
 /** The producer assumes that no network or frozen node holds an attempt for longer than this. */
 const ATTEMPT_DELAY_MILLISECONDS_MAX = 24 * 60 * 60 * 1000;
+/** Up to this many topics stay active while they have nothing to send. */
+export const QUIET_TOPICS_MAX = 16;
 
 /** The lanes of a producer: for each group, the messages that wait or are in flight. */
 export class ProducerLanes {
   readonly topics: Map<string, TopicLanes> = new Map();
+  /** The topics that a round visits. Each topic with a queued lane is among them. */
+  readonly active: Set<TopicLanes> = new Set();
   readonly #cluster: ClusterConnection;
   readonly #config: ProducerConfig;
   readonly #events: EventEmitter<ProducerEvents>;
@@ -57,6 +61,7 @@ export class ProducerLanes {
     if (topic === undefined) {
       topic = new TopicLanes(name, this.#cluster.backoff, this.#cluster.clock);
       this.topics.set(name, topic);
+      this.active.add(topic);
       void this.#cluster.refresh(name);
     }
     return topic;
@@ -88,8 +93,18 @@ export class ProducerLanes {
   ready(lane: Lane): void {
     lane.used = true;
     if (!lane.ready) return;
-    if (!lane.queued) lane.topic.queue(lane.partition).push(lane);
+    if (!lane.queued) {
+      const queue = lane.topic.queue(lane.partition);
+      if (queue.empty) this.active.add(lane.topic);
+      queue.push(lane);
+    }
     this.#onReady();
+  }
+
+  /** Keeps the cost of a round independent of how many topics the producer has ever used. */
+  deactivateQuietTopics(): void {
+    if (this.active.size <= QUIET_TOPICS_MAX) return;
+    for (const topic of this.active) if (!topic.hasQueuedLanes) this.active.delete(topic);
   }
 
   /** Lets the lanes of a call go on after it was held. */
@@ -178,8 +193,8 @@ export class ProducerLanes {
   abandon(call?: SendCall): void {
     this.beforeFailure();
     const outage = this.#outage();
-    const all = [...this.topics.values()].map(({ lanes }) => lanes.values());
-    for (const lanes of call === undefined ? all : [this.#lanesOf(call)]) {
+    const all = (): Iterable<Lane>[] => [...this.topics.values()].map(({ lanes }) => lanes.values());
+    for (const lanes of call === undefined ? all() : [this.#lanesOf(call)]) {
       for (const lane of lanes) {
         if (lane.idle) continue;
         const obstacle = this.obstacle ?? (lane.run?.inFlight ? null : outage);
@@ -224,6 +239,16 @@ export class ProducerLanes {
   /** As {@link forgetIdle}, but in all topics, and only lanes unused since {@link clearUsed}. */
   forgetStale(): void {
     for (const topic of this.topics.values()) this.#forget(topic, 'stale');
+  }
+
+  /** A few always stay, because a named producer needs a topic to ask for its identity. */
+  forgetEmptyTopics(): void {
+    for (const topic of this.topics.values()) {
+      if (this.topics.size <= QUIET_TOPICS_MAX) return;
+      if (topic.lanes.size > 0) continue;
+      this.topics.delete(topic.name);
+      this.active.delete(topic);
+    }
   }
 
   /** Counts the lanes that {@link forgetStale} would forget, and all lanes. */

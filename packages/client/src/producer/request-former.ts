@@ -36,7 +36,7 @@ export class RequestFormer {
   readonly #lanes: ProducerLanes;
   readonly #opener: LaneOpener | null;
   /** Number of requests in flight to each node. */
-  readonly #requests = new Map<NodeLink, number>();
+  readonly #requests = new WeakMap<NodeLink, number>();
   readonly #writers: MessageWriter[] = [];
   readonly #window: SendWindow;
   #identity: ProducerIdentity | null = null;
@@ -64,7 +64,8 @@ export class RequestFormer {
   *requests(identity: ProducerIdentity): Generator<BuiltRequest, void, void> {
     this.#identity = identity;
     this.identitySpoiled = false;
-    for (const topic of this.#lanes.topics.values()) {
+    this.#lanes.deactivateQuietTopics();
+    for (const topic of this.#lanes.active) {
       // Each round begins with another partition, so that no partition is always last.
       const queues = [...topic.queues.values()];
       const first = this.#turn++ % Math.max(1, queues.length);
@@ -100,7 +101,7 @@ export class RequestFormer {
   nextAttemptAt(began: number): number {
     const soon = this.#cluster.clock.now() + CONNECT_POLL_MILLISECONDS;
     let next = Number.POSITIVE_INFINITY;
-    for (const { queues } of this.#lanes.topics.values()) {
+    for (const { queues } of this.#lanes.active) {
       for (const queue of queues.values()) {
         if (queue.empty) continue;
         if (queue.opensAt > began) next = Math.min(next, queue.opensAt);

@@ -1,6 +1,6 @@
 import type { DescribeClusterResponse } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { ClusterView } from '../../src/connection/cluster-view.ts';
+import { ClusterView, KEPT_TOPICS_MAX, UNUSED_MILLISECONDS } from '../../src/connection/cluster-view.ts';
 
 const description = (leader: number, term: number): DescribeClusterResponse => ({
   clusterId: 'c',
@@ -77,4 +77,18 @@ describe('ClusterView', () => {
     view.forgetLeader('t', 0, 'n:2');
     expect(view.leader('t', 0)).toBeUndefined();
   });
+});
+
+it('a view with many topics forgets those that nobody uses', () => {
+  const view = new ClusterView(['n:1']);
+  view.learn(description(1, 1));
+  for (let index = 0; index < KEPT_TOPICS_MAX; index++) view.learnLeader(`t${index}`, 0, 1);
+  view.forgetUnused(0);
+  view.forgetUnused(UNUSED_MILLISECONDS - 1);
+  view.learn(description(1, 1));
+  view.leader('t0', 0);
+  view.partitions('t1');
+  view.forgetUnused(UNUSED_MILLISECONDS);
+  expect(['t', 't0', 't1', 't2'].map((topic) => view.partitions(topic))).toEqual([1, 1, 1, 0]);
+  expect(view.leader('t2', 0)).toBeUndefined();
 });

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { ClusterConnection } from '../../../src/connection/cluster-connection.ts';
 import { type ProducerSettings, producerOptionsOf } from '../../../src/producer/producer-config.ts';
 import { ProducerCore, receiptsOf } from '../../../src/producer/producer-core.ts';
+import { QUIET_TOPICS_MAX } from '../../../src/producer/producer-lanes.ts';
 import { failure } from '../../producer/producer-setup.ts';
 import { FakeBroker } from '../../support/fake-broker.ts';
 import { FakeTransport, type Fate } from '../../support/fake-transport.ts';
@@ -20,8 +21,8 @@ function setUp(settings: ProducerSettings = {}) {
   Object.assign(clock, { background: clock.schedule });
   const producer = new ProducerCore(cluster, config, false);
   const topic = producer.loop.lanes.topic('t');
-  const send = (group: string, limit = {}) =>
-    clock.until(producer.send({ topic: 't', messages: [{ group, value: 'x' }], options: limit }, receiptsOf));
+  const send = (group: string, limit = {}, to = 't') =>
+    clock.until(producer.send({ topic: to, messages: [{ group, value: 'x' }], options: limit }, receiptsOf));
   const addLanes = (count: number, prefix = 'g') => {
     for (let index = 0; index < count; index++) topic.lane(`${prefix}${index}`);
   };
@@ -107,4 +108,19 @@ it('asks for no id after it is closed', async () => {
   producer.abort();
   await passMinutes(21);
   expect(broker.initProducerCalls).toBe(1);
+});
+
+it('neither visits nor keeps all topics that it has used, and can continue them', async () => {
+  const { broker, producer, send, passMinutes } = setUp({ producerName: 'p' });
+  const { active, topics } = producer.loop.lanes;
+  await send('a');
+  for (let index = 0; index < 3 * QUIET_TOPICS_MAX; index++) {
+    broker.createTopic(`t${index}`, 1);
+    await send('a', {}, `t${index}`);
+  }
+  expect(active.size).toBeLessThanOrEqual(QUIET_TOPICS_MAX);
+  expect(await send('a')).toMatchObject([{ sequence: 2, duplicate: false }]);
+  await passMinutes(21);
+  expect([topics.size, topics.has('t')]).toEqual([QUIET_TOPICS_MAX, false]);
+  expect(await send('a')).toMatchObject([{ sequence: 3, duplicate: false }]);
 });
