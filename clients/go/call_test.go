@@ -2,6 +2,7 @@ package seriatim
 
 import (
 	"context"
+	"strconv"
 	"testing"
 	"time"
 
@@ -14,6 +15,19 @@ func checkedCounter(n *fakeNode) *Steps[int, int, float64] {
 	steps := newCounter(n)
 	steps.replyWaits().checkedUntil = time.Now().Add(time.Hour)
 	return steps
+}
+
+func TestAClientDoesNotRememberEachSubscriptionThatItHasCalled(t *testing.T) {
+	c := &Client{replies: map[subscriptionKey]*replyWaits{}}
+	for index := range rememberedSubscriptionsMax + 1 {
+		key := subscriptionKey{"t", strconv.Itoa(index)}
+		if first := c.replyWaits(key); c.replyWaits(key) != first {
+			t.Fatalf("the calls to %v share no rounds", key)
+		}
+	}
+	if len(c.replies) > rememberedSubscriptionsMax {
+		t.Fatalf("the client remembers %d subscriptions", len(c.replies))
+	}
 }
 
 func TestARefusedCallHaltsNothing(t *testing.T) {

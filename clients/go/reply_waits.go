@@ -22,6 +22,9 @@ const (
 
 	// After this time, a call checks its subscription again. Somebody may have deleted it.
 	checkLife = 10 * time.Minute
+
+	// Subscriptions come and go while a client lives.
+	rememberedSubscriptionsMax = 10_000
 )
 
 type subscriptionKey struct{ topic, name string }
@@ -58,6 +61,9 @@ func (c *Client) replyWaits(key subscriptionKey) *replyWaits {
 	c.partsMu.Lock()
 	defer c.partsMu.Unlock()
 	if c.replies[key] == nil {
+		if len(c.replies) >= rememberedSubscriptionsMax {
+			clear(c.replies) // Open waits go on in their rounds.
+		}
 		c.replies[key] = &replyWaits{
 			subscriptionKey: key, transport: c.transport, checkMu: newContextLock(),
 		}

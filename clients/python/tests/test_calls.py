@@ -1,4 +1,5 @@
 import asyncio
+import gc
 import pickle
 import threading
 
@@ -17,6 +18,23 @@ def answer(**fields):
 def ledger(node, client):
     node.feature_level = 9
     return client.topic("t", int).subscription("s", reply=int)
+
+
+def test_frees_the_waits_of_a_subscription_that_nobody_uses(client, ledger):
+    client.topic("t", int).subscription("other", reply=int)
+    gc.collect()
+    assert list(client._reply_waits) == [("t", "s")]
+
+
+def test_checks_a_subscription_again_after_many_others(node, client, ledger, monkeypatch):
+    monkeypatch.setattr("seriatim._sending.reply_checks.REMEMBERED_MAX", 1)
+    for subscription in (ledger, client.topic("t", int).subscription("other", reply=int)):
+        node.scripts.put([answer(reply=b"7")])
+        subscription.call("g", 5)
+    node.reply_check = "UNKNOWN_SUBSCRIPTION"
+    with pytest.raises(SeriatimError) as caught:
+        ledger.call("g", 5)
+    assert caught.value.code == "UNKNOWN_SUBSCRIPTION"
 
 
 def test_waits_on_after_retryable_answers_and_stores_once(node, ledger):

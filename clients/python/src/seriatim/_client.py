@@ -71,7 +71,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         self._shared_producer: Producer | None = None
         self._is_closing = False
         self._lock = threading.RLock()
-        self._reply_waits: dict[tuple[str, str], ReplyWaits] = {}
+        self._reply_waits: weakref.WeakValueDictionary[tuple[str, str], ReplyWaits] = weakref.WeakValueDictionary()
         self.admin = Admin(Invoker(self._link, self._watch))
         """All administrative calls. `Topic` and `Subscription` have those for daily work."""
 

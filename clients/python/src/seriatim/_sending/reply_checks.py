@@ -12,6 +12,8 @@ from ..v1.subscription_pb2 import AwaitRepliesRequest
 
 # After this time, a call checks its subscription again. Somebody may have deleted it.
 VALID_SECONDS = 600
+# Subscriptions come and go while a producer lives.
+REMEMBERED_MAX = 10_000
 
 
 class ReplyChecks:
@@ -33,6 +35,8 @@ class ReplyChecks:
             error = copy_of(error_of(cause, node.endpoint), unknown=False)
             self._link.leave(node, error)
             return error
+        if len(self._valid_until) >= REMEMBERED_MAX:
+            self._valid_until.clear()
         self._valid_until[topic, subscription] = time.monotonic() + VALID_SECONDS
         return None
 

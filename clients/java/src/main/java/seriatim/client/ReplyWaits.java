@@ -8,6 +8,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ReplyWaits {
   private static final int WAITS_MAX = 100_000;
 
+  /** Subscriptions come and go while a client lives. */
+  static final int LINES_MAX = 10_000;
+
   private record Place(String topic, String subscription) {}
 
   private final StreamLinks links;
@@ -37,7 +40,11 @@ final class ReplyWaits {
     line(receipt.topic(), wait.subscription).add(wait);
   }
 
-  private ReplyLine line(String topic, String subscription) {
+  ReplyLine line(String topic, String subscription) {
+    if (lines.size() > LINES_MAX) {
+      // A forgotten line still serves its open waits.
+      lines.clear();
+    }
     return lines.computeIfAbsent(
         new Place(topic, subscription), place -> new ReplyLine(links, topic, subscription));
   }
