@@ -1,15 +1,17 @@
 /**
  * The hash part of a {@link GroupTable}: open addressing with linear probing, 5 bytes a slot. It
- * grows in small steps: each change moves a few numbers from the old slots to the new ones. Until
- * all are moved, a look-up searches both.
+ * grows and shrinks in small steps: each change moves a few numbers from the old slots to the new
+ * ones. Until all are moved, a look-up searches both.
  */
 import type { KeySlab } from './key-slab.ts';
+import { Column } from './shared-pages.ts';
 
 const SLOTS_MIN = 16;
-/** The first array of hashes. A smaller one would be copied many times for a few groups. */
-const HASHES_MIN = 256;
+/** More slots than this are halved when at most one in {@link SPARSE_SLOTS} is used. */
+const SLOTS_KEPT = 4_096;
+const SPARSE_SLOTS = 8;
 /**
- * Slots moved per change while growing. The old slots are all moved long before the new ones are
+ * Slots moved per change while resizing. The old slots are all moved long before the new ones are
  * three quarters full.
  */
 const SLOTS_MOVED = 32;
@@ -47,7 +49,7 @@ export function hashBytes(bytes: Uint8Array, start: number, end: number, seed: n
  */
 export class GroupSlots {
   readonly #slab: KeySlab;
-  #hashes = new Uint32Array(SLOTS_MIN);
+  readonly #hashes = new Column('u32');
   #slots = new Int32Array(SLOTS_MIN);
   /** A byte of the hash for each slot; 0: it is empty. A search for a new key reads only these. */
   #tags = new Uint8Array(SLOTS_MIN);
@@ -62,7 +64,7 @@ export class GroupSlots {
 
   /** Memory held. */
   get memoryBytes(): number {
-    return this.#hashes.byteLength + 5 * (this.#slots.length + (this.#old?.length ?? 0));
+    return this.#hashes.memoryBytes + 5 * (this.#slots.length + (this.#old?.length ?? 0));
   }
 
   /** Sizes an empty table for `count` numbers, so that it need not grow step by step. */
@@ -72,7 +74,6 @@ export class GroupSlots {
     while (count * 4 > slots * 3) slots *= 2;
     this.#slots = new Int32Array(slots);
     this.#tags = new Uint8Array(slots);
-    this.#hashes = new Uint32Array(Math.max(count, this.#hashes.length));
   }
 
   /** The number whose key is `bytes[start, end)`, or -1. */
@@ -84,21 +85,13 @@ export class GroupSlots {
 
   /** Adds a number whose key is not yet there. */
   add(number: number, hash: number): void {
-    if (number >= this.#hashes.length) {
-      const grown = new Uint32Array(Math.max(HASHES_MIN, number + 1, Math.ceil(this.#hashes.length * 1.25)));
-      grown.set(this.#hashes);
-      this.#hashes = grown;
-    }
-    this.#hashes[number] = hash;
+    this.#hashes.reserve(number + 1);
+    this.#hashes.set(number, hash);
     this.#size++;
     this.#moveSome();
     if (this.#size * 4 > this.#slots.length * 3) {
       this.#moveAll();
-      this.#old = this.#slots;
-      this.#oldTags = this.#tags;
-      this.#oldNext = 0;
-      this.#slots = new Int32Array(this.#slots.length * 2);
-      this.#tags = new Uint8Array(this.#slots.length);
+      this.#resize(this.#slots.length * 2);
     }
     this.#put(number);
   }
@@ -109,6 +102,18 @@ export class GroupSlots {
     if (this.#old !== null) this.#removeOld(this.#old, number);
     this.#removeShifting(number);
     this.#moveSome();
+    this.#hashes.set(number, 0);
+    const { length } = this.#slots;
+    if (this.#old === null && length > SLOTS_KEPT && this.#size * SPARSE_SLOTS <= length)
+      this.#resize(length / 2);
+  }
+
+  #resize(slots: number): void {
+    this.#old = this.#slots;
+    this.#oldTags = this.#tags;
+    this.#oldNext = 0;
+    this.#slots = new Int32Array(slots);
+    this.#tags = new Uint8Array(slots);
   }
 
   #probe(
@@ -131,7 +136,7 @@ export class GroupSlots {
 
   #put(number: number): void {
     const mask = this.#slots.length - 1;
-    const hash = this.#hashes[number] as number;
+    const hash = this.#hashes.get(number);
     let slot = hash & mask;
     while (this.#tags[slot] !== 0) slot = (slot + 1) & mask;
     this.#tags[slot] = tagOf(hash);
@@ -144,7 +149,7 @@ export class GroupSlots {
    */
   #removeOld(slots: Int32Array, number: number): void {
     const mask = slots.length - 1;
-    for (let slot = (this.#hashes[number] as number) & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
+    for (let slot = this.#hashes.get(number) & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
       if (slots[slot] !== number + 1) continue;
       slots[slot] = REMOVED;
       return;
@@ -155,13 +160,13 @@ export class GroupSlots {
   #removeShifting(number: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let gap = (this.#hashes[number] as number) & mask;
+    let gap = this.#hashes.get(number) & mask;
     while (slots[gap] !== number + 1) {
       if (slots[gap] === 0) return; // not moved yet, and already removed from the old slots
       gap = (gap + 1) & mask;
     }
     for (let slot = (gap + 1) & mask; slots[slot] !== 0; slot = (slot + 1) & mask) {
-      const home = (this.#hashes[(slots[slot] as number) - 1] as number) & mask;
+      const home = this.#hashes.get((slots[slot] as number) - 1) & mask;
       // An entry may fill the gap only if the gap lies between its home and its current slot. The
       // slots form a ring.
       if (((slot - home) & mask) < ((slot - gap) & mask)) continue;

@@ -74,7 +74,7 @@ export class GroupTable<C extends Columns> {
     const number = this.#freeCount === 0 ? this.#end : this.#free.get(this.#freeCount - 1);
     this.#keys.add(number, bytes, start, end);
     if (number === this.#end) this.#extend(number + 1);
-    else this.#freeCount--;
+    else this.#free.set(--this.#freeCount, 0);
     return number;
   }
 
@@ -149,7 +149,7 @@ export class GroupTable<C extends Columns> {
   *load(chunks: Iterator<Uint8Array>): Generator<void, void> {
     invariant(this.#end === 0, 'an image can be loaded only into an empty table');
     const { end, freeCount, keyBytes, columns } = readGroupTableHead(chunks);
-    this.reserve(end);
+    this.reserve(end - freeCount);
     const lengths = new Column('u16');
     yield* readRows(chunks, lengths, end);
     yield* readRows(chunks, this.#free, freeCount);

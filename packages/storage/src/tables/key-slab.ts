@@ -12,6 +12,8 @@ const PAGE_BITS = 16;
 const PAGE_BYTES = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_BYTES - 1;
 const RECORD_HEADER_BYTES = 6;
+/** Stands in for a page that was freed. */
+const NO_PAGE = new Uint8Array(0);
 /** Up to this length, a loop copies faster than the runtime. */
 const LOOP_BYTES_MAX = 64;
 
@@ -46,7 +48,7 @@ export class KeySlab {
 
   /** Memory held. */
   get memoryBytes(): number {
-    return this.#usage.length * PAGE_BYTES + this.#at.memoryBytes;
+    return (this.#usage.length - this.#emptyPages.length) * PAGE_BYTES + this.#at.memoryBytes;
   }
 
   /** Whether `number` has a key. */
@@ -171,16 +173,17 @@ export class KeySlab {
   }
 
   #takePage(): number {
-    const empty = this.#emptyPages.pop();
-    if (empty !== undefined) return empty;
-    this.#bytes.push(new Uint8Array(PAGE_BYTES));
-    this.#usage.push({ used: 0, live: 0 });
-    return this.#usage.length - 1;
+    const pageNumber = this.#emptyPages.pop() ?? this.#usage.length;
+    this.#bytes.replace(pageNumber, new Uint8Array(PAGE_BYTES));
+    this.#usage[pageNumber] = { used: 0, live: 0 };
+    return pageNumber;
   }
 
   #recycle(pageNumber: number): void {
     this.#usageOf(pageNumber).used = 0;
-    if (pageNumber !== this.#current) this.#emptyPages.push(pageNumber);
+    if (pageNumber === this.#current) return;
+    this.#emptyPages.push(pageNumber);
+    this.#bytes.share(pageNumber, NO_PAGE);
   }
 
   #emptyWorstPage(): void {

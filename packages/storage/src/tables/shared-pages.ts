@@ -22,6 +22,18 @@ export class SharedPages<P> {
     this.#own.push(page);
   }
 
+  /** Puts a page that nobody else has in the place of another. */
+  replace(place: number, page: P): void {
+    this.pages[place] = page;
+    this.#own[place] = page;
+  }
+
+  /** Puts a page there that others have too, such as one empty page for all tables. */
+  share(place: number, page: P): void {
+    this.pages[place] = page;
+    this.#own[place] = undefined;
+  }
+
   /** A page that may be changed until the next {@link copy}. */
   change(place: number): P {
     return this.#own[place] ?? this.#take(place);
@@ -38,8 +50,7 @@ export class SharedPages<P> {
 
   #take(place: number): P {
     const page = this.#copyPage(this.pages[place] as P);
-    this.pages[place] = page;
-    this.#own[place] = page;
+    this.replace(place, page);
     return page;
   }
 }
@@ -67,18 +78,28 @@ const ROW_MASK = PAGE_ROWS - 1;
 /** Rows in the first page at the beginning. It doubles until it has the full size. */
 const ROWS_MIN = 256;
 
-/** One number for each row; 0 where none was set. */
+/** The page of zeros that all columns of a type share. */
+const ZEROS: Partial<Record<ColumnType, ColumnPage>> = {};
+
+/** One number for each row; 0 where none was set. It frees pages that have only zeros. */
 export class Column {
   readonly type: ColumnType;
   #pages = new SharedPages<ColumnPage>((page) => page.slice());
+  readonly #zeros: ColumnPage;
+  /** For each page, how many of its values are not 0. */
+  #used: number[] = [];
+  /** The page that ran empty last. It stays, because its rows may be the next to be used. */
+  #spare = 0;
 
   constructor(type: ColumnType) {
     this.type = type;
+    ZEROS[type] ??= newPage(type, PAGE_ROWS);
+    this.#zeros = ZEROS[type];
   }
 
   /** Memory held, in bytes. */
   get memoryBytes(): number {
-    return this.#pages.pages.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    return this.#pages.pages.reduce((sum, page) => sum + (page === this.#zeros ? 0 : page.byteLength), 0);
   }
 
   /** Allocates space for rows below `end`. */
@@ -92,8 +113,12 @@ export class Column {
       if (first !== undefined) grown.set(first);
       this.#pages = new SharedPages<ColumnPage>((page) => page.slice());
       this.#pages.push(grown);
+      this.#used[0] ??= 0;
     }
-    while (this.#pages.pages.length * PAGE_ROWS < end) this.#pages.push(newPage(this.type, PAGE_ROWS));
+    while (this.#pages.pages.length * PAGE_ROWS < end) {
+      this.#pages.share(this.#used.length, this.#zeros);
+      this.#used.push(0);
+    }
   }
 
   /** Value of a row. {@link reserve} must have allocated space for it. */
@@ -102,12 +127,18 @@ export class Column {
   }
 
   set(row: number, value: number): void {
-    this.#pages.change(row >>> ROW_BITS)[row & ROW_MASK] = value;
+    const before = this.get(row);
+    if (before === value) return;
+    const place = row >>> ROW_BITS;
+    this.#pages.change(place)[row & ROW_MASK] = value;
+    if (before === 0) this.#setUsed(place, (this.#used[place] as number) + 1);
+    else if (value === 0) this.#setUsed(place, (this.#used[place] as number) - 1);
   }
 
   /** The column as it is now, whatever happens to either side later. */
   copy(): Column {
     const copy = new Column(this.type);
+    copy.#used = this.#used.slice();
     copy.#pages = this.#pages.copy();
     return copy;
   }
@@ -128,12 +159,23 @@ export class Column {
   load(position: number, bytes: Uint8Array): void {
     this.reserve(Math.ceil((position + bytes.length) / COLUMN_BYTES[this.type]));
     for (let at = 0; at < bytes.length; ) {
-      const { buffer } = this.#pages.change(Math.floor((position + at) / this.#pageBytes));
+      const place = Math.floor((position + at) / this.#pageBytes);
+      const page = this.#pages.change(place);
       const from = (position + at) % this.#pageBytes;
       const part = bytes.subarray(at, at + this.#pageBytes - from);
-      new Uint8Array(buffer).set(part, from);
+      new Uint8Array(page.buffer).set(part, from);
+      let used = 0;
+      for (let row = 0; row < page.length; row++) if (page[row] !== 0) used++;
+      this.#setUsed(place, used);
       at += part.length;
     }
+  }
+
+  #setUsed(place: number, used: number): void {
+    this.#used[place] = used;
+    if (used > 0 || place === 0 || place === this.#spare) return;
+    if (this.#spare > 0 && this.#used[this.#spare] === 0) this.#pages.share(this.#spare, this.#zeros);
+    this.#spare = place;
   }
 
   get #pageBytes(): number {
@@ -200,7 +242,9 @@ export class PagedMap<V, K extends number = number> {
   delete(key: K): void {
     if (this.get(key) === undefined) return;
     this.#size--;
-    this.#pages.change(key >>> KEY_BITS)?.delete(key);
+    const place = key >>> KEY_BITS;
+    if (this.#pages.pages[place]?.size === 1) this.#pages.share(place, null);
+    else this.#pages.change(place)?.delete(key);
   }
 
   /** By rising key. */
