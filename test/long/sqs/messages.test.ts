@@ -118,11 +118,14 @@ describe('sending', () => {
   it('goes on in a group that has forgotten the endpoint among many native producers', async () => {
     const queue = await TestQueue.create(sqs);
     await queue.send('g', 'first');
-    const natives = Array.from({ length: 65 }, () => new OrderedProducer({ cluster: nodes.cluster }));
+    const natives = Array.from(
+      { length: 257 },
+      (_, at) => new OrderedProducer({ cluster: nodes.cluster, producerName: `native-${at}` }),
+    );
     await Promise.all(natives.map((one) => one.send(queue.name, { group: 'g', value: 'native' })));
     await Promise.all(natives.map((one) => one.close()));
     await queue.send('g', 'first', 'second', 'third');
-    expect(await queue.counts()).toEqual([68, 0]);
+    expect(await queue.counts()).toEqual([260, 0]);
   });
 });
 

@@ -79,7 +79,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     if (state === 'paused') notes.push(`Repair ${id} is paused. Continue it or cancel it.`);
   }
   for (const [name, writer] of old.writers) {
-    tables.writers.set(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
+    tables.putWriter(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
   }
   tables.generationOffset = old.generationOffset;
   tables.isRestored = true;

@@ -100,6 +100,15 @@ export interface Partition {
   timerFigures(): TimerFigures;
   /** The ids of sends that this replica remembers, and the memory that they take. */
   idFigures(): { readonly count: number; readonly bytes: number };
+  idHolders(): readonly IdHolder[];
+}
+
+/** A subscription whose outstanding steps keep ids beyond their window. Figures are estimates. */
+export interface IdHolder {
+  readonly subscription: SubscriptionId;
+  readonly count: number;
+  /** Their part of the limit of the partition, or of one group if that part is higher. */
+  readonly ratio: number;
 }
 
 /** The topic's limits after a change; 0: none. */

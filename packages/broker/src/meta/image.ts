@@ -160,7 +160,7 @@ function readDocument(document: Document): MetaTables {
   }
   for (const topic of document.sendingTopics ?? []) tables.putTopic(topic);
   for (const operation of document.operations) tables.operations.set(operation.id, operation);
-  for (const { name, ...writer } of document.writers) tables.writers.set(name, writer);
+  for (const { name, ...writer } of document.writers) tables.putWriter(name, writer);
   for (const { actions, ...record } of document.subscriptions) tables.subscriptions.restore(record, actions);
   return tables;
 }

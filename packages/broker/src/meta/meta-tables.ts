@@ -91,6 +91,8 @@ export class MetaTables {
   readonly routes: Map<TopicId, RouteTable> = new Map();
   /** Named producers. */
   readonly writers: Map<string, WriterRecord> = new Map();
+  /** The producer ids of {@link writers}. */
+  readonly writerIds: Set<number> = new Set();
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly repairs: Map<number, Repair> = new Map();
   access: AccessTable = new AccessTable();
@@ -138,6 +140,11 @@ export class MetaTables {
       partitions: topic.partitions.map(changed),
       adding: topic.adding?.map(changed),
     });
+  }
+
+  putWriter(name: string, writer: WriterRecord): void {
+    this.writers.set(name, writer);
+    this.writerIds.add(writer.producerId);
   }
 
   /** Adds a topic or puts its new record in place of the old one. */

@@ -391,6 +391,12 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   loads(topic: TopicId): readonly number[] {
     return this.#tables.routes.get(topic)?.loads ?? [];
   }
+  get producerNameCount(): number {
+    return this.#tables.writers.size;
+  }
+  isNamedProducer(producerId: number): boolean {
+    return this.#tables.writerIds.has(producerId);
+  }
   writer(name: string): WriterView | undefined {
     return this.#tables.writers.get(name);
   }

@@ -1,6 +1,7 @@
 import {
   HANDLER_TIMERS_LEVEL,
   IDS_LEVEL,
+  KEEP_NAMED_LEVEL,
   LASTING_SLEEP_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
@@ -10,7 +11,13 @@ import type { PartitionOptions } from '../partition/index.ts';
 
 type LevelSwitches = Pick<
   PartitionOptions,
-  'hasSafeguards' | 'canSleep' | 'canSleepLasting' | 'canCarrySends' | 'keepsHandlerTimers' | 'knowsIds'
+  | 'hasSafeguards'
+  | 'canSleep'
+  | 'canSleepLasting'
+  | 'canCarrySends'
+  | 'keepsHandlerTimers'
+  | 'knowsIds'
+  | 'canKeepNamed'
 >;
 
 /** What a partition may do at the cluster's feature level, which can rise at any time. */
@@ -22,5 +29,6 @@ export function levelSwitches(featureLevel: () => number): LevelSwitches {
     canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,
     keepsHandlerTimers: () => featureLevel() >= HANDLER_TIMERS_LEVEL,
     knowsIds: () => featureLevel() >= IDS_LEVEL,
+    canKeepNamed: () => featureLevel() >= KEEP_NAMED_LEVEL,
   };
 }

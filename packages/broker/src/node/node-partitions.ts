@@ -162,6 +162,7 @@ export class NodePartitions implements LocalPartitions {
       clockTrusted,
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
+      isNamedProducer: (producerId) => state.isNamedProducer(producerId),
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       timerPace: this.#timerPace,

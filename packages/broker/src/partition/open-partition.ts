@@ -14,6 +14,7 @@ import type {
 import { delayTime } from '../contracts/node-time.ts';
 import type {
   GroupStatus,
+  IdHolder,
   Partition,
   RecordRange,
   RetentionChange,
@@ -48,6 +49,7 @@ import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
 import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
+import { heldIds } from './state/ids/held-ids.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 import type { StayView } from './state/stay-view.ts';
@@ -334,6 +336,11 @@ class LocalPartition implements OpenPartition {
       fired: this.#acrossTerms.timersFired,
       overdueMilliseconds: Math.max(0, this.#options.clock.wallTime() - firstDue),
     };
+  }
+
+  idHolders(): readonly IdHolder[] {
+    const { config, definitions } = this.#options;
+    return heldIds({ config, definitions, state: this.state }).holders;
   }
 
   idFigures(): { readonly count: number; readonly bytes: number } {

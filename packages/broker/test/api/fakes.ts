@@ -152,6 +152,7 @@ export class FakePartition {
       previewRetention: () => Promise.reject(new Error('this fake has no retention')),
       sleepingCount: () => 0,
       sleepDamage: () => null,
+      idHolders: () => [],
       screenGroups: () => [],
       findGroups: async () => ({ applied: 1, groups: [] }),
       listGroups: () => Promise.reject(new Error('no group of this fake sleeps')),

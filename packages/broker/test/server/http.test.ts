@@ -29,6 +29,7 @@ function metrics(): NodeMetrics {
     topics: () => [topic],
     topicById: () => topic,
     routeCount: () => 12,
+    producerNameCount: 80_000,
     loads: () => [7, 5],
     shardOwner: () => ({ topic, partition: { partition: 3 } }),
   } as unknown as MetaView;
@@ -55,11 +56,12 @@ function metrics(): NodeMetrics {
     shard,
     timerFigures: () => ({ pending: 3, bytes: 30, fired: 1, overdueMilliseconds: 1_500 }),
     idFigures: () => ({ count: 4, bytes: 200 }),
+    idHolders: () => [{ subscription: 6, count: 2, ratio: 0.5 }],
     replies: { count: 6, memoryBytes: 700 },
     appendedBytes: 500,
     highWatermark: 90,
     lowWatermark: 10,
-    dispatch: { recordsRead: 11, standings },
+    dispatch: { leads: true, recordsRead: 11, standings },
   } as unknown as Partition;
   const definitions = new FakeDefinitions();
   definitions.set(definition(6, { name: 'billing' }));
@@ -190,4 +192,10 @@ describe('the HTTP port', () => {
     // A second scrape must not add the counters up.
     expect(await (await fetch(`${url}/metrics`)).text()).toContain('\nseriatim_appended_messages_total 2\n');
   });
+});
+
+test('reports how near held ids and producer names are to their limits', async () => {
+  const { body } = await metrics().scrape();
+  expect(body).toMatch(/^seriatim_held_ids_ratio\{topic="\w+",partition="3",subscription="billing"\} 0.5$/m);
+  expect(body).toContain('seriatim_producer_names_ratio 0.8\n');
 });

@@ -2,6 +2,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { PathReport } from '../../contracts/cluster.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
+import type { IdHolder } from '../../contracts/partition.ts';
 import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SleepDamage } from '../../contracts/sleep-damage.ts';
 import type { RecentStalls } from '../../contracts/stalls.ts';
@@ -49,6 +50,8 @@ export interface NodeReport extends NodeHealth {
     readonly sleepingGroups?: number;
     /** Nodes of earlier releases do not report them. */
     readonly outboxes?: readonly OutboxFigures[];
+    /** Nodes of earlier releases do not report them. */
+    readonly idHolders?: readonly IdHolder[];
     /** Nodes whose replica is not in sync. */
     readonly behind: readonly number[];
   }[];
@@ -94,6 +97,7 @@ export async function reportOf(
       messages: partition.highWatermark - partition.lowWatermark,
       sleepingGroups: partition.sleepingCount(),
       outboxes: partition.dispatch.outboxFigures(),
+      idHolders: partition.idHolders(),
       behind,
     });
     figures.push(...measured);

@@ -76,7 +76,7 @@ export class OverviewService {
       node,
       topics,
       findings: all.findings.filter(({ topic }) => topic === '' || isAbout(topic)).slice(0, ITEMS_MAX),
-      notes: all.notes.slice(0, ITEMS_MAX),
+      notes: all.notes.filter(({ topic }) => topic === '' || isAbout(topic)).slice(0, ITEMS_MAX),
       subscriptions: all.subscriptions.filter(({ topic, name }) => isShown(topic, name)),
       causes: largestCauses(
         all.causes.filter(({ topic, subscription }) => isShown(topic, subscription)),

@@ -18,6 +18,7 @@ import {
   subscriptionFindings,
   topicFindings,
 } from './findings.ts';
+import { heldIdFindings, producerNameFindings } from './limit-findings.ts';
 import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
@@ -113,5 +114,7 @@ export function overviewOf(
   findings.sort((a, b) => Number(b.critical) - Number(a.critical));
   // Scripts take any finding for a fault, but an ordinary import can cause a stall.
   const notes = reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls));
+  const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
+  notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
 }

@@ -197,7 +197,8 @@ function fill(
     if (!position.known) unknown.push(index);
   });
   if (unknown.length === 0) return [];
-  const message = 'later producers have displaced this one in the group: what it stored there is not known';
+  const message =
+    'later producers have displaced this one in the group: what it stored there is not known; use a new name for this group';
   const refusal = new RefusalError('WRITER_UNKNOWN', message);
   return [errorOf(partition.partition, refusal, unknown, '')];
 }

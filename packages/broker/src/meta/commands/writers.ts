@@ -26,6 +26,6 @@ export function openWriter(
     );
   }
   const producerId = known?.producerId ?? tables.take('producer');
-  tables.writers.set(name, { producerId, epoch: epoch + 1, instance, topic: known?.topic ?? command.topic });
+  tables.putWriter(name, { producerId, epoch: epoch + 1, instance, topic: known?.topic ?? command.topic });
   return { type: 'writer', producerId, epoch: epoch + 1, opened: true };
 }

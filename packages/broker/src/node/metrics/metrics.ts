@@ -8,6 +8,7 @@ import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { TROUBLES } from '../../contracts/fitness.ts';
 import type { Partition } from '../../contracts/partition.ts';
+import { NAMED_WRITERS_MAX } from '../../meta/model.ts';
 import { COMMIT } from '../../runtime/commit.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { VERSION } from '../../runtime/version.ts';
@@ -294,9 +295,26 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
 
 function idMetrics(sources: MetricSources): PulledMetric[] {
   const of = (figure: 'count' | 'bytes'): Series => byPartition(sources, (one) => one.idFigures()[figure]);
+  const heldIn = (one: Partition): Sample[] =>
+    (one.dispatch.leads ? one.idHolders() : []).flatMap(({ subscription: id, ratio }): Sample[] => {
+      const subscription = sources.state.subscriptionById(id)?.name;
+      return subscription === undefined
+        ? []
+        : [[{ ...shardLabels(sources, one.shard), subscription }, ratio]];
+    });
   return [
     gauge('seriatim_remembered_ids', 'Ids of sends that a partition remembers.', of('count')),
     gauge('seriatim_remembered_id_bytes', 'Memory of the ids that a partition remembers.', of('bytes')),
+    gauge(
+      'seriatim_held_ids_ratio',
+      'Ids that stay beyond their window because a `subscription` has not run their steps, as an estimated share of the limit of the partition or of one group. Only the leader reports it, and only above 0.',
+      byEach(['topic', 'partition', 'subscription'], () => sources.partitions.all(), heldIn),
+    ),
+    gauge(
+      'seriatim_producer_names_ratio',
+      'Producer names that the cluster knows, as a share of its limit. At 1 it refuses new names.',
+      () => sources.state.producerNameCount / NAMED_WRITERS_MAX,
+    ),
   ];
 }
 

@@ -106,5 +106,6 @@ function applyRun(
     firstSequence,
     header.timestamp,
     index,
+    state.fences,
   );
 }

@@ -10,7 +10,7 @@
  * - append: see below
  * - removeBefore: v timestamp, v low watermark (offset), v first index kept; since feature
  *   level 9 and unless it is 0, v deleted records at the end
- * - openWriter: v timestamp, v producer id, v epoch
+ * - openWriter: v timestamp, v producer id (since feature level 10 also KEEP_NAMED), v epoch
  * - forget, end, dropTimers: v groups, each (v group number, v route epoch, v last sequence)
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget

@@ -9,6 +9,10 @@ import {
   numberAfter,
 } from './group-key.ts';
 
+/** The hash table shrinks at this many chains for each group, unless it is small anyway. */
+const HEADS_FACTOR_MAX = 32;
+const FEW_GROUPS = 256;
+
 /** The names of a partition's groups by row, and the key of the group in each row. */
 export interface NamesSnapshot {
   readonly keys: KeySnapshot;
@@ -45,6 +49,12 @@ export class GroupNames {
 
   get size(): number {
     return this.#keys.size;
+  }
+
+  get memoryBytes(): number {
+    return (
+      this.#keys.memoryBytes + this.#numbers.memoryBytes + this.#chain.memoryBytes + this.#heads.byteLength
+    );
   }
 
   /** -1: the group is not in memory. */
@@ -104,7 +114,11 @@ export class GroupNames {
     const row = this.rowOf(group);
     this.#keys.remove(row);
     this.#numbers.set(row, 0);
-    if (row !== group) this.#unlink(row, group);
+    if (row !== group) {
+      this.#unlink(row, group);
+      this.#chain.set(row, 0);
+    }
+    if (this.#heads.length > HEADS_FACTOR_MAX * Math.max(this.size, FEW_GROUPS)) this.#linkAll();
     this.#freeFrom = Math.min(this.#freeFrom, row);
     this.#lastRow = -1;
   }

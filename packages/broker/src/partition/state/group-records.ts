@@ -3,9 +3,10 @@ import { PagedMap, SharedPages } from '@seriatim/storage';
 import type { GroupStatus } from '../../contracts/partition.ts';
 import type { GroupNumber } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
+import { writerDisplacement } from './writer-displacement.ts';
+import type { WriterFences } from './writer-fences.ts';
 import {
   GROUP_WRITERS_MAX,
-  idleLonger,
   WRITER_CHECKSUM,
   WRITER_COUNT,
   WRITER_EPOCH,
@@ -16,8 +17,8 @@ import {
   WRITER_SEQUENCE,
   WRITER_STRIDE,
   WRITER_TIMESTAMP,
-  WriterRows,
 } from './writer-rows.ts';
+import { WriterTable } from './writer-table.ts';
 
 const ROUTE_EPOCH = 0;
 const LAST_SEQUENCE = 1;
@@ -29,10 +30,13 @@ const STRIDE = INLINE_WRITER + WRITER_STRIDE;
 const PAGE_GROUPS = 256;
 const PAGE_SHIFT = 8;
 const NO_OFFSET = -1;
-/** A group that is not in memory reads as zeros. */
+/** A group that is not in memory reads as zeros. All pages without a group are this one. */
 const NO_PAGE = new Float64Array(PAGE_GROUPS * STRIDE);
 const NO_STAYS: readonly Stay[] = [];
-const NO_WRITERS = new WriterRows();
+/** In place of a slot of the further writers: the row in the record. */
+const INLINE_SLOT = -1;
+/** An estimate of the heap that the stays of a moved group take. */
+const STAYS_BYTES = 200;
 
 /** Sequences of a group that another partition stored before the group moved here. */
 export interface Stay {
@@ -51,15 +55,18 @@ export interface WriterPlace {
 /**
  * The records of a partition's groups: the last sequence, offset and time stamp of each group, and
  * its writers. A record is a row of 104 bytes in a page of numbers. So the garbage collector has
- * nothing to walk, and growing copies nothing. Few groups have several writers or stays: maps
- * hold those.
+ * nothing to walk, and growing copies nothing. Further writers and stays have tables of their own.
  *
  * The leader of the partition numbers the groups. {@link GroupNames} gives each number a row.
  */
 export class GroupRecords {
   #pages = new SharedPages((page: Float64Array) => page.slice());
   #end = 0;
-  #writers = new PagedMap((writers: WriterRows) => writers.copy());
+  #writers = new WriterTable();
+  /** Pages that take memory. */
+  #pageCount = 0;
+  /** A further writer on its way into or out of its table. */
+  readonly #further = new Float64Array(WRITER_STRIDE);
   #stays = new PagedMap<readonly Stay[]>();
   // One result object, overwritten by each look-up, because look-ups happen for each run.
   readonly #place: { rows: Float64Array; at: number } = { rows: new Float64Array(0), at: 0 };
@@ -73,6 +80,11 @@ export class GroupRecords {
   /** One above the highest row that was ever in use. */
   get end(): number {
     return this.#end;
+  }
+
+  /** The memory of the records with their writers and stays, without the names. */
+  get memoryBytes(): number {
+    return this.#pageCount * NO_PAGE.byteLength + this.#writers.memoryBytes + this.#stays.size * STAYS_BYTES;
   }
 
   routeEpoch(group: GroupNumber): number {
@@ -137,7 +149,7 @@ export class GroupRecords {
 
   writerCount(group: GroupNumber): number {
     const inline = this.#page(group)[this.#at(group) + INLINE_WRITER + WRITER_PRODUCER] === 0 ? 0 : 1;
-    return inline + (this.#writers.get(this.#rows.rowOf(group))?.count ?? 0);
+    return inline + (this.#writers.of(this.#rows.rowOf(group))?.count ?? 0);
   }
 
   /** The producer's row, or null when this group does not know it. */
@@ -152,26 +164,29 @@ export class GroupRecords {
     }
     // The first writer gets the inline row, and the row stays in use. If it is free, there are no
     // further writers.
-    const others =
-      page[inline + WRITER_PRODUCER] === 0 ? undefined : this.#writers.get(this.#rows.rowOf(group));
-    const at = others === undefined ? -1 : others.find(producer);
-    if (others === undefined || at < 0) return null;
-    place.rows = others.rows;
-    place.at = at;
+    const others = page[inline + WRITER_PRODUCER] === 0 ? null : this.#writers.of(this.#rows.rowOf(group));
+    const slot = others === null ? -1 : others.find(producer);
+    if (others === null || slot < 0) return null;
+    others.read(slot, this.#further);
+    place.rows = this.#further;
+    place.at = 0;
     return place;
   }
 
-  /** Highest producer id whose row was displaced in this group; 0: none. */
-  displacedProducer(group: GroupNumber): number {
-    return this.#writers.get(this.#rows.rowOf(group))?.displacedProducer ?? 0;
+  /**
+   * Highest producer id whose row was displaced in this group; 0: none. An unknown producer up to
+   * this id can't begin at sequence 1, because its run may be a late retry of a stored one. With
+   * `isNamed`, it leaves out the producers that are known to have no name.
+   */
+  displacedProducer(group: GroupNumber, isNamed = false): number {
+    return this.#writers.of(this.#rows.rowOf(group))?.displaced(isNamed) ?? 0;
   }
 
   /** Adds an empty record for a new group. */
   add(group: GroupNumber): void {
     const row = this.#rows.rowOf(group);
-    while (row >> PAGE_SHIFT >= this.#pages.pages.length) {
-      this.#pages.push(new Float64Array(PAGE_GROUPS * STRIDE));
-    }
+    while (row >> PAGE_SHIFT >= this.#pages.pages.length)
+      this.#pages.share(this.#pages.pages.length, NO_PAGE);
     this.#change(group)[this.#at(group) + LAST_OFFSET] = NO_OFFSET;
     this.#end = Math.max(this.#end, row + 1);
   }
@@ -179,6 +194,7 @@ export class GroupRecords {
   /** Removes a group's record. The group must still have its row. */
   remove(group: GroupNumber): void {
     this.#change(group).fill(0, this.#at(group), this.#at(group) + STRIDE);
+    this.#freeIfEmpty(this.#rows.rowOf(group) >> PAGE_SHIFT, this.#at(group));
     this.#writers.delete(this.#rows.rowOf(group));
     this.#stays.delete(this.#rows.rowOf(group));
   }
@@ -221,11 +237,14 @@ export class GroupRecords {
     firstSequence: number,
     timestamp: number,
     index: number,
+    fences: WriterFences,
   ): void {
-    this.#change(group);
-    this.#writers.change(this.#rows.rowOf(group));
-    const place = this.writer(group, producer) ?? this.#newWriter(group);
-    const { rows, at } = place;
+    const page = this.#change(group);
+    const inline = this.#at(group) + INLINE_WRITER;
+    const first = page[inline + WRITER_PRODUCER];
+    const slot = first === producer || first === 0 ? INLINE_SLOT : this.#takeSlot(group, producer, fences);
+    const rows = slot === INLINE_SLOT ? page : this.#further;
+    const at = slot === INLINE_SLOT ? inline : 0;
     rows[at + WRITER_PRODUCER] = producer;
     rows[at + WRITER_EPOCH] = epoch;
     rows[at + WRITER_SEQUENCE] = sequence;
@@ -235,6 +254,7 @@ export class GroupRecords {
     rows[at + WRITER_FIRST_SEQUENCE] = firstSequence;
     rows[at + WRITER_TIMESTAMP] = timestamp;
     rows[at + WRITER_INDEX] = index;
+    if (slot !== INLINE_SLOT) this.#writers.set(this.#rows.rowOf(group), slot, rows);
   }
 
   /**
@@ -258,7 +278,7 @@ export class GroupRecords {
     for (let field = 0; field < WRITER_STRIDE; field++) {
       writer.varint(page[inline + field] as number);
     }
-    (this.#writers.get(this.#rows.rowOf(group)) ?? NO_WRITERS).write(writer);
+    this.#writers.write(this.#rows.rowOf(group), writer);
   }
 
   /** Reads what {@link writeWriters} wrote into a record without writers. */
@@ -266,8 +286,7 @@ export class GroupRecords {
     const page = this.#change(group);
     const inline = this.#at(group) + INLINE_WRITER;
     for (let field = 0; field < WRITER_STRIDE; field++) page[inline + field] = reader.varint();
-    const writers = WriterRows.read(reader);
-    if (writers.count > 0) this.#writers.set(this.#rows.rowOf(group), writers);
+    this.#writers.read(this.#rows.rowOf(group), reader);
   }
 
   /**
@@ -285,7 +304,7 @@ export class GroupRecords {
     this.readWriters(group, reader);
     // Log indexes of another partition mean nothing here: whoever writes here is displaced later.
     page[at + INLINE_WRITER + WRITER_INDEX] = 0;
-    this.#writers.get(this.#rows.rowOf(group))?.forgetIndexes();
+    this.#writers.forgetIndexes(this.#rows.rowOf(group));
   }
 
   /** Copies the records for an image. Both sides share pages, see {@link SharedPages}. */
@@ -293,6 +312,7 @@ export class GroupRecords {
     const copy = new GroupRecords(this.#rows);
     copy.#pages = this.#pages.copy();
     copy.#end = this.#end;
+    copy.#pageCount = this.#pageCount;
     copy.#writers = this.#writers.copy();
     copy.#stays = this.#stays.copy();
     return copy;
@@ -312,9 +332,9 @@ export class GroupRecords {
   /** Writes the further writers and the stays, in order of row. Yields after each group. */
   *writeExtras(writer: ByteWriter): Generator<void> {
     writer.varint(this.#writers.size);
-    for (const [row, writers] of this.#writers.entries()) {
+    for (const row of this.#writers.rows()) {
       writer.varint(row);
-      writers.write(writer);
+      this.#writers.write(row, writer);
       yield;
     }
     writer.varint(this.#stays.size);
@@ -336,11 +356,13 @@ export class GroupRecords {
       const page = new Float64Array(PAGE_GROUPS * STRIDE);
       new Uint8Array(page.buffer).set(reader.view(groups * STRIDE * 8));
       records.#pages.push(page);
+      records.#pageCount++;
+      records.#freeIfEmpty(records.#end >> PAGE_SHIFT, 0);
       records.#end += groups;
       yield;
     }
     for (let left = reader.varint(); left > 0; left--) {
-      records.#writers.set(reader.varint(), WriterRows.read(reader));
+      records.#writers.read(reader.varint(), reader);
       yield;
     }
     for (let left = reader.varint(); left > 0; left--) {
@@ -357,39 +379,39 @@ export class GroupRecords {
 
   /** Returns the group's page for writing. */
   #change(group: GroupNumber): Float64Array {
-    return this.#pages.change(this.#rows.rowOf(group) >> PAGE_SHIFT);
+    const place = this.#rows.rowOf(group) >> PAGE_SHIFT;
+    if (this.#pages.pages[place] === NO_PAGE) this.#pageCount++;
+    return this.#pages.change(place);
   }
 
   #at(group: GroupNumber): number {
     return (this.#rows.rowOf(group) & (PAGE_GROUPS - 1)) * STRIDE;
   }
 
-  #newWriter(group: GroupNumber): WriterPlace {
-    const page = this.#page(group);
-    const inline = this.#at(group) + INLINE_WRITER;
-    const place = this.#place;
-    if (page[inline + WRITER_PRODUCER] === 0) {
-      place.rows = page;
-      place.at = inline;
-      return place;
-    }
-    let others = this.#writers.get(this.#rows.rowOf(group));
-    if (others === undefined) {
-      others = new WriterRows();
-      this.#writers.set(this.#rows.rowOf(group), others);
-    }
-    if (others.count < GROUP_WRITERS_MAX - 1) {
-      place.at = others.add();
-      place.rows = others.rows;
-      return place;
-    }
-    const idle = others.longestIdle();
-    const inlineIdle = idleLonger(page, inline, others.rows, idle);
-    place.rows = inlineIdle ? page : others.rows;
-    place.at = inlineIdle ? inline : idle;
-    const displaced = place.rows[place.at + WRITER_PRODUCER] as number;
-    if (displaced > others.displacedProducer) others.displacedProducer = displaced;
-    return place;
+  /** The search begins at `from`, because groups mostly leave in order. The first page stays. */
+  #freeIfEmpty(place: number, from: number): void {
+    if (place === 0) return;
+    const page = this.#pages.pages[place] as Float64Array;
+    for (let at = from; at < page.length; at++) if (page[at] !== 0) return;
+    for (let at = from - 1; at >= 0; at--) if (page[at] !== 0) return;
+    this.#pages.share(place, NO_PAGE);
+    this.#pageCount--;
+  }
+
+  /** The slot of a producer that is not the inline writer. It can displace another producer. */
+  #takeSlot(group: GroupNumber, producer: number, fences: WriterFences): number {
+    const others = this.#writers.of(this.#rows.rowOf(group));
+    if (others === null) return 0;
+    const known = others.find(producer);
+    if (known >= 0) return known;
+    const { count } = others;
+    if (count + 1 < GROUP_WRITERS_MAX) return count;
+    const column = (field: number): number[] =>
+      others.column(field, this.#page(group)[this.#at(group) + INLINE_WRITER + field] as number);
+    const displaced = writerDisplacement(column, producer, fences);
+    if (displaced === null) return count;
+    this.#writers.noteDisplaced(this.#rows.rowOf(group), displaced.producer, displaced.mayBeNamed);
+    return displaced.slot === count ? INLINE_SLOT : displaced.slot;
   }
 }
 

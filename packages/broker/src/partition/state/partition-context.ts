@@ -81,6 +81,10 @@ export interface NodeServices {
   readonly keepsHandlerTimers: () => boolean;
   /** True when all nodes know ids, and the route epochs in the answer to an append. */
   readonly knowsIds: () => boolean;
+  /** True when all nodes know the fence KEEP_NAMED. */
+  readonly canKeepNamed: () => boolean;
+  /** True if this node knows a name for the producer. */
+  readonly isNamedProducer: (producerId: number) => boolean;
   /** Calls PartitionTimers.ofHandlers at the partition that has the group's route now. */
   readonly askHandlerTimers: (
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },

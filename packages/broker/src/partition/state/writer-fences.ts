@@ -1,5 +1,8 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 
+/** No producer has this id. Since feature level 10, its fence sets WriterFences.keepsNamed. */
+export const KEEP_NAMED = 0;
+
 /**
  * The lowest accepted epoch of each named producer in a partition. Appends of older instances are
  * refused. The replicated state has one of these. The leader has a second one, with the fences that
@@ -8,6 +11,14 @@ import type { ByteReader, ByteWriter } from '@seriatim/bytes';
  */
 export class WriterFences {
   readonly #epochs = new Map<number, number>();
+
+  /**
+   * True if only named producers, which are those with a fence, displace each other in a group.
+   * This is a fence itself, so images and moves carry it together with the others.
+   */
+  get keepsNamed(): boolean {
+    return this.epoch(KEEP_NAMED) > 0;
+  }
 
   /** The lowest accepted epoch of the producer; 0: it is not fenced. */
   epoch(producer: number): number {

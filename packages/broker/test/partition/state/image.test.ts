@@ -6,6 +6,7 @@ import { applySeal } from '../../../src/partition/state/group-move.ts';
 import type { GroupRecords } from '../../../src/partition/state/group-records.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import type { SubscriptionRows } from '../../../src/partition/state/subscription-rows.ts';
+import { WriterFences } from '../../../src/partition/state/writer-fences.ts';
 
 const GROUPS = 3_000;
 
@@ -36,7 +37,7 @@ function changeGroup(state: PartitionState, choice: number): void {
   else if (choice % 11 === 1) records.beginEpoch(group, records.routeEpoch(group) + 1);
   else if (choice % 11 === 2) {
     arrive(records, group, choice % 5);
-  } else records.remember(group, 1 + (choice % 7), 1, at, 1, choice, at, at, at, at);
+  } else records.remember(group, 1 + (choice % 7), 1, at, 1, choice, at, at, at, at, new WriterFences());
   records.advance(group, at, at, at);
 }
 

@@ -6,6 +6,8 @@ import { encodeAwaitRoute } from '../../state/await-route.ts';
 import { encodeOpenWriter } from '../../state/command.ts';
 import type { PartitionConfig } from '../../state/config.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
+import { KEEP_NAMED } from '../../state/writer-fences.ts';
+import { GROUP_WRITERS_MAX } from '../../state/writer-rows.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { OpenAnswers } from '../term/open-answers.ts';
@@ -26,10 +28,12 @@ export interface AppenderOptions
   extends Pick<
     LeaderContext,
     | 'acrossTerms'
+    | 'canKeepNamed'
     | 'clock'
     | 'config'
     | 'definitions'
     | 'diskHasRoom'
+    | 'isNamedProducer'
     | 'keepsHandlerTimers'
     | 'knowsIds'
     | 'term'
@@ -138,6 +142,7 @@ export class Appender {
       this.#options.acrossTerms.answers.bytes + batch.body.length > unansweredBytesMax;
     const mayStore = this.#term.isConfirmed && canStamp(this.#options.clock) && this.#options.diskHasRoom();
     if (isBusy || !mayStore || !this.#planner.beginsAll(batch)) return null;
+    if (this.#proposeMissingFences(batch) !== null) return null;
     if (this.#term.propose(encodeAwaitRoute(routeEpoch)).type === 'refused') return null;
     return this.appendNow(batch, deadline);
   }
@@ -274,8 +279,15 @@ export class Appender {
   /** Plans and proposes one entry from the front of the queue. Returns false if Raft refuses it. */
   #proposeNext(): boolean {
     const planner = this.#planner;
+    const batches = this.#front();
+    for (const { batch } of batches) {
+      const refusal = this.#proposeMissingFences(batch);
+      if (refusal === null) continue;
+      this.#refused(batches, refusal);
+      return false;
+    }
     planner.begin(this.#options.clock.wallTime());
-    const batches = this.#planFront();
+    for (const pending of batches) if (!pending.answered) planner.plan(pending);
     const old = planner.takeForgotten();
     if (old.length > 0) this.#options.onOldRoutes(old);
     if (planner.empty) {
@@ -303,17 +315,29 @@ export class Appender {
   }
 
   /**
-   * Plans batches from the front until the entry is full. They stay in the queue until Raft accepts
-   * the entry.
+   * The state knows a named producer by its fence, so that must come before its first run. An
+   * opening misses a partition that is added later. KEEP_NAMED waits until the cluster has had
+   * enough producers to displace one.
    */
-  #planFront(): PendingBatch[] {
+  #proposeMissingFences({ producerId, producerEpoch }: AppendBatch): Refusal | null {
+    const { canKeepNamed, isNamedProducer } = this.#options;
+    const refusal = producerId > GROUP_WRITERS_MAX && canKeepNamed() ? this.#fenceOnce(KEEP_NAMED) : null;
+    return refusal ?? (producerEpoch > 0 && isNamedProducer(producerId) ? this.#fenceOnce(producerId) : null);
+  }
+
+  /** Epochs begin at 1, so this fence refuses no instance. */
+  #fenceOnce(producerId: number): Refusal | null {
+    return this.#planner.hasFence(producerId) ? null : this.fence(producerId, 1, () => {});
+  }
+
+  /** The batches for the next entry. They stay in the queue until Raft accepts the entry. */
+  #front(): PendingBatch[] {
     const planned: PendingBatch[] = [];
     let bytes = 0;
     for (const pending of this.#queue) {
       bytes += pending.bytes;
       if (planned.length > 0 && bytes > this.#config.entryBytesMax) break;
       planned.push(pending);
-      if (!pending.answered) this.#planner.plan(pending);
     }
     return planned;
   }

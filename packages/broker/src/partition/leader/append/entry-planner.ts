@@ -12,6 +12,7 @@ import type { PartitionState } from '../../state/partition-state.ts';
 import { WriterFences } from '../../state/writer-fences.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { AppendBuilder } from './append-builder.ts';
+import { IdLimits } from './id-limits.ts';
 import type { PendingBatch } from './pending-batch.ts';
 import { PendingIds } from './pending-ids.ts';
 import { PendingRuns } from './pending-runs.ts';
@@ -79,12 +80,18 @@ export class EntryPlanner {
   constructor(
     state: PartitionState,
     timers: PendingTimers,
-    options: Pick<LeaderContext, 'config' | 'knowsIds'>,
+    options: Pick<LeaderContext, 'config' | 'definitions' | 'knowsIds'>,
   ) {
     this.#timers = timers;
     this.#state = state;
     this.#knowsIds = options.knowsIds;
-    this.#checker = new RunChecker(state, this.#pending, this.#fences, this.#ids, options.config);
+    this.#checker = new RunChecker(
+      state,
+      this.#pending,
+      this.#fences,
+      this.#ids,
+      new IdLimits({ ...options, state }),
+    );
   }
 
   /**
@@ -204,6 +211,11 @@ export class EntryPlanner {
     return { nextRun, nextId: this.#ids.next, names: [], fence: { producerId, epoch } };
   }
 
+  /** True if the producer has a fence, applied or in flight. */
+  hasFence(producerId: number): boolean {
+    return this.#state.fences.epoch(producerId) > 0 || this.#fences.epoch(producerId) > 0;
+  }
+
   /** Undoes everything since {@link begin}. */
   rollBack(): void {
     this.#pending.rollBack(this.#firstRun);
@@ -220,6 +232,8 @@ export class EntryPlanner {
     this.#ids.release(entry.nextId);
     this.#timers.release(entry.nextRun);
     this.#pending.dropNames(entry.names);
+    // Only runs in flight refer to the sources, which come and go with their subscriptions.
+    if (this.#pending.count === 0 && this.#checker.sources.size > 0) this.#checker.sources.clear();
     if (entry.fence !== null) this.#fences.release(entry.fence.producerId, entry.fence.epoch);
   }
 

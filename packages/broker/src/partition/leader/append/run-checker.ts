@@ -1,7 +1,6 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
 import { hasId, ID_CHECKSUM, RUN_ID_WORDS } from '../../../contracts/ids.ts';
-import type { PartitionConfig } from '../../state/config.ts';
 import { lastFormerEpoch, nameKey } from '../../state/former-groups.ts';
 import { type GroupNumber, NO_GROUP } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
@@ -17,6 +16,7 @@ import {
   WRITER_SEQUENCE,
   WRITER_TIMESTAMP,
 } from '../../state/writer-rows.ts';
+import type { IdLimits } from './id-limits.ts';
 import type { PendingIds } from './pending-ids.ts';
 import type { PendingRuns } from './pending-runs.ts';
 
@@ -28,8 +28,6 @@ export const VERDICT_DUPLICATE = 1;
 export const VERDICT_REFUSE = 2;
 /** Another run with its id was stored before: that receipt is in the checker's fields. */
 export const VERDICT_REPEAT = 3;
-
-export type IdLimits = Pick<PartitionConfig, 'groupIdsMax' | 'idsMax'>;
 
 const CURRENT = 0;
 
@@ -187,21 +185,15 @@ export class RunChecker {
   }
 
   #checkRoomForId(): number {
-    const { groupIdsMax, idsMax } = this.#limits;
+    const { groupIdsMax } = this.#limits;
     const { ids } = this.#state;
     const size = ids.size + this.#pendingIds.size;
     // Moves have a limit of their own, so they take nothing from the other groups.
-    if (size - ids.movedSize >= idsMax) return this.#tooManyIds('partition', idsMax, 'add partitions');
+    const refusal = this.#limits.partitionRefusal(size - ids.movedSize);
+    if (refusal !== null) return this.refuse('TOO_MANY_IDS', refusal);
     const isFull =
       size >= groupIdsMax && ids.countOf(this.group) + this.#pendingIds.countOf(this.group) >= groupIdsMax;
-    return isFull ? this.#tooManyIds('group', groupIdsMax, 'use more groups') : VERDICT_TAKE;
-  }
-
-  #tooManyIds(owner: string, limit: number, advice: string): number {
-    return this.refuse(
-      'TOO_MANY_IDS',
-      `the ${owner} remembers ${limit} ids, which is its limit; an id leaves when its window is over and its steps are done: wait, shorten the topic's id window, or ${advice}`,
-    );
+    return isFull ? this.refuse('TOO_MANY_IDS', this.#limits.groupRefusal(this.group)) : VERDICT_TAKE;
   }
 
   /**
@@ -248,7 +240,10 @@ export class RunChecker {
       return this.#checkUnknownWriter(batch, run, 0);
     }
     const place = records.writer(this.group, producer);
-    if (place === null) return this.#checkUnknownWriter(batch, run, records.displacedProducer(this.group));
+    if (place === null) {
+      const displaced = records.displacedProducer(this.group, this.#fence(producer) > 0);
+      return this.#checkUnknownWriter(batch, run, displaced);
+    }
     const { rows, at } = place;
     this.inFlight = false;
     this.offset = rows[at + WRITER_FIRST_OFFSET] as number;

@@ -102,7 +102,7 @@ export class WriterOpener {
     const lastGroupSequence = records.lastSequence(group);
     const place = records.writer(group, producer);
     if (place === null) {
-      const known = producer > records.displacedProducer(group);
+      const known = producer > records.displacedProducer(group, true);
       return { known, lastProducerSequence: 0, lastGroupSequence };
     }
     const first = place.rows[place.at + WRITER_SEQUENCE] as number;

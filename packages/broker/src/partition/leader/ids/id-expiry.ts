@@ -1,10 +1,11 @@
 import { idWindowOf } from '@seriatim/protocol';
 import { Round } from '../../../runtime/tasks/round.ts';
+import { withSteps } from '../../state/ids/held-ids.ts';
 import { encodeCheckIds, encodeExpireIds } from '../../state/ids/id-commands.ts';
 import { type CheckTimes, isDue, isHalfOver, type ReviewTimes } from '../../state/ids/id-table.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-partitions.ts';
 import { succeeds } from '../term/refusals.ts';
-import { checkTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
+import { checkTimes, type ReviewOptions, reviewTimes } from './review-times.ts';
 
 /** The pause after a round that could not commit what is due. */
 const RETRY_MILLISECONDS = 1_000;

@@ -3,6 +3,7 @@ import { SIZES } from '../../../runtime/sizes.ts';
 import { Round } from '../../../runtime/tasks/round.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { withSteps } from '../../state/ids/held-ids.ts';
 import { EXPIRED, encodeReviewMovedIds, type MovedIdsChange } from '../../state/ids/id-commands.ts';
 import { isAhead, isDue } from '../../state/ids/id-table.ts';
 import type { MovedIds } from '../../state/ids/moved-ids.ts';
@@ -11,7 +12,7 @@ import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askPartitions } from '../moves/ask-partitions.ts';
 import type { LeaderContext, OtherPartition } from '../term/leader-context.ts';
 import { succeeds, unlessRefused } from '../term/refusals.ts';
-import { type LeaderTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
+import { type LeaderTimes, type ReviewOptions, reviewTimes } from './review-times.ts';
 
 export interface MovedIdExpiryOptions
   extends ReviewOptions,

@@ -1,8 +1,8 @@
 import { idWindowOf } from '@seriatim/protocol';
 import { canStamp, timeAgo } from '../../../contracts/node-time.ts';
+import { withSteps } from '../../state/ids/held-ids.ts';
 import { stampOfTime } from '../../state/ids/id-row.ts';
 import type { CheckTimes, ReviewTimes } from '../../state/ids/id-table.ts';
-import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /** A review that is later than this has missed an outage, for example of the whole cluster. */
@@ -45,12 +45,4 @@ export function reviewTimes(options: ReviewOptions): LeaderTimes | null {
   const halfBefore = checkTimes(options)?.halfBefore ?? 0;
   const missedBefore = Math.max(0, halfBefore - lateness);
   return { now: stampOfTime(clock.wallTime()), dueBefore, overdueBefore, halfBefore, missedBefore };
-}
-
-/** The subscriptions that have steps, or whose definition has not reached this node. */
-export function withSteps({ definitions, state }: ReviewOptions): SubscriptionProgress[] {
-  return [...state.subscriptions.all()].filter(({ id }) => {
-    const definition = definitions.subscriptionById(id);
-    return definition === undefined ? !definitions.wasDeleted(id) : definition.steps === true;
-  });
 }

@@ -128,6 +128,15 @@ export class IdQueue {
       if (!this.#isRemoved(place)) onRow(this.#rowAt(place));
   }
 
+  /** Reads up to `count` rows at even distances, and at least the first one. */
+  sample<T>(count: number, read: (row: IdRow) => T): T[] {
+    const samples: T[] = [];
+    const distance = Math.ceil((this.#tail - this.#head) / count);
+    for (let place = this.#head; place < this.#tail; place += distance)
+      if (!this.#isRemoved(place)) samples.push(read(this.#rowAt(place)));
+    return samples;
+  }
+
   /** Adds a copy of a row that is not part of this queue. */
   push(row: IdRow): void {
     if (this.#tail === this.#pages.length * PAGE_SIZE) {

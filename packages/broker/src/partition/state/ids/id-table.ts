@@ -18,6 +18,8 @@ import { IdBlock, type MovedIds, readMovedIds, writeMovedIds } from './moved-ids
 
 /** Rows of each queue that one command looks at. That takes a few milliseconds. */
 const ROWS_AT_ONCE = 8_192;
+/** A moved id with its two slots in the index of its block. */
+const MOVED_MEMORY_BYTES = 4 * (MOVED_WORDS + 2);
 const NO_STAYS: readonly MovedIds[] = [];
 
 /** The leader's clock at a check in the middle of windows, as stamps: seconds since 1970. */
@@ -86,9 +88,24 @@ export class IdTable {
   }
 
   get memoryBytes(): number {
-    let bytes = this.#fresh.memoryBytes + this.#prolonged.memoryBytes;
-    for (const stays of this.#moved.values()) for (const { block } of stays) bytes += block.memoryBytes;
-    return bytes;
+    return this.#fresh.memoryBytes + this.#prolonged.memoryBytes + this.#movedCount * MOVED_MEMORY_BYTES;
+  }
+
+  /** The part of {@link size} that has got a further window. */
+  get prolongedSize(): number {
+    return this.#prolonged.size;
+  }
+
+  prolongedOf(group: GroupNumber): number {
+    return this.#prolonged.countOf(group);
+  }
+
+  /** Up to `count` prolonged ids, each with the offset of its last message; -1: it has none. */
+  sampleProlonged(count: number): { readonly group: GroupNumber; readonly offset: number }[] {
+    return this.#prolonged.sample(count, (row) => ({
+      group: groupIn(row),
+      offset: lastSequenceIn(row) > 0 ? lastOffsetIn(row) : -1,
+    }));
   }
 
   countOf(group: GroupNumber): number {

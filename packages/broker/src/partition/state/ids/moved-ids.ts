@@ -43,10 +43,6 @@ export class IdBlock {
     this.count = rows.length / MOVED_WORDS;
   }
 
-  get memoryBytes(): number {
-    return this.rows.byteLength + (this.#slots?.byteLength ?? 0);
-  }
-
   /** Points `row` to the hash that begins at `ids[from]`. Returns false if there is none. */
   find(ids: Int32Array, from: number, row: IdRow): boolean {
     this.#slots ??= this.#index();

@@ -46,7 +46,7 @@ export class StateTable {
     const fields = this.#fields;
     const at = row * STRIDE;
     invariant(row >= 0, 'only a group in memory can have a state');
-    this.delete(row);
+    if (this.has(row)) this.#uncount(row);
     this.#end = Math.max(this.#end, row + 1);
     this.#indexes.reserve(row + 1);
     this.#indexes.set(row, index);
@@ -61,7 +61,13 @@ export class StateTable {
 
   delete(row: number): void {
     if (!this.has(row)) return;
+    this.#uncount(row);
     this.#indexes.set(row, 0);
+    // A column frees the pages that have only zeros.
+    for (let field = 0; field < STRIDE; field++) this.#fields.set(row * STRIDE + field, 0);
+  }
+
+  #uncount(row: number): void {
     this.count--;
     this.bytes -= this.#fields.get(row * STRIDE + 1);
   }

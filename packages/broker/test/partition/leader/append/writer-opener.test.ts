@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { WriterOpening } from '../../../../src/contracts/cluster.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
-import { GROUP_WRITERS_MAX } from '../../../../src/partition/state/writer-rows.ts';
+import { GROUP_NAMED_WRITERS_MAX, GROUP_WRITERS_MAX } from '../../../../src/partition/state/writer-rows.ts';
 import { batch } from '../../batches.ts';
-import { peek, replay, type Setup, settle } from '../../setup.ts';
+import { peek, replay, type Setup, settle, setUp } from '../../setup.ts';
 import { DEADLINE, leading, send, store } from './appending.ts';
 
 const OLD = { id: 21, epoch: 1 };
@@ -21,6 +21,13 @@ async function open(setup: Setup, epoch: number, groups: readonly string[], rout
   const answer = setup.partition.openWriter(opening(epoch, groups, routeEpoch), DEADLINE);
   setup.shard.commit();
   return answer;
+}
+
+const FIRST = [{ group: 'a', sequence: 1, values: ['1'] }];
+
+/** Lets `count` new producers write to group `a`. */
+async function crowd(setup: Setup, firstId: number, count: number): Promise<void> {
+  for (let id = firstId; id < firstId + count; id++) await store(setup, FIRST, { id, epoch: 1 });
 }
 
 describe('a named producer in a partition', () => {
@@ -102,13 +109,64 @@ describe('a named producer in a partition', () => {
     await expect(open(setup, 4, [])).rejects.toMatchObject({ code: 'NOT_LEADER', outcome: 'not-applied' });
   });
 
-  it('says that it can not tell where later producers displaced it', async () => {
-    const setup = await leading();
+  it('says that it can not tell where later producers displaced it below level 10', async () => {
+    let level = 9;
+    const setup = await setUp({}, {}, {}, { featureLevel: () => level });
+    setup.shard.leadConfirmed();
+    await open(setup, 1, ['a']);
     await store(setup, [{ group: 'a', sequence: 1, values: ['1'] }], OLD);
     for (let id = 100; id < 100 + GROUP_WRITERS_MAX; id++) {
       await store(setup, [{ group: 'a', sequence: 1, values: ['x'] }], { id, epoch: 1 });
     }
     expect(await open(setup, 2, ['a'])).toMatchObject([{ known: false, lastGroupSequence: 65 }]);
+    level = 10;
+    await crowd(setup, 200, 2);
+    expect(await open(setup, 2, ['a'])).toMatchObject([{ known: false }]);
+  });
+
+  it('keeps its position among many producers without a name, whose late retries are refused', async () => {
+    const setup = await leading();
+    await open(setup, 1, ['a']);
+    await store(setup, FIRST, OLD);
+    await crowd(setup, 100, 100);
+    expect(await open(setup, 2, ['a'])).toMatchObject([{ known: true, lastProducerSequence: 1 }]);
+    expect((await store(setup, [{ ...FIRST[0], sequence: 2 }], NEW)).firstSequence).toEqual([102]);
+    expect((await store(setup, FIRST, { id: 135, epoch: 1 })).errors).toMatchObject([
+      { code: 'WRITER_UNKNOWN' },
+    ]);
+    expect((await store(setup, FIRST, { id: 136, epoch: 1 })).firstSequence).toEqual([38]);
+    const copy = new PartitionState({ tailBytesMax: 0 });
+    copy.restore(setup.partition.state.image());
+    await crowd(setup, 200, 70);
+    copy.apply(setup.shard.log.slice(copy.appliedIndex, setup.shard.committed));
+    expect(copy.hash()).toBe(setup.partition.state.hash());
+  });
+
+  it('begins in a group that has displaced only producers without a name', async () => {
+    const setup = await leading();
+    await crowd(setup, 100, 100);
+    expect(await open(setup, 1, ['a'])).toMatchObject([{ known: true, lastProducerSequence: 0 }]);
+    expect((await store(setup, FIRST, OLD)).firstSequence).toEqual([101]);
+  });
+
+  it('is kept by a partition that its opening has missed', async () => {
+    const setup = await setUp({}, {}, {}, { isNamedProducer: (id) => id === OLD.id });
+    setup.shard.leadConfirmed();
+    await store(setup, FIRST, OLD);
+    await crowd(setup, 100, 100);
+    await open(setup, 1, []);
+    expect((await store(setup, FIRST, OLD)).firstSequence).toEqual([1]);
+  });
+
+  it('is displaced by too many other names, and its retry is then refused', async () => {
+    const setup = await setUp({}, {}, {}, { isNamedProducer: () => true });
+    setup.shard.leadConfirmed();
+    await store(setup, FIRST, OLD);
+    await crowd(setup, 100, GROUP_NAMED_WRITERS_MAX - 1);
+    expect(await open(setup, 1, ['a'])).toMatchObject([{ known: true }]);
+    await crowd(setup, 1_000, 1);
+    expect(await open(setup, 1, ['a'])).toMatchObject([{ known: false }]);
+    expect((await store(setup, FIRST, OLD)).errors).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
   });
 
   it('refuses to be told of an older epoch of a group, and knows nothing of a newer one', async () => {

@@ -1,0 +1,63 @@
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { type HeldIds, type HeldIdsOptions, heldIds, withSteps } from '../../state/ids/held-ids.ts';
+import { firstUnsettled } from '../../state/subscription-progress.ts';
+
+/** With the ids that no subscription holds any more, a partition has at most this many `idsMax`. */
+const RELEASED_FACTOR = 2;
+
+/**
+ * Decides whether a further id fits, and words the refusal.
+ *
+ * When a subscription is deleted or catches up, the ids that it held stay for up to two windows:
+ * one of their steps may have run just now. They don't count for the partition's limit meanwhile,
+ * so sends work again at once. They do count for their group, whose ids must fit into a seal.
+ */
+export class IdLimits {
+  readonly groupIdsMax: number;
+  readonly #options: HeldIdsOptions;
+  /** A full partition asks for each run, so an estimate serves until the state changes. */
+  #estimate: { readonly index: number; readonly steps: number; readonly held: HeldIds } | null = null;
+
+  constructor(options: HeldIdsOptions) {
+    this.#options = options;
+    this.groupIdsMax = options.config.groupIdsMax;
+  }
+
+  /** The message for a partition that is full with `size` ids. Null: a further one fits. */
+  partitionRefusal(size: number): string | null {
+    const { config, state } = this.#options;
+    const { idsMax } = config;
+    if (size < idsMax) return null;
+    const { count, holders } = this.#held();
+    const released = state.ids.prolongedSize - count;
+    if (size - released < idsMax && size < RELEASED_FACTOR * idsMax) return null;
+    return this.#message('partition', idsMax, 'add partitions', holders[0]?.subscription);
+  }
+
+  /** The message for a group that is full. */
+  groupRefusal(group: GroupNumber): string {
+    const { ids, records } = this.#options.state;
+    const [slowest] = withSteps(this.#options)
+      .map((progress) => ({ id: progress.id, next: firstUnsettled(progress, keyOfGroup(group)) }))
+      .filter(({ next }) => ids.prolongedOf(group) > 0 && next <= records.lastOffset(group))
+      .sort((a, b) => a.next - b.next);
+    return this.#message('group', this.groupIdsMax, 'use more groups', slowest?.id);
+  }
+
+  #held(): HeldIds {
+    const index = this.#options.state.appliedIndex;
+    const steps = withSteps(this.#options).length;
+    if (this.#estimate?.index !== index || this.#estimate.steps !== steps)
+      this.#estimate = { index, steps, held: heldIds(this.#options) };
+    return this.#estimate.held;
+  }
+
+  #message(owner: string, limit: number, advice: string, holder: SubscriptionId | undefined): string {
+    const full = `the ${owner} remembers ${limit} ids, which is its limit`;
+    const usual = `an id leaves when its window is over and its steps are done: wait, shorten the topic's id window, or ${advice}`;
+    const name = holder === undefined ? undefined : this.#options.definitions.subscriptionById(holder)?.name;
+    if (name === undefined) return `${full}; ${usual}`;
+    return `${full}; subscription "${name}" holds ids beyond their window, because their steps have not run: start its workers, resolve its parked groups, or delete it; ${usual}`;
+  }
+}

@@ -1,0 +1,46 @@
+import type { IdHolder } from '../../../contracts/partition.ts';
+import { keyOfGroup } from '../group-key.ts';
+import type { PartitionContext } from '../partition-context.ts';
+import { firstUnsettled, type SubscriptionProgress } from '../subscription-progress.ts';
+
+/** Ids that an estimate looks at. */
+const SAMPLES = 128;
+
+export type HeldIdsOptions = Pick<PartitionContext, 'config' | 'definitions' | 'state'>;
+
+/** The ids that stay beyond their first window, because their steps have not run. */
+export interface HeldIds {
+  readonly count: number;
+  /** The one that holds most comes first. */
+  readonly holders: readonly IdHolder[];
+}
+
+/** Estimates the held ids from a sample, so its time does not depend on their number. */
+export function heldIds(options: HeldIdsOptions): HeldIds {
+  const { config, state } = options;
+  const samples = state.ids.sampleProlonged(SAMPLES);
+  if (samples.length === 0) return { count: 0, holders: [] };
+  const scaled = (count: number): number => Math.round((count * state.ids.prolongedSize) / samples.length);
+  const byAny = new Set<object>();
+  const holders = withSteps(options).flatMap((progress): IdHolder[] => {
+    const held = samples.filter(
+      ({ group, offset }) =>
+        offset >= Math.max(state.lowWatermark, firstUnsettled(progress, keyOfGroup(group))),
+    );
+    if (held.length === 0) return [];
+    for (const sample of held) byAny.add(sample);
+    const count = scaled(held.length);
+    const inOneGroup = Math.min(count, Math.max(...held.map(({ group }) => state.ids.prolongedOf(group))));
+    const ratio = Math.max(count / config.idsMax, inOneGroup / config.groupIdsMax);
+    return [{ subscription: progress.id, count, ratio }];
+  });
+  return { count: scaled(byAny.size), holders: holders.sort((a, b) => b.count - a.count) };
+}
+
+/** The subscriptions that have steps, or whose definition has not reached this node. */
+export function withSteps({ definitions, state }: HeldIdsOptions): SubscriptionProgress[] {
+  return [...state.subscriptions.all()].filter(({ id }) => {
+    const definition = definitions.subscriptionById(id);
+    return definition === undefined ? !definitions.wasDeleted(id) : definition.steps === true;
+  });
+}
