@@ -344,3 +344,21 @@ groups:
             Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send some emits.
             Groups that wait: {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
+
+      - alert: SeriatimIdsHeld
+        expr: max by (job, topic, subscription) (seriatim_held_ids_ratio) >= 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} holds ids:
+            {{ $value | humanizePercentage }} of the limit.
+          runbook_url: docs/operating/runbooks/topics.md#24-a-subscription-holds-ids
+
+      - alert: SeriatimProducerNamesRunOut
+        expr: max by (job) (seriatim_producer_names_ratio) >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster has used {{ $value | humanizePercentage }} of its producer names.
+          runbook_url: docs/operating/runbooks/topics.md#25-producer-names-run-out

@@ -490,3 +490,35 @@ tests:
                 Groups that wait: 2.
               runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
       - { alertname: SeriatimEmitsStuck, eval_time: 8m, exp_alerts: [] }
+
+  - name: a subscription that holds many ids, but not one that holds a few
+    interval: 1m
+    input_series:
+      - series: 'seriatim_held_ids_ratio{job="seriatim", instance="1", topic="accounts", partition="0", subscription="idle"}'
+        values: "0.25x6 stale"
+      - series: 'seriatim_held_ids_ratio{job="seriatim", instance="1", topic="accounts", partition="0", subscription="ledger"}'
+        values: "0.01x8"
+    alert_rule_test:
+      - alertname: SeriatimIdsHeld
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: accounts, subscription: idle }
+            exp_annotations:
+              summary: "Subscription idle of topic accounts holds ids: 25% of the limit."
+              runbook_url: docs/operating/runbooks/topics.md#24-a-subscription-holds-ids
+      - { alertname: SeriatimIdsHeld, eval_time: 8m, exp_alerts: [] }
+
+  - name: producer names near their limit
+    interval: 1m
+    input_series:
+      - series: 'seriatim_producer_names_ratio{job="seriatim", instance="1"}'
+        values: "0.79x6 0.8x6"
+    alert_rule_test:
+      - { alertname: SeriatimProducerNamesRunOut, eval_time: 6m, exp_alerts: [] }
+      - alertname: SeriatimProducerNamesRunOut
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim }
+            exp_annotations:
+              summary: The cluster has used 80% of its producer names.
+              runbook_url: docs/operating/runbooks/topics.md#25-producer-names-run-out
