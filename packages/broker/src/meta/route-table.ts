@@ -76,6 +76,9 @@ export class RouteTable {
   get count(): number {
     return this.#table.size;
   }
+  get memoryBytes(): number {
+    return this.#table.memoryBytes;
+  }
   /** Groups per partition. */
   get loads(): readonly number[] {
     return this.#groups;

@@ -37,9 +37,8 @@ export interface ProducerConfig extends LegacyProducerOption {
    * 1 to 256 bytes of UTF-8, or null. A named producer continues where the previous one with that
    * name stopped, and fences that one: see {@link OrderedProducer.positions}.
    *
-   * If a named producer shares long-lived groups with other producers, give those producers names
-   * too. The broker remembers only the last 64 producer ids of each group. If new ids push out that
-   * of the named producer, its sends to the group fail with WRITER_UNKNOWN.
+   * A group remembers its last 256 named producers. If other names push this one out, its sends to
+   * the group fail with WRITER_UNKNOWN.
    * @defaultValue null
    */
   readonly producerName: string | null;

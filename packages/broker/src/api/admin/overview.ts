@@ -18,6 +18,7 @@ import {
   subscriptionFindings,
   topicFindings,
 } from './findings.ts';
+import { heldIdFindings, producerNameFindings } from './limit-findings.ts';
 import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { memoryFindings } from './memory-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
@@ -115,5 +116,7 @@ export function overviewOf(
   // Scripts take any finding for a fault, but an ordinary import can cause a stall.
   const notes = reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls));
   notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
+  const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
+  notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
 }

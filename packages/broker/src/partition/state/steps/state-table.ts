@@ -25,6 +25,10 @@ export class StateTable {
   #indexes = new Column('f64');
   #fields = new Column('u32');
 
+  get memoryBytes(): number {
+    return this.#indexes.memoryBytes + this.#fields.memoryBytes;
+  }
+
   has(row: number): boolean {
     return row >= 0 && row < this.#end && this.#indexes.get(row) > 0;
   }
@@ -46,7 +50,7 @@ export class StateTable {
     const fields = this.#fields;
     const at = row * STRIDE;
     invariant(row >= 0, 'only a group in memory can have a state');
-    this.delete(row);
+    if (this.has(row)) this.#uncount(row);
     this.#end = Math.max(this.#end, row + 1);
     this.#indexes.reserve(row + 1);
     this.#indexes.set(row, index);
@@ -61,7 +65,13 @@ export class StateTable {
 
   delete(row: number): void {
     if (!this.has(row)) return;
+    this.#uncount(row);
     this.#indexes.set(row, 0);
+    // A column frees the pages that have only zeros.
+    for (let field = 0; field < STRIDE; field++) this.#fields.set(row * STRIDE + field, 0);
+  }
+
+  #uncount(row: number): void {
     this.count--;
     this.bytes -= this.#fields.get(row * STRIDE + 1);
   }
