@@ -303,6 +303,13 @@ groups:
           summary: The certificate of node {{ $labels.instance }} has less than 14 days left.
           runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
 
+      - alert: SeriatimAuthorityExpiring
+        expr: seriatim_authority_remaining_seconds < 90 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate authority of node {{ $labels.instance }} has less than 90 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+
       - alert: SeriatimClockWrong
         expr: >-
           abs(seriatim_clock_offset_seconds) > 10

@@ -400,6 +400,21 @@ tests:
               runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
       - { alertname: SeriatimCertificateExpiring, eval_time: 21m, exp_alerts: [] }
 
+  - name: an authority that has 90 days left after 10 minutes
+    interval: 1m
+    input_series:
+      - series: 'seriatim_authority_remaining_seconds{job="seriatim", instance="1"}'
+        values: "7776600-60x20"
+    alert_rule_test:
+      - { alertname: SeriatimAuthorityExpiring, eval_time: 10m, exp_alerts: [] }
+      - alertname: SeriatimAuthorityExpiring
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: The certificate authority of node 1 has less than 90 days left.
+              runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+
   - name: a clock that is behind, one without a majority, and one that jumped
     interval: 1m
     input_series:

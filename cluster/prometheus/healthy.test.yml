@@ -85,6 +85,9 @@ tests:
       # A few short stalls in each minute.
       - series: 'seriatim_stall_seconds_total{job="seriatim", instance="3", kind="garbage-collection"}'
         values: "0+0.3x300"
+      # An authority with 91 days left.
+      - series: 'seriatim_authority_remaining_seconds{job="seriatim", instance="3"}'
+        values: "7862400-60x300"
       # A certificate with 15 days left.
       - series: 'seriatim_certificate_remaining_seconds{job="seriatim", instance="3"}'
         values: "1296000-60x300"

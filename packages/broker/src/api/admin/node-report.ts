@@ -31,6 +31,8 @@ export interface NodeHealth {
   readonly segmentsToRepair: number;
   /** Milliseconds since 1970; null without TLS. */
   readonly certificateExpiresAt: number | null;
+  /** Nodes without TLS, and those of earlier releases, do not report it. */
+  readonly authorityExpiresAt?: number | undefined;
   /** Nodes of earlier releases do not report it. */
   readonly clock?: ClockHealth;
   /** Nodes of earlier releases do not report it. */

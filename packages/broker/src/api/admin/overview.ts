@@ -10,6 +10,7 @@ import type { TopicId } from '../../contracts/cluster.ts';
 import type { SubscriptionFigures } from '../../contracts/repair.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
+import { authorityFindings } from './authority-findings.ts';
 import {
   clusterFindings,
   nodeFindings,
@@ -118,5 +119,6 @@ export function overviewOf(
   notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
   const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
   notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
+  notes.push(...reports.flatMap((report) => authorityFindings(report, timeMs)));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
 }

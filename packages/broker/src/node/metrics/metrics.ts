@@ -397,7 +397,12 @@ function accessMetrics({ audit, tls }: Security, clock: Clock): PulledMetric[] {
     'Time until the certificate of this node expires.',
     () => Math.floor((tls.certificates().expiresAt - clock.wallTime()) / 1_000),
   );
-  return [refused, remaining];
+  const authority = gauge(
+    'seriatim_authority_remaining_seconds',
+    "Time until the authority of this node's certificate expires.",
+    () => Math.floor((tls.certificates().authorityExpiresAt - clock.wallTime()) / 1_000),
+  );
+  return [refused, remaining, authority];
 }
 
 const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] => [

@@ -21,5 +21,6 @@ export function nodeHealth(
     lastSyncMilliseconds: journal.lastFlushMilliseconds,
     segmentsToRepair: damage.waiting,
     certificateExpiresAt: tls?.certificates().expiresAt ?? null,
+    authorityExpiresAt: tls?.certificates().authorityExpiresAt,
   };
 }

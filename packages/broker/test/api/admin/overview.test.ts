@@ -92,3 +92,13 @@ test('has no finding for a stall, because the doctor of each release exits with 
   expect(notes).toHaveLength(1);
   expect(findings).toEqual(overviewWith(2, 1).findings);
 });
+
+test.each([
+  [90, []],
+  [89, ['The certificate authority of node 1 expires in 89 days.']],
+  [0, ['The certificate authority of node 1 has expired.']],
+])('has at most a note for an authority with %i days left', (days, problems) => {
+  const { findings, notes } = overviewWith(2, 1, { authorityExpiresAt: days * 86_400_000 });
+  expect(notes.map(({ problem }) => problem)).toEqual(problems);
+  expect(findings).toEqual(overviewWith(2, 1).findings);
+});
