@@ -1,11 +1,14 @@
 /** Brings the store's newest image into a state machine. */
 import type { SnapshotMeta } from '@seriatim/raft';
-import type { Clock, LogStore } from './ports.ts';
+import { ChunkWindow } from './chunk-window.ts';
+import type { Clock, LogStore, ShardId } from './ports.ts';
 import type { BackgroundSlices, ShardSpec } from './types.ts';
 
 /** Time for images in one turn of the event loop. */
 const TURN_MILLISECONDS = 4;
-const NO_BYTES = new Uint8Array(0);
+/** Bytes of an image that are read ahead of the state machine. */
+const WINDOW_BYTES = 2 * 1024 * 1024;
+const WINDOW_GROWTH = 4;
 
 /**
  * Replaces the state with the image named `meta`. This may take many turns, and the old state stays
@@ -18,6 +21,33 @@ export async function loadImage(
   meta: SnapshotMeta,
   isWanted: () => boolean,
 ): Promise<void> {
+  const firstBytes = stateMachine.restoreInSteps === undefined ? Number.POSITIVE_INFINITY : WINDOW_BYTES;
+  for (let bytes = firstBytes; ; bytes *= WINDOW_GROWTH) {
+    const chunks = new ChunkWindow(await chunksOf(store, shard, meta), bytes);
+    try {
+      await chunks.fill();
+      if (!isWanted()) return;
+      clock.work?.begin('images');
+      const slices = stateMachine.restoreInSteps?.(chunks) ?? [stateMachine.restore(chunks)];
+      for await (const _ of inTurns(slices, clock)) {
+        if (chunks.isLow) await chunks.fill();
+        if (!isWanted()) return;
+      }
+      return;
+    } catch (error) {
+      // A step can't wait for the disk. So the rare one that needs more gets a larger window.
+      if (!chunks.isOverrun) throw error;
+    } finally {
+      await chunks.close();
+    }
+  }
+}
+
+async function chunksOf(
+  store: LogStore,
+  shard: ShardId,
+  meta: SnapshotMeta,
+): Promise<AsyncIterable<Uint8Array>> {
   const image = await store.image(shard);
   if (image === null || image.meta.index !== meta.index || image.meta.term !== meta.term) {
     const found = image === null ? 'none' : `one at index ${image.meta.index} of term ${image.meta.term}`;
@@ -25,12 +55,7 @@ export async function loadImage(
       `shard ${shard}: an image at index ${meta.index} of term ${meta.term} was expected, found ${found}`,
     );
   }
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of image.chunks) chunks.push(chunk);
-  if (!isWanted()) return;
-  clock.work?.begin('images');
-  const slices = stateMachine.restoreInSteps?.(handedOut(chunks)) ?? [stateMachine.restore(chunks)];
-  for await (const _ of inTurns(slices, clock)) if (!isWanted()) return;
+  return image.chunks;
 }
 
 /**
@@ -56,13 +81,5 @@ export async function* inTurns<T>(
     await (slices?.next() ?? new Promise<void>((resolve) => clock.soon(resolve)));
     clock.work?.begin('images');
     begun = clock.now();
-  }
-}
-
-/** Yields the chunks and drops each one from the array: the new state needs the memory. */
-function* handedOut(chunks: Uint8Array[]): Generator<Uint8Array> {
-  for (const [at, chunk] of chunks.entries()) {
-    chunks[at] = NO_BYTES;
-    yield chunk;
   }
 }

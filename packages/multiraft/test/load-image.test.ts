@@ -73,6 +73,32 @@ describe('loading an image', () => {
     expect(stateMachine.read.length).toBeLessThanOrEqual(51);
   });
 
+  it.each([
+    { perStep: 1, aheadMax: 32, readings: 1 },
+    { perStep: 100, aheadMax: 128, readings: 2 },
+  ])('reads little ahead of steps that take $perStep chunks', async ({ perStep, aheadMax, readings }) => {
+    const seen = { read: 0, taken: 0, aheadMax: 0, readings: 0 };
+    const chunk = new Uint8Array(65_536);
+    async function* chunks(): AsyncGenerator<Uint8Array> {
+      try {
+        for (seen.read = 1; seen.read <= 1_000; seen.read++) yield chunk;
+      } finally {
+        seen.readings++;
+      }
+    }
+    function* restoreInSteps(given: Iterable<Uint8Array>): Generator<void> {
+      seen.taken = 0;
+      for (const _ of given) {
+        seen.aheadMax = Math.max(seen.aheadMax, seen.read - seen.taken);
+        if (++seen.taken % perStep === 0) yield;
+      }
+    }
+    const large = { ...store, image: async () => ({ meta, chunks: chunks() }) };
+    const spec = { shard: 1 as ShardId, stateMachine: { ...machine(), restoreInSteps } };
+    await loadImage({ store: large, clock: new BusyClock() }, spec, meta, () => true);
+    expect(seen).toMatchObject({ taken: 1_000, aheadMax, readings });
+  });
+
   it('refuses an image of another index', async () => {
     const other = { ...meta, index: 8 as Index };
     const spec = { shard: 1 as ShardId, stateMachine: machine() };
