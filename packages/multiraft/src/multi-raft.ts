@@ -1,6 +1,7 @@
 /** The host of all replicas on a node. */
 import { decodeOr } from '@seriatim/bytes';
 import type { Message, ReplicaId } from '@seriatim/raft';
+import { applyUnread } from './apply-unread.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { type DiskHealth, DiskStall } from './disk-stall.ts';
 import { EntryCache } from './entry-cache.ts';
@@ -53,7 +54,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   readonly #options: HostOptions;
   readonly #runners = new Map<ShardId, ShardRunner>();
   /** Shards that are being opened. */
-  readonly #opening = new Set<ShardId>();
+  readonly #opening = new Map<ShardId, ShardSpec>();
   /** Nodes that refuse connections. */
   readonly #refusing = new Set<NodeId>();
   /** Nodes whose replicas nobody waits for: see {@link isRefused}. */
@@ -142,6 +143,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
 
   /** True while a replica applies entries from before the node's start. */
   get isReplaying(): boolean {
+    if ([...this.#opening.values()].some(({ recovered }) => recovered?.unread !== undefined)) return true;
     return [...this.#runners.values()].some((runner) => runner.replaying);
   }
 
@@ -178,11 +180,17 @@ export class MultiRaft implements ShardHost, RunnerHost {
     if (this.#runners.has(spec.shard) || this.#opening.has(spec.shard)) {
       throw new Error(`shard ${spec.shard} is open already on this node`);
     }
-    this.#opening.add(spec.shard);
+    this.#opening.set(spec.shard, spec);
     try {
       const image = spec.recovered?.image ?? null;
       if (image !== null) await loadImage(this, spec, image, () => !this.#stopped);
-      const runner = new ShardRunner(this, await replayLog(this.store, spec, () => !this.#stopped));
+      let replayed = await replayLog(this.store, spec, () => !this.#stopped);
+      try {
+        replayed = await applyUnread(this, replayed, () => !this.#stopped);
+      } catch (error) {
+        return this.#closedRunner(spec, error);
+      }
+      const runner = new ShardRunner(this, replayed);
       if (this.#stopped) runner.close();
       else {
         this.#runners.set(spec.shard, runner);
@@ -194,6 +202,14 @@ export class MultiRaft implements ShardHost, RunnerHost {
     } finally {
       this.#opening.delete(spec.shard);
     }
+  }
+
+  /** An entry that can't be applied closes its replica, and the node starts with the others. */
+  #closedRunner(spec: ShardSpec, error: unknown): ShardRunner {
+    const runner = new ShardRunner(this, { ...spec, recovered: null });
+    if (this.#stopped) runner.close();
+    else this.fault(runner, error);
+    return runner;
   }
 
   async close(shard: ShardId): Promise<void> {

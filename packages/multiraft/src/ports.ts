@@ -78,7 +78,13 @@ export interface RecoveredShard {
   readonly hardState: HardState;
   /** The complete image to start from; null: none was ever written (start with index 0). */
   readonly image: SnapshotMeta | null;
-  /** Entries above the image's index, dense. */
+  /**
+   * Set if the node's logs are too large for memory: the entries above the image up to `commit`, in
+   * pieces that can be read once. Report each piece to {@link LogStore.committed} before taking the
+   * next, and all of them before the shard's first write or read.
+   */
+  readonly unread?: AsyncIterable<readonly Entry[]>;
+  /** Entries above the image's index and above `unread`, dense. */
   readonly entries: readonly Entry[];
   /** First index that {@link LogStore.read} can give. */
   readonly first: Index;
@@ -251,7 +257,7 @@ export interface StateMachine {
   restore(chunks: Iterable<Uint8Array>): void;
   /**
    * As {@link restore}, in steps of a few milliseconds; the last one replaces the state. For a
-   * state that may be large.
+   * state that may be large. If `chunks` throws, the state stays, and the host may begin again.
    */
   restoreInSteps?(chunks: Iterable<Uint8Array>): Iterable<void>;
   /** True for a small entry that takes milliseconds to apply. It ends the entries of its turn. */

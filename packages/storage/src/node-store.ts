@@ -126,6 +126,13 @@ export class NodeStore implements LogStore {
     return this.#space.status;
   }
 
+  /** True if another file on this disk may grow by `bytes`. The last space is for the store. */
+  claimSpace(bytes: number): boolean {
+    const fits = this.#space.claim(bytes, this.#parts.config.freeBytesStop / 2);
+    if (fits) this.#space.wrote(bytes);
+    return fits;
+  }
+
   /** Figures for metrics. */
   statistics(): StorageStatistics {
     return {
@@ -403,6 +410,7 @@ export class NodeStore implements LogStore {
         stored.isPressed = true;
         continue;
       }
+      if (stored.hasUnread) continue;
       // An image will cover committed entries, and a full disk needs its last space for that.
       if (this.status() === 'stop' && stored.segments.next <= stored.recoveredCommit) continue;
       const bytes = stored.waiting.reduce((sum, { data }) => sum + data.length, 0);

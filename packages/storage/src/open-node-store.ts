@@ -6,7 +6,7 @@
 
 import { join } from 'node:path/posix';
 import type { Clock, LogPosition, NodeId, RecoveredShard, ShardId } from '@seriatim/multiraft';
-import type { Index, Term } from '@seriatim/raft';
+import type { Entry, Index, Term } from '@seriatim/raft';
 import { completeRenames } from './data-directory/atomic-renames.ts';
 import { hasNeverJoined, type Identity, IdentityKeeper, readIdentity } from './data-directory/identity.ts';
 import {
@@ -27,6 +27,7 @@ import { journalLimits } from './journal/journal-limits.ts';
 import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journal/journal-replay.ts';
 import { listJournalFiles } from './journal/journal-scan.ts';
 import { type MissedReset, missedReset } from './journal/missed-reset.ts';
+import type { UnreadEntries } from './journal/unread-entries.ts';
 import { convertLevelImages } from './legacy.ts';
 import { NodeStore } from './node-store.ts';
 import { type StorageConfig, storageConfig } from './runtime/config.ts';
@@ -294,6 +295,7 @@ class StoreOpening {
       identity.journal,
       (shard, index) => index > imageIndex(shard),
       this.#config.journalFileBytes,
+      this.#config.replayBytesMax,
     );
     if (replayed.type === 'lost') return replayed.reason;
     if (replayed.lastFrame < identity.lastFrame) {
@@ -368,6 +370,7 @@ class StoreOpening {
       const image = footer?.meta ?? null;
       const base: LogPosition = image ?? { index: 0 as Index, term: 0 as Term };
       const hardState = { term: found.term, vote: found.vote };
+      if (found.unread.first !== undefined) await readNeeded(found, base);
       const reset = missedReset(found, base);
       if (reset !== null) {
         recovery.resets.push(reset);
@@ -385,7 +388,7 @@ class StoreOpening {
       const { opened: segments, unsound, damage, entries, lostTo } = log;
       recovery.warnings.push(...damage);
       recovery.unsound.push(...unsound.map((segment) => ({ shard, segment })));
-      const stored = new StoredShard(shard, replica, segments, found.entries);
+      const stored = new StoredShard(shard, replica, segments, found.entries, found.unread.size());
       recovery.shards.set(shard, stored);
       // Entries from the segments replaced a damaged image, so a new image is needed.
       stored.isPressed = lostTo !== null || entries.length > found.entries.length;
@@ -393,9 +396,27 @@ class StoreOpening {
       stored.recoveredCommit = commit;
       const { first } = segments;
       const usable = lostTo === null ? image : null;
-      recovery.recovered.push({ shard, replica, hardState, image: usable, entries, first, commit, lostTo });
+      const recovered = { shard, replica, hardState, image: usable, entries, first, commit, lostTo };
+      if (found.unread.first === undefined) recovery.recovered.push(recovered);
+      else recovery.recovered.push({ ...recovered, unread: this.#handOut(found.unread, segments) });
     }
     return recovery;
+  }
+
+  /** Yields entries no faster than the segments write them, because they wait there in memory. */
+  async *#handOut(unread: UnreadEntries, segments: ShardSegments): AsyncGenerator<readonly Entry[]> {
+    try {
+      for await (const piece of unread.pieces()) {
+        const earlierWrites = segments.settled();
+        yield piece;
+        await earlierWrites;
+      }
+    } catch (error) {
+      this.#fault(error as Error);
+      throw error;
+    } finally {
+      unread.dropFrom(0);
+    }
   }
 
   /**
@@ -444,8 +465,8 @@ class StoreOpening {
   #journalOptions(replayed: ReplayedJournal, recovery: Recovery, onFile: () => void): JournalOptions {
     const { files, clock, random } = this.#options;
     const shards = new Map<ShardId, JournalShardState>();
-    for (const { shard, replica, term, vote, last, commit, entries } of replayed.shards.values()) {
-      const first = entries[0]?.index ?? ((last + 1) as Index);
+    for (const { shard, replica, term, vote, last, commit, entries, unread } of replayed.shards.values()) {
+      const first = unread.first ?? entries[0]?.index ?? ((last + 1) as Index);
       shards.set(shard, { replica, term, vote, first, last, commit });
     }
     return {
@@ -483,11 +504,23 @@ class StoreOpening {
 }
 
 /**
+ * Reads the entries that Raft needs in memory: those that are not known to be committed. If the log
+ * does not continue the image, it reads all.
+ */
+async function readNeeded(found: ReplayedShard, image: LogPosition): Promise<void> {
+  const next = await found.unread.read(image.index + 1, image.index + 1);
+  const continues = next.length > 0 && missedReset({ ...found, entries: next }, image) === null;
+  const from = continues ? found.commit + 1 : 0;
+  found.entries = await found.unread.read(from);
+  found.unread.dropFrom(from);
+}
+
+/**
  * Last index before the journal's entries: image and segments must cover it. It is above the
  * image's index if a newer image is lost.
  */
 function beforeJournal(found: ReplayedShard, image: Index): Index {
-  const first = found.entries[0];
-  const before = first === undefined ? found.last : first.index - 1;
+  const first = found.unread.first ?? found.entries[0]?.index;
+  const before = first === undefined ? found.last : first - 1;
   return Math.max(image, before) as Index;
 }

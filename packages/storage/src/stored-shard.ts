@@ -17,9 +17,11 @@ export class StoredShard {
   #segments: ShardSegments;
   /**
    * Entries in the journal that are not known to be committed, without gaps from `segments.next`
-   * on.
+   * on, or from the end of the unread entries.
    */
   #waiting: Entry[];
+  /** How many committed entries after the segments are only in the journal's files. */
+  #unread: number;
   /**
    * Bytes of entries written since this shard was opened, and how many of them the last image
    * covers.
@@ -38,11 +40,19 @@ export class StoredShard {
   /** Commit index that the start found. Entries up to it wait until the shard has applied them. */
   recoveredCommit = 0 as Index;
 
-  constructor(shard: ShardId, replica: ReplicaId, segments: ShardSegments, waiting: readonly Entry[]) {
+  constructor(
+    shard: ShardId,
+    replica: ReplicaId,
+    segments: ShardSegments,
+    waiting: readonly Entry[],
+    unread: { readonly count: number; readonly bytes: number } = { count: 0, bytes: 0 },
+  ) {
     this.shard = shard;
     this.replica = replica;
     this.#segments = segments;
     this.#waiting = [...waiting];
+    this.#unread = unread.count;
+    this.#bytes = unread.bytes;
     for (const { data } of waiting) this.#bytes += data.length;
   }
 
@@ -53,7 +63,12 @@ export class StoredShard {
 
   /** Last index of the log. */
   get last(): Index {
-    return (this.segments.next - 1 + this.#waiting.length) as Index;
+    return (this.segments.next - 1 + this.#unread + this.#waiting.length) as Index;
+  }
+
+  /** True until the shard has applied RecoveredShard.unread. */
+  get hasUnread(): boolean {
+    return this.#unread > 0;
   }
 
   /** Entries that are only in the journal. */
@@ -115,6 +130,7 @@ export class StoredShard {
   write(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
+    invariant(!this.hasUnread, 'a shard applies its unread entries before it writes');
     const keep = first.index - this.segments.next;
     invariant(keep >= 0, `shard ${this.shard}: entry ${first.index} would overwrite a committed one`);
     invariant(keep <= this.#waiting.length, `shard ${this.shard}: entry ${first.index} after ${this.last}`);
@@ -140,7 +156,9 @@ export class StoredShard {
   /** Removes the entries that the segments have taken since their `next` was `before`. */
   committed(before: Index): void {
     const taken = this.segments.next - before;
-    if (taken > 0) this.#waiting.splice(0, taken);
+    const read = Math.min(taken, this.#unread);
+    this.#unread -= read;
+    if (taken > read) this.#waiting.splice(0, taken - read);
   }
 
   /**
@@ -153,6 +171,7 @@ export class StoredShard {
   ): { readonly previousTerm: Term; readonly entries: readonly Entry[] } | null {
     const position = from - this.segments.next;
     if (position < 0) return null;
+    invariant(!this.hasUnread, 'a shard applies its unread entries before it reads later ones');
     const previousTerm =
       position === 0 ? this.segments.lastTerm : (this.#waiting[position - 1]?.term ?? (0 as Term));
     const entries: Entry[] = [];

@@ -17,6 +17,8 @@ import type { EntryType, Index, ReplicaId, Term } from '@seriatim/raft';
 export const FRAME_ALIGNMENT = 512;
 /** Bytes of a frame before its body. */
 export const FRAME_HEADER_BYTES = 28;
+/** Bytes of an entry's record before its data. */
+export const ENTRY_HEADER_BYTES = 26;
 
 /** Version of a reused file, and the highest one that this program reads. */
 const JOURNAL_VERSION = 2;

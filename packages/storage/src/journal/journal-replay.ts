@@ -5,8 +5,14 @@ import type { ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import type { FileSystem } from '../files/ports.ts';
 import { forgetFrom, type JournalFileExtent } from './journal-file.ts';
-import { decodeRecords, type JournalRecord } from './journal-format.ts';
+import {
+  decodeRecords,
+  ENTRY_HEADER_BYTES,
+  FRAME_HEADER_BYTES,
+  type JournalRecord,
+} from './journal-format.ts';
 import { type JournalFrame, listJournalFiles, scanJournalFile } from './journal-scan.ts';
+import { copyEntry, ENTRY_OBJECT_BYTES, UnreadEntries } from './unread-entries.ts';
 
 /** A shard as the journal knows it. */
 export interface ReplayedShard {
@@ -22,6 +28,8 @@ export interface ReplayedShard {
   commit: Index;
   /** Copies of the entries, without gaps, up to `last`. */
   entries: Entry[];
+  /** The entries before {@link entries} that were kept, but not copied. */
+  readonly unread: UnreadEntries;
   /** The newest entry that was not kept, unless a reset came after it. */
   skipped: Pick<Entry, 'index' | 'term'> | null;
 }
@@ -50,7 +58,8 @@ export interface LostJournal {
 
 /**
  * Reads the journal in `directory`. `keep` says whether an entry is still wanted (it is above the
- * shard's image). Files of up to `fileBytes` are read into the same memory.
+ * shard's image). Files of up to `fileBytes` are read into the same memory. If copies of the kept
+ * entries would take more than `copiedBytesMax`, all of them are left unread.
  */
 export async function replayJournal(
   files: FileSystem,
@@ -58,9 +67,10 @@ export async function replayJournal(
   journal: number,
   keep: (shard: ShardId, index: Index) => boolean,
   fileBytes = 0,
+  copiedBytesMax: number = Number.POSITIVE_INFINITY,
 ): Promise<ReplayedJournal | LostJournal> {
   const numbers = await listJournalFiles(files, directory);
-  const replay = new Replay(keep);
+  const replay = new Replay(keep, copiedBytesMax, () => new UnreadEntries(files, directory));
   // New memory for each file would cost more than reading it. Kept entries are copies.
   const memory = Buffer.allocUnsafeSlow(numbers.length > 1 ? fileBytes : 0);
   for (const [i, number] of numbers.entries()) {
@@ -106,9 +116,18 @@ class Replay {
   readonly #lastKnown = new Set<ShardId>();
   readonly #files: JournalFileExtent[] = [];
   #lastFile = 0;
+  readonly #newUnread: () => UnreadEntries;
+  /** Memory that is left for copies of entries. Negative: they did not fit. */
+  #spareBytes: number;
 
-  constructor(keep: (shard: ShardId, index: Index) => boolean) {
+  constructor(
+    keep: (shard: ShardId, index: Index) => boolean,
+    copiedBytesMax: number,
+    newUnread: () => UnreadEntries,
+  ) {
     this.#keep = keep;
+    this.#spareBytes = copiedBytesMax;
+    this.#newUnread = newUnread;
   }
 
   begin(file: number, bytes: number, isShortened: boolean): void {
@@ -123,7 +142,7 @@ class Replay {
   frames(frames: readonly JournalFrame[]): string | null {
     for (const frame of frames) {
       for (const record of decodeRecords(frame.body)) {
-        const contradiction = this.#apply(record);
+        const contradiction = this.#apply(record, frame);
         if (contradiction !== null) return `frame ${frame.number}: shard ${record.shard}: ${contradiction}`;
       }
       // An empty frame might only show that the frame before it is complete. Then the next frame
@@ -135,7 +154,7 @@ class Replay {
     return null;
   }
 
-  #apply(record: JournalRecord): string | null {
+  #apply(record: JournalRecord, frame: JournalFrame): string | null {
     if (record.type === 'removed') {
       this.#shards.delete(record.shard);
       this.#lastKnown.delete(record.shard);
@@ -146,7 +165,7 @@ class Replay {
     if (record.type === 'entry' || record.type === 'reset') this.#lastKnown.add(record.shard);
     switch (record.type) {
       case 'entry':
-        return this.#entry(shard, record);
+        return this.#entry(shard, record, frame);
       case 'state':
         shard.replica = record.replica;
         shard.term = record.term;
@@ -157,6 +176,7 @@ class Replay {
         shard.last = record.index;
         shard.commit = record.index;
         shard.skipped = null;
+        shard.unread.dropFrom(0);
         forgetFrom(this.#files, record.shard, 0);
         return null;
       case 'commit':
@@ -178,6 +198,10 @@ class Replay {
   }
 
   result(): ReplayedJournal {
+    for (const shard of this.#shards.values()) {
+      if (this.#spareBytes < 0) shard.entries = [];
+      else shard.unread.dropFrom(0);
+    }
     return {
       type: 'sound',
       shards: this.#shards,
@@ -191,21 +215,30 @@ class Replay {
     };
   }
 
-  #entry(shard: ReplayedShard, record: JournalRecord & { readonly type: 'entry' }): string | null {
-    const { index, term, entryType, data } = record;
+  #entry(
+    shard: ReplayedShard,
+    record: JournalRecord & { readonly type: 'entry' },
+    frame: JournalFrame,
+  ): string | null {
+    const { index, term, data } = record;
     if (index <= shard.last) forgetFrom(this.#files, record.shard, index);
     const first = shard.entries[0]?.index ?? ((shard.last + 1) as Index);
     if (index < first) shard.entries = [];
     else shard.entries.length = Math.min(shard.entries.length, index - first);
+    shard.unread.dropFrom(index);
     shard.last = index;
     this.#files[this.#files.length - 1]?.highest.set(record.shard, index);
     if (!this.#keep(record.shard, index)) {
       shard.skipped = { index, term };
       return null;
     }
-    const before = shard.entries[shard.entries.length - 1];
-    if (before !== undefined && before.index + 1 !== index) return `entry ${index} after ${before.index}`;
-    shard.entries.push({ index, term, type: entryType, data: Uint8Array.prototype.slice.call(data) });
+    const before = shard.unread.last;
+    if (before !== undefined && before + 1 !== index) return `entry ${index} after ${before}`;
+    const start = data.byteOffset - frame.body.byteOffset - ENTRY_HEADER_BYTES;
+    const stored = frame.body.subarray(start, start + ENTRY_HEADER_BYTES + data.length);
+    shard.unread.add(index, this.#lastFile, frame.position + FRAME_HEADER_BYTES + start, stored);
+    this.#spareBytes -= data.length + ENTRY_OBJECT_BYTES;
+    if (this.#spareBytes >= 0) shard.entries.push(copyEntry(record));
     return null;
   }
 
@@ -221,6 +254,7 @@ class Replay {
         last: none,
         commit: none,
         entries: [],
+        unread: this.#newUnread(),
         skipped: null,
       };
       this.#shards.set(id, shard);

@@ -10,6 +10,11 @@ export interface StorageConfig {
    * image, or copy their entries to the newest file.
    */
   readonly journalBytesMax: number;
+  /**
+   * Memory for the entries that a start finds above the images. If they need more, the committed
+   * ones stay in the journal until their shard applies them.
+   */
+  readonly replayBytesMax: number;
   /** A shard needs a new image after this many bytes of entries, or later if its image is large. */
   readonly checkpointBytes: number;
   /**
@@ -56,6 +61,7 @@ export const JOURNAL_FILE_BYTES_MIN: number = 4 * KIB;
 export const defaultStorageConfig: StorageConfig = Object.freeze({
   journalFileBytes: 64 * MIB,
   journalBytesMax: 512 * MIB,
+  replayBytesMax: 16 * MIB,
   checkpointBytes: 32 * MIB,
   quietMilliseconds: 20,
   segmentBytes: 64 * MIB,

@@ -1,0 +1,127 @@
+import { join } from 'node:path/posix';
+import { crc32 } from '@seriatim/bytes';
+import type { Entry, Index } from '@seriatim/raft';
+import { reading } from '../files/file-operations.ts';
+import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
+import { invariant } from '../runtime/invariant.ts';
+import { Column } from '../tables/shared-pages.ts';
+import { decodeRecords, ENTRY_HEADER_BYTES, type JournalRecord } from './journal-format.ts';
+import { journalFileName } from './journal-scan.ts';
+
+/** What an entry costs in memory besides its data. */
+export const ENTRY_OBJECT_BYTES = 256;
+/** The memory of the entries in a piece, and the size of one read. One entry may exceed both. */
+const PIECE_BYTES = 1024 * 1024;
+/** Reading this many bytes of other shards costs less than another read. */
+const GAP_BYTES_MAX = 128 * 1024;
+
+/** Adjacent entries of one shard that stay in the journal's files. Each takes 16 bytes here. */
+export class UnreadEntries {
+  readonly #files: FileSystem;
+  readonly #directory: string;
+  #places = newPlaces();
+  #first = 0;
+  #count = 0;
+
+  constructor(files: FileSystem, directory: string) {
+    this.#files = files;
+    this.#directory = directory;
+  }
+
+  /** Undefined: there are none. */
+  get first(): Index | undefined {
+    return this.#count === 0 ? undefined : (this.#first as Index);
+  }
+
+  get last(): Index | undefined {
+    return this.#count === 0 ? undefined : ((this.#first + this.#count - 1) as Index);
+  }
+
+  /** How many there are, and the bytes of their data. */
+  size(): { readonly count: number; readonly bytes: number } {
+    let bytes = 0;
+    for (let row = 0; row < this.#count; row++) bytes += this.#places.length.get(row) - ENTRY_HEADER_BYTES;
+    return { count: this.#count, bytes };
+  }
+
+  /** Notes where the record of the next entry lies. */
+  add(index: Index, file: number, position: number, record: Uint8Array): void {
+    const row = this.#count++;
+    if (row === 0) this.#first = index;
+    append(this.#places.file, row, file);
+    append(this.#places.position, row, position);
+    append(this.#places.length, row, record.length);
+    append(this.#places.checksum, row, crc32(record));
+  }
+
+  dropFrom(index: number): void {
+    if (this.#count === 0) return;
+    this.#count = Math.max(0, Math.min(this.#count, index - this.#first));
+    if (this.#count === 0) this.#places = newPlaces();
+  }
+
+  /** The entries from `from` to `to`, as far as they are here. */
+  async read(from: number, to?: number): Promise<Entry[]> {
+    const entries: Entry[] = [];
+    for await (const piece of this.pieces(from, to)) entries.push(...piece);
+    return entries;
+  }
+
+  /** Like {@link read}, in pieces. Throws a StorageError if a record has changed on disk. */
+  async *pieces(from = 0, to: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
+    const { file, length } = this.#places;
+    const end = Math.min(this.#count, to + 1 - this.#first);
+    for (let row = Math.max(0, from - this.#first); row < end; ) {
+      const start = row;
+      for (let bytes = 0; row < end && bytes < PIECE_BYTES && file.get(row) === file.get(start); row++)
+        bytes += length.get(row) + ENTRY_OBJECT_BYTES;
+      const path = join(this.#directory, journalFileName(file.get(start)));
+      yield await reading(this.#files, path, (opened) => this.#readRows(opened, path, start, row));
+    }
+  }
+
+  async #readRows(file: OpenFile, path: string, start: number, end: number): Promise<Entry[]> {
+    const { position, length, checksum } = this.#places;
+    const endOf = (row: number): number => position.get(row) + length.get(row);
+    const entries: Entry[] = [];
+    let memory: Uint8Array | undefined;
+    for (let row = start; row < end; ) {
+      const from = position.get(row);
+      const isNear = (next: number): boolean =>
+        position.get(next) - endOf(next - 1) <= GAP_BYTES_MAX && endOf(next) - from <= PIECE_BYTES;
+      let last = row;
+      while (last + 1 < end && isNear(last + 1)) last++;
+      const bytes = await file.read(from, endOf(last) - from, memory);
+      if (bytes.length > (memory?.length ?? 0)) memory = bytes;
+      for (; row <= last; row++) {
+        const stored = bytes.subarray(position.get(row) - from, endOf(row) - from);
+        if (crc32(stored) !== checksum.get(row))
+          throw new StorageError('io', `${path}: the entry at ${position.get(row)} is damaged`);
+        const [record] = decodeRecords(stored);
+        invariant(record?.type === 'entry', 'only the places of entries are noted');
+        entries.push(copyEntry(record));
+      }
+    }
+    return entries;
+  }
+}
+
+/** The entry of a record, in memory of its own. */
+export function copyEntry({
+  index,
+  term,
+  entryType,
+  data,
+}: JournalRecord & { readonly type: 'entry' }): Entry {
+  return { index, term, type: entryType, data: Uint8Array.prototype.slice.call(data) };
+}
+
+function newPlaces(): Record<'file' | 'position' | 'length' | 'checksum', Column> {
+  const column = (): Column => new Column('u32');
+  return { file: column(), position: column(), length: column(), checksum: column() };
+}
+
+function append(column: Column, row: number, value: number): void {
+  column.reserve(row + 1);
+  column.set(row, value);
+}
