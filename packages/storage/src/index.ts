@@ -11,6 +11,7 @@ export { type LockDirectory, lockDirectory } from './files/directory-lock.ts';
 export type { FreeSpaceStatus } from './files/free-space.ts';
 export { nodeFileSystem } from './files/node-file-system.ts';
 export * from './files/ports.ts';
+export { ScratchFile, type ScratchPlace } from './files/scratch-file.ts';
 export { readSmallFile, writeSmallFile } from './files/small-file.ts';
 export { type IndexChange, type IndexStore, MemoryIndexStore } from './index-store/index-store.ts';
 export { LevelIndexStore } from './index-store/level-index-store.ts';

@@ -56,7 +56,7 @@ export interface DiskSpace {
 
 /** What a machine or a simulation can give to all partitions. */
 export interface PartitionPorts
-  extends Pick<PartitionOptions, 'subscriptionLimits' | 'watchState' | 'watchTerm'> {
+  extends Pick<PartitionOptions, 'subscriptionLimits' | 'timerSpill' | 'watchState' | 'watchTerm'> {
   /** Where the index of sleeping groups is kept. Default: in memory. */
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
@@ -165,6 +165,7 @@ export class NodePartitions implements LocalPartitions {
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       timerPace: this.#timerPace,
+      timerSpill: this.#context.timerSpill,
       diskHasRoom: () => space.hasRoom(shard),
       diskHasReserve: () => space.hasReserve(),
       majorityHasRoom: () => space.majorityHasRoom(shard),
@@ -266,9 +267,11 @@ export class NodePartitions implements LocalPartitions {
 
   /** Closes a replica; nothing happens when it is not open. */
   async close(shard: ShardId): Promise<void> {
-    this.#open.get(shard)?.close();
+    const partition = this.#open.get(shard);
+    partition?.close();
     this.#open.delete(shard);
     await this.#context.host.close(shard);
+    partition?.state.timers.clear();
   }
 
   /** Forgets a closed replica and its files. */

@@ -13,6 +13,7 @@ import { HttpApi } from '../server/http-api.ts';
 import { grpcSettings } from './config/grpc-settings.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
 import { openStorage } from './disk/open-storage.ts';
+import { openTimerSpill } from './disk/timer-spill.ts';
 import { NodeMetrics } from './metrics/metrics.ts';
 import { openPage, type Page } from './metrics/node-page.ts';
 import { StallRecord } from './metrics/stall-record.ts';
@@ -110,6 +111,7 @@ async function openMachine(
   return {
     storage,
     indexStore,
+    timerSpill: openTimerSpill(options, stops, storage),
     links: test?.links ?? (await openLinks()),
     openClock: test?.openClock,
     random: Math.random,

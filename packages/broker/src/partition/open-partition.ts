@@ -51,12 +51,15 @@ import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 import type { StayView } from './state/stay-view.ts';
+import type { TimerSpill } from './state/timers/spilled-records.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {
   readonly shard: ShardId;
   readonly source: RecordSource;
   readonly nameFilters: NameFilters;
+  /** Default: all timers stay in memory. */
+  readonly timerSpill?: TimerSpill | undefined;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
   readonly subscriptionLimits?: SubscriptionLimits | undefined;
@@ -81,7 +84,12 @@ export interface OpenPartition extends Partition {
 /** Opens a replica; resolves when its shard is open. Rejects with what `openShard` rejects with. */
 export async function openPartition(options: PartitionOptions): Promise<OpenPartition> {
   const partition = new LocalPartition(options);
-  await partition.open();
+  try {
+    await partition.open();
+  } catch (error) {
+    partition.state.timers.clear();
+    throw error;
+  }
   return partition;
 }
 
@@ -128,8 +136,12 @@ class LocalPartition implements OpenPartition {
   #lastTerm = 0;
 
   constructor(options: PartitionOptions) {
-    const { clock, config, source } = options;
-    const state = new PartitionState({ tailBytesMax: config.tailBytesMax, now: () => delayTime(clock) });
+    const { clock, config, source, timerSpill } = options;
+    const state = new PartitionState({
+      tailBytesMax: config.tailBytesMax,
+      timerSpill,
+      now: () => delayTime(clock),
+    });
     this.topic = options.topic;
     this.partition = options.partition;
     this.state = state;

@@ -12,6 +12,8 @@ const PAGE_BITS = 16;
 const PAGE_BYTES = 1 << PAGE_BITS;
 const PAGE_MASK = PAGE_BYTES - 1;
 const RECORD_HEADER_BYTES = 6;
+/** Empty pages that keep their memory for the next records. */
+const EMPTY_PAGES_MAX = 2;
 /** Up to this length, a loop copies faster than the runtime. */
 const LOOP_BYTES_MAX = 64;
 
@@ -35,6 +37,8 @@ export class KeySlab {
   #bytes = new SharedPages((page: Uint8Array) => page.slice());
   readonly #usage: Usage[] = [];
   readonly #emptyPages: number[] = [];
+  /** Further empty pages, which have given their memory back. */
+  readonly #releasedPages: number[] = [];
   #current = -1;
   #live = 0;
   #keyBytes = 0;
@@ -46,7 +50,7 @@ export class KeySlab {
 
   /** Memory held. */
   get memoryBytes(): number {
-    return this.#usage.length * PAGE_BYTES + this.#at.memoryBytes;
+    return (this.#usage.length - this.#releasedPages.length) * PAGE_BYTES + this.#at.memoryBytes;
   }
 
   /** Whether `number` has a key. */
@@ -108,7 +112,8 @@ export class KeySlab {
     page.live -= RECORD_HEADER_BYTES + length;
     this.#live -= RECORD_HEADER_BYTES + length;
     if (page.live === 0) this.#recycle(pageNumber);
-    const busyBytes = (this.#usage.length - this.#emptyPages.length) * PAGE_BYTES;
+    const busyBytes =
+      (this.#usage.length - this.#emptyPages.length - this.#releasedPages.length) * PAGE_BYTES;
     if (busyBytes - this.#live > busyBytes / 4 + 2 * PAGE_BYTES) this.#emptyWorstPage();
   }
 
@@ -173,6 +178,11 @@ export class KeySlab {
   #takePage(): number {
     const empty = this.#emptyPages.pop();
     if (empty !== undefined) return empty;
+    const released = this.#releasedPages.pop();
+    if (released !== undefined) {
+      this.#bytes.replace(released, new Uint8Array(PAGE_BYTES));
+      return released;
+    }
     this.#bytes.push(new Uint8Array(PAGE_BYTES));
     this.#usage.push({ used: 0, live: 0 });
     return this.#usage.length - 1;
@@ -180,7 +190,13 @@ export class KeySlab {
 
   #recycle(pageNumber: number): void {
     this.#usageOf(pageNumber).used = 0;
-    if (pageNumber !== this.#current) this.#emptyPages.push(pageNumber);
+    if (pageNumber === this.#current) return;
+    if (this.#emptyPages.length < EMPTY_PAGES_MAX) {
+      this.#emptyPages.push(pageNumber);
+      return;
+    }
+    this.#bytes.replace(pageNumber, new Uint8Array(0));
+    this.#releasedPages.push(pageNumber);
   }
 
   #emptyWorstPage(): void {

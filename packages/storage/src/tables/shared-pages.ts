@@ -22,6 +22,12 @@ export class SharedPages<P> {
     this.#own.push(page);
   }
 
+  /** Puts a page that nobody else has in the place of another. Copies keep the old one. */
+  replace(place: number, page: P): void {
+    this.pages[place] = page;
+    this.#own[place] = page;
+  }
+
   /** A page that may be changed until the next {@link copy}. */
   change(place: number): P {
     return this.#own[place] ?? this.#take(place);

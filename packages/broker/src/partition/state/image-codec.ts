@@ -47,7 +47,7 @@ import { mustHold, ShardFault } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
 import { SubscriptionsState } from './subscription-state.ts';
-import { TimerTable } from './timers/timer-table.ts';
+import type { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
 /** The partition's own sections, and those of its groups' parts, in the order of an image. */
@@ -175,13 +175,17 @@ export interface ImageContent {
 }
 
 /**
- * Reads an image. The group names go into `names`, which must be empty. Yields after each chunk and
+ * Reads an image. It fills `names` and `timers`, which must be empty. Yields after each chunk and
  * after {@link ITEMS_AT_ONCE} items. Throws a ShardFault for an unknown version and a DecodeError
  * for bytes that end early.
  */
-export function* readImage(chunks: Iterable<Uint8Array>, names: GroupNames): Generator<void, ImageContent> {
+export function* readImage(
+  chunks: Iterable<Uint8Array>,
+  names: GroupNames,
+  timers: TimerTable,
+): Generator<void, ImageContent> {
   const reader = new ChunkReader(chunks[Symbol.iterator]());
-  const items = readItems(reader, names);
+  const items = readItems(reader, names, timers);
   for (let chunksRead = 0, count = 1; ; count++) {
     const item = items.next();
     if (item.done === true) return item.value;
@@ -191,7 +195,11 @@ export function* readImage(chunks: Iterable<Uint8Array>, names: GroupNames): Gen
   }
 }
 
-function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, ImageContent> {
+function* readItems(
+  reader: ChunkReader,
+  names: GroupNames,
+  timers: TimerTable,
+): Generator<void, ImageContent> {
   const version = reader.u8();
   mustHold(
     version >= 1 && version <= IMAGE_VERSION,
@@ -243,7 +251,7 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     replies: new ReplyTable(),
     subscriptions: new SubscriptionsState(),
     sleep: new SleepSummary(),
-    timers: new TimerTable(names),
+    timers,
     ids: new IdTable(),
   };
   // StepsState must see the records that a section puts there, so both use the same object.

@@ -20,6 +20,7 @@ import { SleepSummary } from './sleep-summary.ts';
 import { type StateListener, StateListeners } from './state-listeners.ts';
 import { StepsState } from './steps/steps-state.ts';
 import { SubscriptionsState } from './subscription-state.ts';
+import type { TimerSpill } from './timers/spilled-records.ts';
 import { TimerTable } from './timers/timer-table.ts';
 import { TrafficMeter } from './traffic-meter.ts';
 import { WriterFences } from './writer-fences.ts';
@@ -29,6 +30,8 @@ export interface PartitionStateOptions {
   /** As in KeyTable; no result depends on it. */
   readonly seed?: number;
   readonly tailBytesMax: number;
+  /** Default: all timers stay in memory. */
+  readonly timerSpill?: TimerSpill | undefined;
   /**
    * Milliseconds of `delayTime`, for values that are not part of the replicated state. Default:
    * always 0.
@@ -83,7 +86,7 @@ export class PartitionState implements StateMachine, CommandTarget {
     this.#options = options;
     this.names = new GroupNames(options.seed);
     this.records = new GroupRecords(this.names);
-    this.timers = new TimerTable(this.names);
+    this.timers = new TimerTable(this.names, options.timerSpill);
     this.tail = new MemoryTail(options.tailBytesMax);
   }
 
@@ -168,8 +171,15 @@ export class PartitionState implements StateMachine, CommandTarget {
   }
 
   *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, void> {
-    const { numbers, tables } = yield* readImage(chunks, new GroupNames(this.#options.seed));
-    Object.assign(this, numbers, tables);
+    const names = new GroupNames(this.#options.seed);
+    const timers = new TimerTable(names, this.#options.timerSpill);
+    try {
+      const { numbers, tables } = yield* readImage(chunks, names, timers);
+      this.timers.clear();
+      Object.assign(this, numbers, tables);
+    } finally {
+      if (this.timers !== timers) timers.clear();
+    }
     this.tail.clear();
     this.listeners.notify((listener) => {
       listener.advanced?.();

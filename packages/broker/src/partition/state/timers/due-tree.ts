@@ -16,6 +16,10 @@ export class DueTree {
     return this.#nodes.length >> 1;
   }
 
+  get memoryBytes(): number {
+    return this.#nodes.byteLength;
+  }
+
   get(row: number): number {
     return this.#nodes[(this.#nodes.length >> 1) + row] ?? NEVER;
   }

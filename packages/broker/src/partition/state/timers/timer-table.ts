@@ -6,6 +6,7 @@ import type { GroupNumber } from '../group-key.ts';
 import type { GroupNames } from '../group-names.ts';
 import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
+import { type SpilledRecord, SpilledRecords, type TimerSpill } from './spilled-records.ts';
 import { ListOutline, listWeight, NO_MESSAGE, readTimers, withChanges, writeTimers } from './timer-list.ts';
 
 /** An append has changed the timers last, so the group's route leads here. */
@@ -15,12 +16,21 @@ export const PHASE_ARRIVED = 1;
 /** The group has moved away. The timers stay only for a seal that is repeated. */
 export const PHASE_LEFT = 2;
 
-/** Writes a copy of the table into an image, and yields after each group. */
+/** What a record outside the slab costs besides its bytes. */
+const LARGE_OBJECT_BYTES = 240;
+/**
+ * An empty table drops its arrays if it has stored one record for this many bytes of them. So a
+ * single timer that comes and goes does not allocate them each time.
+ */
+const DROPPED_BYTES_PER_RECORD = 256;
+
+/** Writes a copy of the table into an image, once, and yields after each group. */
 export type TimerImage = (writer: ByteWriter) => Generator<void>;
 
 /**
  * The timers of a partition. Each group with timers has one record, in the group's row: u8 phase,
  * and its list of timers. A change rewrites the record, which the limits of a group keep small.
+ * Whether a record is in memory or in the scratch file is no part of the replicated state.
  */
 export class TimerTable {
   /** The pending timers and their bytes, without those that have left. */
@@ -31,17 +41,28 @@ export class TimerTable {
   /** The groups with a timer that has fired, without those that have left. */
   readonly withFired: Set<GroupNumber> = new Set();
   readonly #names: GroupNames;
-  readonly #small = new KeySlab();
-  readonly #large = new PagedMap<Uint8Array>();
-  readonly #dues = new DueTree();
+  #small = new KeySlab();
+  #large = new PagedMap<Uint8Array>();
+  #largeBytes = 0;
+  readonly #spilled: SpilledRecords;
+  #dues = new DueTree();
   readonly #writer = new ByteWriter(256);
   readonly #reader = new ByteReader(NO_MESSAGE);
   readonly #stored = new ListOutline();
   readonly #change = new ListOutline();
   #records = 0;
+  /** Records that were stored since the arrays were new. */
+  #stores = 0;
 
-  constructor(names: GroupNames) {
+  constructor(names: GroupNames, spill?: TimerSpill) {
     this.#names = names;
+    this.#spilled = new SpilledRecords(spill);
+  }
+
+  /** Bytes held in memory. */
+  get memoryBytes(): number {
+    const large = this.#largeBytes + this.#large.size * LARGE_OBJECT_BYTES;
+    return this.#small.memoryBytes + large + this.#spilled.memoryBytes + this.#dues.memoryBytes;
   }
 
   /** Infinity: no timer is pending. */
@@ -55,7 +76,7 @@ export class TimerTable {
   }
 
   phaseOf(group: GroupNumber): number | undefined {
-    return this.#open(group)?.u8();
+    return this.#open(group)?.u8() ?? this.#spilledOf(group)?.phase;
   }
 
   /** When the first pending timer of a group in memory is due; infinity: it has none. */
@@ -65,13 +86,16 @@ export class TimerTable {
 
   /** The bytes of a group's list. */
   bytesOf(group: GroupNumber): number {
-    return this.#open(group)?.remaining ?? 0;
+    return this.#open(group)?.remaining ?? this.#spilledOf(group)?.place.length ?? 0;
   }
 
   /** The {@link listWeight} of a group's record. */
   weightOf(group: GroupNumber): number {
     const record = this.#open(group);
-    if (record === null) return 0;
+    if (record === null) {
+      const spilled = this.#spilledOf(group);
+      return spilled === undefined ? 0 : listWeight(spilled.timers, spilled.place.length);
+    }
     const bytes = record.remaining;
     record.advance(1);
     return listWeight(record.varint(), bytes);
@@ -80,7 +104,10 @@ export class TimerTable {
   /** A copy of the group's timers, pending and fired. */
   of(group: GroupNumber): readonly Timer[] {
     const record = this.#open(group);
-    if (record === null) return [];
+    if (record === null) {
+      const spilled = this.#spilled.read(this.#names.rowOf(group));
+      return spilled === undefined ? [] : readTimers(new ByteReader(spilled, 1));
+    }
     const copy = Buffer.allocUnsafe(record.remaining);
     copy.set(record.view(record.remaining));
     return readTimers(new ByteReader(copy, 1));
@@ -108,7 +135,10 @@ export class TimerTable {
     }
     // Most groups have one timer. The change is then the new list, byte for byte.
     this.#remove(group);
-    if (change.firstDue === 0) return;
+    if (change.firstDue === 0) {
+      this.#shrink();
+      return;
+    }
     this.#writer.reset();
     this.#writer.u8(PHASE_ACTIVE).raw(bytes, position, changes.position);
     this.#store(group, change, PHASE_ACTIVE);
@@ -117,13 +147,29 @@ export class TimerTable {
   set(group: GroupNumber, timers: readonly Timer[], phase: number): void {
     this.#remove(group);
     this.#put(group, timers, phase);
+    this.#shrink();
   }
 
   /** Removes and returns all timers of a group. */
   take(group: GroupNumber): readonly Timer[] {
     const timers = this.of(group);
     this.#remove(group);
+    this.#shrink();
     return timers;
+  }
+
+  /** Removes all timers. Call it before you drop a table, because it shares the scratch file. */
+  clear(): void {
+    this.#spilled.clear();
+    this.#small = new KeySlab();
+    this.#large = new PagedMap();
+    this.#dues = new DueTree();
+    this.withFired.clear();
+    this.#largeBytes = 0;
+    this.#records = 0;
+    this.#stores = 0;
+    this.count = 0;
+    this.bytes = 0;
   }
 
   /** Null: the table is empty. The layout is v records, each (v row, the record). */
@@ -131,15 +177,20 @@ export class TimerTable {
     if (this.#records === 0) return null;
     const small = this.#small.snapshot();
     const large = this.#large.copy();
+    const spilled = this.#spilled.snapshot();
     const records = this.#records;
     return function* (writer) {
       writer.varint(records);
-      for (let row = 0, left = records; left > 0; row++) {
-        const record = small.has(row) ? small.view(row) : large.get(row);
-        if (record === undefined) continue;
-        writer.varint(row).raw(record);
-        left--;
-        yield;
+      try {
+        for (let row = 0, left = records; left > 0; row++) {
+          const record = small.has(row) ? small.view(row) : (large.get(row) ?? spilled?.read(row));
+          if (record === undefined) continue;
+          writer.varint(row).raw(record);
+          left--;
+          yield;
+        }
+      } finally {
+        spilled?.close();
       }
     };
   }
@@ -174,7 +225,16 @@ export class TimerTable {
     if (this.#change.timers > 0) this.#store(group, this.#change, phase);
   }
 
-  /** A reader at the start of a group's record, valid until the next call. Null: it has none. */
+  #shrink(): void {
+    if (this.#records > 0 || this.#stores === 0) return;
+    if (this.#stores * DROPPED_BYTES_PER_RECORD >= this.memoryBytes) this.clear();
+  }
+
+  #spilledOf(group: GroupNumber): SpilledRecord | undefined {
+    return this.#spilled.get(this.#names.rowOf(group));
+  }
+
+  /** A reader at the start of a group's record, valid until the next call. Null: not in memory. */
   #open(group: GroupNumber): ByteReader | null {
     const row = this.#names.rowOf(group);
     if (this.#small.has(row)) {
@@ -191,7 +251,7 @@ export class TimerTable {
   #replacesAll(group: GroupNumber, change: ListOutline, bytes: Uint8Array): boolean {
     if (change.timers !== 1 || change.pending !== 1) return false;
     const record = this.#open(group);
-    if (record === null) return true;
+    if (record === null) return this.#spilledOf(group) === undefined;
     record.advance(1);
     return change.isSameTimer(bytes, this.#stored.read(record), record.bytes);
   }
@@ -209,9 +269,8 @@ export class TimerTable {
   #store(group: GroupNumber, list: ListOutline, phase: number): void {
     const row = this.#names.rowOf(group);
     invariant(row >= 0, 'only a group in memory can have timers');
-    const writer = this.#writer;
-    if (writer.length <= KEY_BYTES_MAX) this.#small.add(row, writer.bytes, 0, writer.length);
-    else this.#large.set(row, writer.copy());
+    if (!this.#spilled.offer(row, this.#writer.bytes, this.#writer.length, list)) this.#keep(row);
+    this.#stores++;
     this.#count(list, phase, 1);
     this.hasSeenOrigin ||= list.hasOrigin;
     if (phase === PHASE_LEFT) return;
@@ -219,19 +278,44 @@ export class TimerTable {
     if (list.pending < list.timers) this.withFired.add(group);
   }
 
-  #remove(group: GroupNumber): void {
-    const record = this.#open(group);
-    if (record === null) return;
-    const row = this.#names.rowOf(group);
-    const phase = record.u8();
-    this.#count(this.#stored.read(record), phase, -1);
-    this.#dues.set(row, NEVER);
-    this.withFired.delete(group);
-    if (this.#small.has(row)) this.#small.remove(row);
-    else this.#large.delete(row);
+  /** Puts the record that the writer holds into memory. */
+  #keep(row: number): void {
+    const writer = this.#writer;
+    if (writer.length <= KEY_BYTES_MAX) {
+      this.#small.add(row, writer.bytes, 0, writer.length);
+      return;
+    }
+    this.#large.set(row, writer.copy());
+    this.#largeBytes += writer.length;
   }
 
-  #count({ pending, bytes }: ListOutline, phase: number, sign: 1 | -1): void {
+  #remove(group: GroupNumber): void {
+    const record = this.#open(group);
+    const row = this.#names.rowOf(group);
+    if (record === null) {
+      const spilled = this.#spilled.get(row);
+      if (spilled === undefined) return;
+      this.#count(spilled, spilled.phase, -1);
+      this.#spilled.delete(row);
+    } else this.#removeKept(row, record);
+    this.#dues.set(row, NEVER);
+    this.withFired.delete(group);
+  }
+
+  #removeKept(row: number, record: ByteReader): void {
+    const length = record.remaining;
+    const phase = record.u8();
+    this.#count(this.#stored.read(record), phase, -1);
+    this.#spilled.refund(length);
+    if (this.#small.has(row)) {
+      this.#small.remove(row);
+      return;
+    }
+    this.#large.delete(row);
+    this.#largeBytes -= length;
+  }
+
+  #count({ pending, bytes }: Pick<ListOutline, 'pending' | 'bytes'>, phase: number, sign: 1 | -1): void {
     this.#records += sign;
     if (phase === PHASE_LEFT) return;
     this.count += sign * pending;
