@@ -4,7 +4,6 @@ import type { Entry, Index } from '@seriatim/raft';
 import { reading } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import { invariant } from '../runtime/invariant.ts';
-import { Column } from '../tables/shared-pages.ts';
 import { decodeRecords, ENTRY_HEADER_BYTES, type JournalRecord } from './journal-format.ts';
 import { journalFileName } from './journal-scan.ts';
 
@@ -15,11 +14,18 @@ const PIECE_BYTES = 1024 * 1024;
 /** Reading this many bytes of other shards costs less than another read. */
 const GAP_BYTES_MAX = 128 * 1024;
 
+/** The fields of an entry's place. */
+const FILE = 0;
+const POSITION = 1;
+const LENGTH = 2;
+const CHECKSUM = 3;
+const FIELDS = 4;
+
 /** Adjacent entries of one shard that stay in the journal's files. Each takes 16 bytes here. */
 export class UnreadEntries {
   readonly #files: FileSystem;
   readonly #directory: string;
-  #places = newPlaces();
+  #places = new Uint32Array(0);
   #first = 0;
   #count = 0;
 
@@ -40,7 +46,7 @@ export class UnreadEntries {
   /** How many there are, and the bytes of their data. */
   size(): { readonly count: number; readonly bytes: number } {
     let bytes = 0;
-    for (let row = 0; row < this.#count; row++) bytes += this.#places.length.get(row) - ENTRY_HEADER_BYTES;
+    for (let row = 0; row < this.#count; row++) bytes += this.#get(row, LENGTH) - ENTRY_HEADER_BYTES;
     return { count: this.#count, bytes };
   }
 
@@ -48,16 +54,18 @@ export class UnreadEntries {
   add(index: Index, file: number, position: number, record: Uint8Array): void {
     const row = this.#count++;
     if (row === 0) this.#first = index;
-    append(this.#places.file, row, file);
-    append(this.#places.position, row, position);
-    append(this.#places.length, row, record.length);
-    append(this.#places.checksum, row, crc32(record));
+    if (row * FIELDS === this.#places.length) {
+      const grown = new Uint32Array(2 * this.#count * FIELDS);
+      grown.set(this.#places);
+      this.#places = grown;
+    }
+    this.#places.set([file, position, record.length, crc32(record)], row * FIELDS);
   }
 
   dropFrom(index: number): void {
     if (this.#count === 0) return;
     this.#count = Math.max(0, Math.min(this.#count, index - this.#first));
-    if (this.#count === 0) this.#places = newPlaces();
+    if (this.#count === 0) this.#places = new Uint32Array(0);
   }
 
   /** The entries from `from` to `to`, as far as they are here. */
@@ -69,34 +77,37 @@ export class UnreadEntries {
 
   /** Like {@link read}, in pieces. Throws a StorageError if a record has changed on disk. */
   async *pieces(from = 0, to: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
-    const { file, length } = this.#places;
     const end = Math.min(this.#count, to + 1 - this.#first);
     for (let row = Math.max(0, from - this.#first); row < end; ) {
       const start = row;
-      for (let bytes = 0; row < end && bytes < PIECE_BYTES && file.get(row) === file.get(start); row++)
-        bytes += length.get(row) + ENTRY_OBJECT_BYTES;
-      const path = join(this.#directory, journalFileName(file.get(start)));
+      const number = this.#get(row, FILE);
+      for (let bytes = 0; row < end && bytes < PIECE_BYTES && this.#get(row, FILE) === number; row++)
+        bytes += this.#get(row, LENGTH) + ENTRY_OBJECT_BYTES;
+      const path = join(this.#directory, journalFileName(number));
       yield await reading(this.#files, path, (opened) => this.#readRows(opened, path, start, row));
     }
   }
 
+  #get(row: number, field: number): number {
+    return this.#places[row * FIELDS + field] as number;
+  }
+
   async #readRows(file: OpenFile, path: string, start: number, end: number): Promise<Entry[]> {
-    const { position, length, checksum } = this.#places;
-    const endOf = (row: number): number => position.get(row) + length.get(row);
+    const endOf = (row: number): number => this.#get(row, POSITION) + this.#get(row, LENGTH);
     const entries: Entry[] = [];
     let memory: Uint8Array | undefined;
     for (let row = start; row < end; ) {
-      const from = position.get(row);
+      const from = this.#get(row, POSITION);
       const isNear = (next: number): boolean =>
-        position.get(next) - endOf(next - 1) <= GAP_BYTES_MAX && endOf(next) - from <= PIECE_BYTES;
+        this.#get(next, POSITION) - endOf(next - 1) <= GAP_BYTES_MAX && endOf(next) - from <= PIECE_BYTES;
       let last = row;
       while (last + 1 < end && isNear(last + 1)) last++;
       const bytes = await file.read(from, endOf(last) - from, memory);
       if (bytes.length > (memory?.length ?? 0)) memory = bytes;
       for (; row <= last; row++) {
-        const stored = bytes.subarray(position.get(row) - from, endOf(row) - from);
-        if (crc32(stored) !== checksum.get(row))
-          throw new StorageError('io', `${path}: the entry at ${position.get(row)} is damaged`);
+        const stored = bytes.subarray(this.#get(row, POSITION) - from, endOf(row) - from);
+        if (crc32(stored) !== this.#get(row, CHECKSUM))
+          throw new StorageError('io', `${path}: the entry at ${this.#get(row, POSITION)} is damaged`);
         const [record] = decodeRecords(stored);
         invariant(record?.type === 'entry', 'only the places of entries are noted');
         entries.push(copyEntry(record));
@@ -114,14 +125,4 @@ export function copyEntry({
   data,
 }: JournalRecord & { readonly type: 'entry' }): Entry {
   return { index, term, type: entryType, data: Uint8Array.prototype.slice.call(data) };
-}
-
-function newPlaces(): Record<'file' | 'position' | 'length' | 'checksum', Column> {
-  const column = (): Column => new Column('u32');
-  return { file: column(), position: column(), length: column(), checksum: column() };
-}
-
-function append(column: Column, row: number, value: number): void {
-  column.reserve(row + 1);
-  column.set(row, value);
 }
