@@ -14,6 +14,7 @@ import { grpcSettings } from './config/grpc-settings.ts';
 import { memorySize } from './config/memory-size.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
 import { openStorage } from './disk/open-storage.ts';
+import { openTimerSpill } from './disk/timer-spill.ts';
 import { MemoryGauge } from './memory/memory-gauge.ts';
 import { processMemory } from './memory/process-memory.ts';
 import { NodeMetrics } from './metrics/metrics.ts';
@@ -115,6 +116,7 @@ async function openMachine(
   return {
     storage,
     indexStore,
+    timerSpill: openTimerSpill(options, stops, storage),
     links: test?.links ?? (await openLinks()),
     openClock: test?.openClock,
     random: Math.random,
