@@ -9,12 +9,14 @@ import { SUITES } from './lib/suites.mjs';
 
 /** Each of these takes arguments of its own, such as its length or a seed. */
 const PROGRAMS = {
+  aging: 'test/long/aging/run.ts',
   calls: 'test/long/ledger/calls/run.ts',
   chaos: 'test/long/chaos/run.ts',
   compose: 'scripts/compose-test.mjs',
   crowd: 'test/long/chaos/crowd/run.ts',
   damage: 'test/long/damage/run.ts',
   failover: 'test/long/failover/run.ts',
+  floods: 'test/long/aging/floods/run.ts',
   fuzz: 'test/always/slow/fuzz/run.ts',
   'index-damage': 'test/long/damage/index-main.ts',
   ledger: 'test/long/ledger/steps/run.ts',
