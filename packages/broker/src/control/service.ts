@@ -55,7 +55,13 @@ export interface MetaServiceOptions
   extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'waits' | 'catchUp'>,
     Pick<
       NodeAgentOptions,
-      'shard' | 'highWatermark' | 'diskHasRoom' | 'isReplaying' | 'awaitsRepair' | 'repairedSegments'
+      | 'shard'
+      | 'highWatermark'
+      | 'diskHasRoom'
+      | 'diskLevel'
+      | 'isReplaying'
+      | 'awaitsRepair'
+      | 'repairedSegments'
     >,
     Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
   readonly findSleeping: FindSleeping;

@@ -49,8 +49,10 @@ export interface PartitionStorage {
 export interface DiskSpace {
   /** False: appends are refused until there is more room on the disks. */
   hasRoom(shard: ShardId): boolean;
-  // NodeServices describes the next two.
-  hasReserve(): boolean;
+  // NodeServices describes the next four.
+  takesBacklog(shard: ShardId): boolean;
+  hasReserve(shard: ShardId): boolean;
+  claimCopy(shard: ShardId, bytes: number): boolean;
   majorityHasRoom(shard: ShardId): boolean;
 }
 
@@ -111,6 +113,8 @@ export class NodePartitions implements LocalPartitions {
   readonly #recovered: Map<ShardId, RecoveredShard>;
   readonly #open = new Map<ShardId, OpenPartition>();
   readonly #timerPace: TimerPace;
+  /** The producers of all dead letters. Null: not collected since a subscription changed. */
+  #letterProducers: ReadonlySet<number> | null = null;
 
   constructor(context: Context) {
     this.#context = context;
@@ -127,6 +131,7 @@ export class NodePartitions implements LocalPartitions {
     this.#indexStore = context.indexStore ?? new MemoryIndexStore();
     this.#recovered = new Map(context.disk.recovered.map((found) => [found.shard, found]));
     context.state.onSubscriptionChange((topic) => {
+      this.#letterProducers = null;
       for (const partition of this.#open.values()) {
         if (partition.topic === topic) partition.definitionsChanged();
       }
@@ -166,7 +171,10 @@ export class NodePartitions implements LocalPartitions {
       askHandlerTimers: services.askHandlerTimers,
       timerPace: this.#timerPace,
       diskHasRoom: () => space.hasRoom(shard),
-      diskHasReserve: () => space.hasReserve(),
+      diskTakesBacklog: () => space.takesBacklog(shard),
+      diskHasReserve: () => space.hasReserve(shard),
+      claimCopy: (bytes) => space.claimCopy(shard, bytes),
+      sendsDeadLetters: (producerId) => this.#sendsDeadLetters(producerId),
       majorityHasRoom: () => space.majorityHasRoom(shard),
       topic: wanted.topic.id,
       definitions: state,
@@ -235,6 +243,14 @@ export class NodePartitions implements LocalPartitions {
         if (isLight && opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
       },
     });
+  }
+
+  #sendsDeadLetters(producerId: number): boolean {
+    const { state } = this.#context;
+    this.#letterProducers ??= new Set(
+      state.topics().flatMap(({ id }) => state.subscriptions(id).map((one) => one.deadLetterProducer)),
+    );
+    return this.#letterProducers.has(producerId);
   }
 
   #ledCount(topic: TopicId): number {

@@ -39,7 +39,7 @@ interface Foundation
       MetaServiceOptions,
       'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'isReplaying' | 'onReplaced'
     >,
-    Pick<MetaServiceOptions, 'awaitsRepair' | 'repairedSegments' | 'olderLevel'>,
+    Pick<MetaServiceOptions, 'awaitsRepair' | 'diskLevel' | 'repairedSegments' | 'olderLevel'>,
     Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
     PartitionPorts,
     Partial<Pick<ApiContext, 'admitRelayed'>> {

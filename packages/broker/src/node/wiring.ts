@@ -29,6 +29,7 @@ import { paceBackground, timeSlices } from '../runtime/time-slices.ts';
 import { NodeClock, type NodeClockOptions } from './clock/node-clock.ts';
 import { timeStore } from './clock/time-store.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
+import { diskLevel } from './disk/disk-level.ts';
 import { FullDiskWatch } from './disk/full-disk.ts';
 import { tellLostMetaState } from './disk/lost-state.ts';
 import { trimMetaLog } from './disk/meta-retention.ts';
@@ -126,6 +127,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   const { host, faults, isReplaying, silenceOf } = await openConsensus(base, stops);
   const state = await openMeta(base, host, part);
   stops.add('meta retention', trimMetaLog(config, clock, store.segments));
+  const ownDiskLevel = (): number => diskLevel(store, config.freeSpace);
   const services = openServices({
     ...base,
     ...part,
@@ -142,6 +144,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       stalls: machine.recentStalls?.(),
     }),
     diskHasRoom: () => store.status() === 'ok',
+    diskLevel: ownDiskLevel,
     isReplaying,
     awaitsRepair: (shard) => store.awaitsRepair(shard),
     repairedSegments: () => store.repairedSegments,
@@ -159,7 +162,9 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     host,
     store,
     locate: (shard, replica) => state.partitionNode(shard, replica),
-    hasRoom: async (peer, deadline) => (await meta.context.ask(peer, { type: 'room' }, deadline)).done,
+    runBytesMin: config.freeSpace.runBytesMin,
+    diskLevel: ownDiskLevel,
+    askSpace: (peer, deadline) => meta.context.ask(peer, { type: 'room' }, deadline),
     isRemoved: (shard, index, deadline) => isRemovedAtLeader(base, shard, index, deadline),
   });
   disks.start();

@@ -224,7 +224,13 @@ export class RaftCluster {
       recovered: recovered.get(META_SHARD) ?? null,
     });
     const services = {
-      space: { hasRoom: () => true, hasReserve: () => true, majorityHasRoom: () => true },
+      space: {
+        hasRoom: () => true,
+        takesBacklog: () => true,
+        hasReserve: () => true,
+        claimCopy: () => true,
+        majorityHasRoom: () => true,
+      },
       removeRoutes: async () => {},
       movesAt: (shard: ShardId) => new LeaderAdministration(ports).at(shard),
       catchUp: async () => {},

@@ -63,7 +63,10 @@ export const ALONE = {
   onCleanup: () => {},
   holdsTimers: () => false,
   timerPace: { sliceTimers: 128, fired: () => 0 },
+  diskTakesBacklog: () => true,
   diskHasReserve: () => true,
+  claimCopy: () => true,
+  sendsDeadLetters: () => false,
 } satisfies Partial<PartitionOptions>;
 
 type Surroundings = Partial<Pick<PartitionOptions, keyof typeof ALONE> & { featureLevel: () => number }>;
@@ -93,6 +96,8 @@ export async function setUp(
   const partition = await openPartition({
     shard: 7 as FakeShard['id'],
     ...ALONE,
+    diskTakesBacklog: () => holder.diskHasRoom,
+    claimCopy: others.diskHasReserve ?? ALONE.claimCopy,
     ...others,
     clock,
     source,

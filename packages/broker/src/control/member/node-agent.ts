@@ -52,6 +52,8 @@ export interface AgentAnswer {
   readonly reason: string;
   readonly shards: readonly ShardId[];
   readonly replicas?: readonly ReplicaReport[];
+  /** From a node whose disk is nearly full: the writes that it still takes. See DISK_LEVELS. */
+  readonly diskLevel?: number;
 }
 
 /** What a survey tells of one replica. */
@@ -90,6 +92,8 @@ export interface NodeAgentOptions
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** True while a replica applies entries from before the node's start. */
   readonly isReplaying: () => boolean;
+  /** See AgentAnswer. */
+  readonly diskLevel: () => number;
   /** Brings this node's meta state up to date. */
   readonly catchUp: (deadline: number) => Promise<void>;
 }
@@ -155,7 +159,9 @@ export class NodeAgent {
         return { done: shards.length === 0, reason: `${shards.length} shards held`, shards };
       }
       case 'room':
-        return this.#options.diskHasRoom() ? done('the disk has room') : pending('the disk is nearly full');
+        return this.#options.diskHasRoom()
+          ? done('the disk has room')
+          : { ...pending('the disk is nearly full'), diskLevel: this.#options.diskLevel() };
       case 'steady':
         // A leader serves only after its replay, so the partition would stop until then.
         if (this.#options.isReplaying()) return pending('the node replays its logs');

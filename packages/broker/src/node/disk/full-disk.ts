@@ -9,12 +9,19 @@ import {
 } from '@seriatim/multiraft';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
 import type { NodeStore } from '@seriatim/storage';
+import type { AgentAnswer } from '../../control/member/node-agent.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { handOver, isLed } from '../hand-over.ts';
+import { DISK_LEVELS } from './disk-level.ts';
 
 const LOOK_MILLISECONDS = 1_000;
 const ANSWER_MILLISECONDS = 2_000;
+/**
+ * Below `runBytesMin`, a node copies this part of it between two looks. The free space is known
+ * only seconds later, and the copies of all leaders must not use up the rest meanwhile.
+ */
+const COPIED_PART = 1 / 128;
 
 const NEWS = {
   ok: 'there is room for messages again',
@@ -29,8 +36,11 @@ export interface FullDiskOptions {
   readonly store: Pick<NodeStore, 'status' | 'segments'>;
   readonly log: Pick<Logger, 'info' | 'warn'>;
   readonly locate: (shard: ShardId, replica: ReplicaId) => NodeId | undefined;
-  /** Asks another node whether its disk has room for messages. */
-  readonly hasRoom: (node: NodeId, deadline: number) => Promise<boolean>;
+  readonly runBytesMin: number;
+  /** The level of this node's disk, out of DISK_LEVELS. */
+  readonly diskLevel: () => number;
+  /** Asks another node whether its disk has space for producers, and otherwise for its level. */
+  readonly askSpace: (node: NodeId, deadline: number) => Promise<Pick<AgentAnswer, 'diskLevel' | 'done'>>;
   /** Asks a partition's leader whether retention has removed the entry at `index`. */
   readonly isRemoved: (shard: ShardId, index: number, deadline: number) => Promise<boolean>;
 }
@@ -38,10 +48,12 @@ export interface FullDiskOptions {
 /** Looks at the free space every second. */
 export class FullDiskWatch {
   readonly #options: FullDiskOptions;
-  /** Other nodes that have said that they lack room. */
-  readonly #fullNodes = new Set<NodeId>();
-  /** Partitions that are led here, and have no majority of replicas with room. */
-  #short = new Set<ShardId>();
+  /** The levels of the other nodes that have said that they lack space for producers. */
+  readonly #fullNodes = new Map<NodeId, number>();
+  /** The level of the majority, for the partitions led here whose commits need a full disk. */
+  #short = new Map<ShardId, number>();
+  /** Bytes that {@link claimCopy} can still give. Later looks repay a negative value first. */
+  #copyBytes = 0;
   #status: keyof typeof NEWS = 'ok';
   #isWalking = false;
   #isRemoving = false;
@@ -54,7 +66,8 @@ export class FullDiskWatch {
 
   /** Looks now, and again until {@link stop}. */
   start(): void {
-    const { clock, log, store } = this.#options;
+    const { clock, log, runBytesMin, store } = this.#options;
+    this.#copyBytes = Math.min(0, this.#copyBytes) + runBytesMin * COPIED_PART;
     const status = store.status();
     if (status !== this.#status) log[status === 'ok' ? 'info' : 'warn'](NEWS[status]);
     this.#status = status;
@@ -75,11 +88,29 @@ export class FullDiskWatch {
 
   /** True if this node and a majority of a partition that it leads have room for messages. */
   hasRoom(shard: ShardId): boolean {
-    return this.#options.store.status() === 'ok' && !this.#short.has(shard);
+    return this.#levelOf(shard) >= DISK_LEVELS.producers;
   }
 
-  hasReserve(): boolean {
-    return this.#options.store.status() !== 'stop';
+  /** Like {@link hasRoom}, for emits, dead letters and fired timers. */
+  takesBacklog(shard: ShardId): boolean {
+    return this.#levelOf(shard) >= DISK_LEVELS.backlog;
+  }
+
+  /** Like {@link hasRoom}, for steps. */
+  hasReserve(shard: ShardId): boolean {
+    return this.#levelOf(shard) >= DISK_LEVELS.steps;
+  }
+
+  /** See NodeServices.claimCopy. */
+  claimCopy(shard: ShardId, bytes: number): boolean {
+    if (this.hasReserve(shard)) return true;
+    if (this.#levelOf(shard) < DISK_LEVELS.copies || this.#copyBytes <= 0) return false;
+    this.#copyBytes -= bytes;
+    return true;
+  }
+
+  #levelOf(shard: ShardId): number {
+    return Math.min(this.#options.diskLevel(), this.#short.get(shard) ?? DISK_LEVELS.producers);
   }
 
   /**
@@ -102,14 +133,15 @@ export class FullDiskWatch {
   *#walk(): Generator<void, void> {
     this.#isWalking = true;
     const declining = new Set<NodeId>();
-    const short = new Set<ShardId>();
+    const short = new Map<ShardId, number>();
     for (const shard of this.#options.host.shards()) {
       const isFull = this.#status !== 'ok';
       // A learner that declines can't catch up, but a node can't work without the meta state.
       const lacksRoom = isFull && !(shard.id === META_SHARD && shard.status().role === 'learner');
       shard.decline?.(lacksRoom || this.#declinesAlways);
       if (isFull && isLed(shard)) handOver(shard);
-      if (this.#isShort(shard, declining)) short.add(shard.id);
+      const level = this.#majorityLevel(shard, declining);
+      if (level < DISK_LEVELS.producers) short.set(shard.id, level);
       yield;
     }
     this.#short = short;
@@ -119,29 +151,34 @@ export class FullDiskWatch {
 
   /** A follower declines for other reasons too, so only its node can say that its disk is full. */
   #askNodes(declining: ReadonlySet<NodeId>): void {
-    const { clock, hasRoom } = this.#options;
-    for (const node of this.#fullNodes) if (!declining.has(node)) this.#fullNodes.delete(node);
+    const { askSpace, clock } = this.#options;
+    for (const node of this.#fullNodes.keys()) if (!declining.has(node)) this.#fullNodes.delete(node);
     for (const node of declining) {
-      hasRoom(node, clock.now() + ANSWER_MILLISECONDS).then(
-        (yes) => (yes ? this.#fullNodes.delete(node) : this.#fullNodes.add(node)),
+      askSpace(node, clock.now() + ANSWER_MILLISECONDS).then(
+        // An earlier release names no level.
+        ({ diskLevel = DISK_LEVELS.steps, done }) =>
+          done ? this.#fullNodes.delete(node) : this.#fullNodes.set(node, diskLevel),
         () => {},
       );
     }
   }
 
-  /** True if a commit needs a full disk. Collects the nodes that decline in `declining`. */
-  #isShort(shard: Shard, declining: Set<NodeId>): boolean {
+  /** The level of the fullest disk that a commit needs. Collects the nodes that decline. */
+  #majorityLevel(shard: Shard, declining: Set<NodeId>): number {
     const { configuration, progress } = shard.status();
-    const full = progress.filter(({ active, declines, learner, replica }) => {
+    const levels = new Map<ReplicaId, number>();
+    for (const { active, declines, learner, replica } of progress) {
       const node = active && declines && !learner ? this.#options.locate(shard.id, replica) : undefined;
-      if (node !== undefined) declining.add(node);
-      return node !== undefined && this.#fullNodes.has(node);
-    });
-    if (full.length === 0) return false;
-    const unable = progress.filter((one) => !one.active || full.includes(one));
-    return (
-      quorumValue(configuration, (voter) => Number(unable.every(({ replica }) => replica !== voter))) === 0
-    );
+      if (node === undefined) continue;
+      declining.add(node);
+      const level = this.#fullNodes.get(node);
+      if (level !== undefined) levels.set(replica, level);
+    }
+    if (levels.size === 0) return DISK_LEVELS.producers;
+    // A silent replica can't stand in for a full one.
+    const lowest = Math.min(...levels.values());
+    for (const { active, replica } of progress) if (!active) levels.set(replica, lowest);
+    return quorumValue(configuration, (voter) => levels.get(voter) ?? DISK_LEVELS.producers);
   }
 
   /**

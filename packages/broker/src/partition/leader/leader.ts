@@ -9,6 +9,7 @@ import type {
 import { delayTime } from '../../contracts/node-time.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import { Appender } from './append/appender.ts';
+import { appendRefusal } from './append/pending-batch.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import type { SubscriptionLimits } from './dispatch/limits.ts';
 import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
@@ -38,6 +39,9 @@ import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
 import { TimerAdministration } from './timers/timer-administration.ts';
 import { TimerClearings } from './timers/timer-clearings.ts';
 import { TimerFiring } from './timers/timer-firing.ts';
+
+const NO_SPACE =
+  "the disk of the partition's leader, or of a replica that its majority needs, is nearly full; start the nodes and consumers that are down, free space, delete a topic, or shorten a retention";
 
 /** What a leader gets from its replica. */
 export interface LeaderOptions extends LeaderContext, WaitedPorts {
@@ -81,7 +85,12 @@ export class Leader {
     const base = { ...options, ...ports, keepsHandlerTimers, entries: new StepEntries(ports.source) };
     const outboxes = new Outboxes(base);
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
-    const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
+    // `append` stops producers earlier.
+    const appender = new Appender({
+      ...base,
+      diskHasRoom: options.diskTakesBacklog,
+      onOldRoutes: removeRoutes,
+    });
     const sleep = new GroupSleep({ ...base, appender });
     const context = { ...base, appender, clearings: new TimerClearings(base), outboxes, sleep };
 
@@ -141,12 +150,19 @@ export class Leader {
 
   /** See Partition.append. */
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
+    if (this.#lacksSpaceFor(batch)) return Promise.resolve(appendRefusal('DISK_FULL', NO_SPACE));
     return this.#sleep.append(batch, deadline);
   }
 
   /** See Partition.appendAhead. */
   appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null {
-    return this.#appender.appendAhead(batch, routeEpoch, deadline);
+    return this.#lacksSpaceFor(batch) ? null : this.#appender.appendAhead(batch, routeEpoch, deadline);
+  }
+
+  /** True for the batch of a producer, if the rest of the disk is kept for backlogs. */
+  #lacksSpaceFor({ forwarded, producerId }: AppendBatch): boolean {
+    const { diskHasRoom, sendsDeadLetters } = this.#options;
+    return !diskHasRoom() && forwarded === undefined && !sendsDeadLetters(producerId);
   }
 
   /** See Partition.openWriter. */

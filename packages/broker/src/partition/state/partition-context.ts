@@ -88,8 +88,17 @@ export interface NodeServices {
   ) => Promise<readonly Timer[]>;
   /** All partitions of a node share it. */
   readonly timerPace: Pick<TimerPace, 'fired' | 'sliceTimers'>;
-  /** False while this node's disk is too full. Appends are then refused with DISK_FULL. */
+  /** False while this node's disk, or one that a commit needs, is too full for producers. */
   readonly diskHasRoom: () => boolean;
+  /** The same for emits, dead letters and fired timers. They go on longer: groups wait for them. */
+  readonly diskTakesBacklog: () => boolean;
+  /** True if a subscription writes its dead letters as this producer. */
+  readonly sendsDeadLetters: (producerId: number) => boolean;
+  /**
+   * True if retention may copy these bytes forward now. Without the reserve, all partitions of the
+   * node share a few bytes a second.
+   */
+  readonly claimCopy: (bytes: number) => boolean;
   /** False below the disk's lower limit. Steps go on until then, as retention waits for them. */
   readonly diskHasReserve: () => boolean;
   /**

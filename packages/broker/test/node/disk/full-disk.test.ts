@@ -1,6 +1,7 @@
 import type { Shard, ShardHost, ShardId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
+import { DISK_LEVELS, diskLevel } from '../../../src/node/disk/disk-level.ts';
 import { type FullDiskOptions, FullDiskWatch } from '../../../src/node/disk/full-disk.ts';
 
 test('a node without room for messages hands its shards over and takes none, until there is room', () => {
@@ -45,7 +46,8 @@ test.each([true, false])(
       host: { shards: () => [shard] },
       store: { status: () => 'ok' },
       locate: () => 2,
-      hasRoom: async () => !isFull,
+      diskLevel: () => DISK_LEVELS.producers,
+      askSpace: async () => ({ done: !isFull }),
     } as unknown as FullDiskOptions);
     watch.start();
     await Promise.resolve();
@@ -53,3 +55,61 @@ test.each([true, false])(
     expect(watch.hasRoom(5 as ShardId)).toBe(!isFull);
   },
 );
+
+test.each([
+  ['ok', 512, 'producers'],
+  ['refuse', 224, 'backlog'],
+  ['refuse', 223, 'steps'],
+  ['stop', 64, 'copies'],
+  ['stop', 63, 'commands'],
+] as const)('a disk with the status %s and %d free bytes has space for %s', (status, freeBytes, name) => {
+  const store = { status: () => status, statistics: () => ({ freeBytes }) } as never;
+  expect(diskLevel(store, { produceBytesMin: 512, runBytesMin: 128 })).toBe(DISK_LEVELS[name]);
+});
+
+const SHARD = 5 as ShardId;
+
+/** A leader with space, and two followers. `older` is a full one that names no level. */
+async function withFollowers(...names: string[]) {
+  const clock = new ManualClock();
+  const progress = names.map((name, at) => ({ replica: at + 2, active: name !== 'down', declines: true }));
+  const shard = {
+    id: SHARD,
+    status: () => ({ configuration: { voters: [1, 2, 3], outgoing: [] }, progress }),
+  };
+  const watch = new FullDiskWatch({
+    clock,
+    host: { shards: () => [shard] },
+    store: { status: () => 'ok' },
+    locate: (_shard: ShardId, replica: number) => replica,
+    runBytesMin: 12_800,
+    diskLevel: () => DISK_LEVELS.producers,
+    askSpace: async (node: number) => ({ done: false, diskLevel: DISK_LEVELS[names[node - 2]] }),
+  } as unknown as FullDiskOptions);
+  watch.start();
+  await Promise.resolve();
+  clock.advance(1_000);
+  return { clock, watch };
+}
+
+test.each([
+  ['backlog', 'commands', [true, true, true]],
+  ['backlog', 'down', [true, true, true]],
+  ['older', 'older', [false, true, true]],
+  ['copies', 'down', [false, false, true]],
+  ['commands', 'commands', [false, false, false]],
+])('a leader writes only what a majority has space for: %s and %s', async (first, second, expected) => {
+  const { watch } = await withFollowers(first, second);
+  expect(watch.hasRoom(SHARD)).toBe(false);
+  expect([watch.takesBacklog(SHARD), watch.hasReserve(SHARD), watch.claimCopy(SHARD, 1)]).toEqual(expected);
+});
+
+test('copies below the lower limit get a few bytes a second, which they can not save up', async () => {
+  const { clock, watch } = await withFollowers('copies', 'copies');
+  const claims = [];
+  for (let second = 0; second < 4; second++) {
+    claims.push(watch.claimCopy(SHARD, 300));
+    clock.advance(1_000);
+  }
+  expect(claims).toEqual([true, false, false, true]);
+});

@@ -1,10 +1,10 @@
 import { encodeReplyCopies, type ReplyCopy, replyIn } from '../../state/replies/reply-command.ts';
-import { COMMAND_BYTES } from '../../state/steps/step-command.ts';
+import { COMMAND_BYTES, VALUE_BYTES } from '../../state/steps/step-command.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { unlessRefused } from '../term/refusals.ts';
 
-export interface ReplyCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'state' | 'term'> {
+export interface ReplyCarrierOptions extends Pick<LeaderContext, 'claimCopy' | 'state' | 'term'> {
   readonly entries: StepEntries;
 }
 
@@ -13,7 +13,7 @@ export interface ReplyCarrierOptions extends Pick<LeaderContext, 'diskHasReserve
  * entry that can't be read, and rejects like Term.commit.
  */
 export async function carryReplies(options: ReplyCarrierOptions, end: number): Promise<void> {
-  const { diskHasReserve, entries, state, term } = options;
+  const { claimCopy, entries, state, term } = options;
   const { rows } = state.replies;
   const last = rows.end;
   const copies: ReplyCopy[] = [];
@@ -27,8 +27,8 @@ export async function carryReplies(options: ReplyCarrierOptions, end: number): P
   for (let row = rows.first; row < last; row = Math.max(row + 1, rows.first)) {
     const index = rows.index(row);
     if (index === 0 || index >= end) continue;
-    if (!diskHasReserve()) return;
     const { subscription, start, length } = rows.get(row);
+    if (!claimCopy(length + VALUE_BYTES)) break;
     if (read.index !== index) read = { index, entry: await unlessRefused(() => entries.read(index), null) };
     if (read.entry === null) continue;
     // A view would keep the whole entry in memory.

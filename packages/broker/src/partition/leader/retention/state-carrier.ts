@@ -1,3 +1,4 @@
+import { RefusalError } from '@seriatim/protocol';
 import { Round } from '../../../runtime/tasks/round.ts';
 import type { SegmentView } from '../../read/record-source.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
@@ -21,7 +22,7 @@ import { asRefusal } from '../term/refusals.ts';
 /** Copying must free this many times the bytes that it writes. Otherwise it would never end. */
 const GAIN_MIN = 2;
 
-export interface StateCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'term' | 'state'> {
+export interface StateCarrierOptions extends Pick<LeaderContext, 'claimCopy' | 'term' | 'state'> {
   readonly entries: StepEntries;
   readonly outboxes: Pick<Outboxes, 'carryBefore' | 'firstFixedIndex'>;
   readonly sleep: Pick<GroupSleep, 'wakeIn'>;
@@ -75,12 +76,14 @@ export class StateCarrier {
 
   /** A command that can't be read holds up no other one. */
   async #carrySleeping(end: number): Promise<void> {
-    const { diskHasReserve, idleGroups, sleep, state } = this.#options;
-    for (const { index } of state.sleep.lasting.before('firstIndex', end)) {
+    const { claimCopy, idleGroups, sleep, state } = this.#options;
+    for (const { copyBytes, index } of state.sleep.lasting.before('firstIndex', end)) {
       await idleGroups.untilFewWoken();
-      if (!diskHasReserve()) return;
+      if (!claimCopy(0)) return;
       const isOld = ({ firstIndex }: RecordBounds): boolean => firstIndex < end;
       await sleep.wakeIn(index, isOld, (groups) => this.#carryGroups(end, groups)).catch(asRefusal);
+      // The new records count afterwards, or they would leave nothing for their own states.
+      claimCopy(copyBytes);
     }
   }
 
@@ -143,16 +146,17 @@ export class StateCarrier {
     table: StateTable,
     rowsByIndex: ReadonlyMap<number, readonly number[]>,
   ): Promise<void> {
-    const { diskHasReserve, entries, term, state } = this.#options;
+    const { claimCopy, entries, term, state } = this.#options;
     const values: StateValue[] = [];
     let bytes = 0;
     const flush = (): Promise<void> => {
+      if (!claimCopy(bytes))
+        throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of states');
       bytes = 0;
       const command = encodeValues(COMMAND_CARRY_STATES, subscription, values.splice(0));
       return term.commit(command);
     };
     for (const replaces of Float64Array.from(rowsByIndex.keys()).sort()) {
-      if (!diskHasReserve()) return;
       for (const row of rowsByIndex.get(replaces) ?? []) {
         const pointer = table.get(row);
         // An image or a reset replaces the table.

@@ -35,6 +35,7 @@ export interface ScheduledWakesOptions
     | 'config'
     | 'diskHasReserve'
     | 'diskHasRoom'
+    | 'diskTakesBacklog'
     | 'holdsTimers'
     | 'settings'
     | 'state'
@@ -113,7 +114,7 @@ export class ScheduledWakes {
 
   /** On a full disk no timer can fire, and wake commands would use up the reserve. */
   get #canFire(): boolean {
-    return !this.#options.holdsTimers() && this.#options.diskHasRoom();
+    return !this.#options.holdsTimers() && this.#options.diskTakesBacklog();
   }
 
   #hasBacklog(): boolean {

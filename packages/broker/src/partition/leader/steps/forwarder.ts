@@ -39,7 +39,7 @@ const BYTES_TIMES = 32;
 const UNLIMITED = Number.POSITIVE_INFINITY;
 
 export interface ForwarderOptions
-  extends Pick<LeaderContext, 'diskHasReserve' | 'emits' | 'term'>,
+  extends Pick<LeaderContext, 'claimCopy' | 'emits' | 'term'>,
     Omit<LoadedOutboxOptions, 'onNewQueue'> {
   /** Called regularly, because the outbox might not be full any more. */
   readonly onTick: () => void;
@@ -145,6 +145,11 @@ export class Forwarder implements EmitSender {
   /** The sends that no target is known to have. */
   get unsent(): number {
     return this.outbox.queues.open.sends + this.outbox.unloaded.sends;
+  }
+
+  /** About the bytes of {@link unsent}. */
+  get unsentBytes(): number {
+    return this.outbox.queues.open.bytes + this.outbox.unloaded.bytes;
   }
 
   /** True while the subscription must deliver nothing. */

@@ -17,7 +17,11 @@ import { Forwarder, STUCK_MILLISECONDS } from './forwarder.ts';
 import { oldestTarget, stuckSendOf, unsentOf, unsentToOthers } from './outbox-reports.ts';
 import type { StepEntries } from './step-entries.ts';
 
-type Shared = 'canCarrySends' | 'clock' | 'config' | 'diskHasReserve' | 'emits' | 'state' | 'term' | 'topic';
+/** While the disk takes no emits, steps wait at this size of their outbox. */
+const FULL_DISK_UNSENT_BYTES_MAX = 1024 * 1024;
+
+type Disk = 'claimCopy' | 'diskHasReserve' | 'diskTakesBacklog';
+type Shared = Disk | 'canCarrySends' | 'clock' | 'config' | 'emits' | 'state' | 'term' | 'topic';
 
 export interface OutboxesOptions extends Pick<LeaderContext, Shared> {
   readonly entries: StepEntries;
@@ -60,7 +64,17 @@ export class Outboxes {
 
   /** True while the subscription must deliver nothing, because its outbox or the disk is full. */
   isBlocked(subscription: number): boolean {
-    return this.#forwarders.get(subscription)?.isFull === true || !this.#options.diskHasReserve();
+    return this.#forwarders.get(subscription)?.isFull === true || !this.#hasSpace(subscription);
+  }
+
+  /** Emits that can't be stored must not take the space that other steps and retention need. */
+  #hasSpace(subscription: number): boolean {
+    const { diskHasReserve, diskTakesBacklog } = this.#options;
+    if (!diskHasReserve()) return false;
+    return (
+      diskTakesBacklog() ||
+      (this.#forwarders.get(subscription)?.unsentBytes ?? 0) < FULL_DISK_UNSENT_BYTES_MAX
+    );
   }
 
   /** True while a group must get no messages, because a send of it is stuck. */
@@ -212,10 +226,10 @@ export class Outboxes {
   }
 
   #blockedBy(subscription: number): UnsentToGroup | null {
-    const { clock, diskHasReserve, topic } = this.#options;
+    const { clock, topic } = this.#options;
     const forwarder = this.#forwarders.get(subscription);
     if (!forwarder?.isFull)
-      return diskHasReserve() ? null : { topic, group: '', messages: 0, code: 'DISK_FULL' };
+      return this.#hasSpace(subscription) ? null : { topic, group: '', messages: 0, code: 'DISK_FULL' };
     const { milliseconds: _, ...target } = oldestTarget(forwarder, topic, clock.now());
     return target;
   }

@@ -13,7 +13,7 @@ const CARRY_BYTES = 256 * 1024;
 const SEND_BYTES = 64;
 const NO_SENDS: ReadonlySet<QueuedSend> = new Set();
 
-export interface SendCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'term'> {
+export interface SendCarrierOptions extends Pick<LeaderContext, 'claimCopy' | 'term'> {
   readonly subscription: number;
   readonly outbox: LoadedOutbox;
 }
@@ -88,7 +88,7 @@ export class SendCarrier {
 
   /** Returns how many open sends it has left out. The outcome can come after the term. */
   async #replace(range: readonly LoadedEntry[], leftOut: ReadonlySet<QueuedSend>): Promise<number> {
-    const { diskHasReserve, outbox, subscription, term } = this.#options;
+    const { claimCopy, outbox, subscription, term } = this.#options;
     const open = range.flatMap(({ list }) => list.filter(({ isOpen }) => isOpen));
     const copies: [QueuedSend, Uint8Array][] = [];
     for (const send of open)
@@ -98,7 +98,8 @@ export class SendCarrier {
       ([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
         isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
     );
-    if (sends.length > 0 && !diskHasReserve())
+    const copiedBytes = sends.reduce((sum, { bytes }) => sum + bytes.length + SEND_BYTES, 0);
+    if (sends.length > 0 && !claimCopy(copiedBytes))
       throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of the other unsent messages');
     const discarded = open.filter((send) => send.isOpen && leftOut.has(send)).length;
     const [first, last] = [range[0]?.first ?? 0, range.at(-1)?.last ?? 0];
