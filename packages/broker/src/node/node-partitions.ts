@@ -24,6 +24,7 @@ import {
   shardPrefix,
 } from '../partition/index.ts';
 import type { Logger } from '../runtime/log.ts';
+import { ReadAllowance } from '../runtime/read-allowance.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
@@ -31,6 +32,7 @@ import { levelSwitches } from './level-switches.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
+const READ_BYTES_MAX = 256 * 1024 * 1024;
 const DAMAGED_SLEEP =
   'no replica can read an entry with sleeping groups, so retention frees no later file; see runbook 22';
 const LATE_HAND_OVER =
@@ -102,6 +104,7 @@ export interface ReplicaServices extends Pick<ControlContext, 'catchUp'> {
  * where it no longer does.
  */
 export class NodePartitions implements LocalPartitions {
+  readonly readAllowance: ReadAllowance;
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
@@ -118,6 +121,7 @@ export class NodePartitions implements LocalPartitions {
 
   constructor(context: Context) {
     this.#context = context;
+    this.readAllowance = new ReadAllowance(context.clock, () => READ_BYTES_MAX);
     this.#timerPace = new TimerPace(context.clock, context.timersPerSecondMax);
     this.#warnings = new RepeatLog(
       (event, fields) => context.log.warn(fields, event),
@@ -169,6 +173,7 @@ export class NodePartitions implements LocalPartitions {
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
+      readAllowance: this.readAllowance,
       timerPace: this.#timerPace,
       diskHasRoom: () => space.hasRoom(shard),
       diskTakesBacklog: () => space.takesBacklog(shard),

@@ -13,6 +13,7 @@ import {
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
+import { ReadAllowance } from '../../src/runtime/read-allowance.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
 import { FakeSource } from './fake-source.ts';
@@ -51,6 +52,9 @@ export const ALONE = {
   ledCount: () => 1,
   get indexStore() {
     return new MemoryIndexStore();
+  },
+  get readAllowance() {
+    return new ReadAllowance(new ManualClock(), () => Number.POSITIVE_INFINITY);
   },
   get nameFilters() {
     return new NameFilters();

@@ -4,7 +4,7 @@ import { RefusalError } from '@seriatim/protocol';
 import type { Message } from '@seriatim/raft';
 import type { StorageConfig } from '@seriatim/storage';
 import { SimulatedNetwork } from '../simulation/network.ts';
-import { DiskStorage } from '../simulation/node-storage.ts';
+import { DiskStorage, FREE_SPACE } from '../simulation/node-storage.ts';
 import type { Random } from '../simulation/random.ts';
 import { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedDisk } from '../simulation/simulated-disk.ts';
@@ -75,6 +75,7 @@ export class SimulatedCluster {
       ...loaded,
       storage: { ...loaded.storage, segmentBytes: 256 },
       raft: { ...loaded.raft, ...this.#tuning.raft },
+      freeSpace: FREE_SPACE,
     };
     const { signal } = new AbortController();
     this.#run(process, { config, clock: process.clock, log: this.#log(node), onFault, signal }).catch(

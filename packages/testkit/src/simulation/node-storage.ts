@@ -10,6 +10,12 @@ import type { NodeStorage, OpenedStore } from './storage-kind.ts';
 
 const KIBIBYTE = 1024;
 
+/** The setting `freeSpace` of a simulated node. */
+export const FREE_SPACE: { readonly produceBytesMin: number; readonly runBytesMin: number } = {
+  produceBytesMin: 2 * KIBIBYTE * KIBIBYTE,
+  runBytesMin: KIBIBYTE * KIBIBYTE,
+};
+
 /** Small files, so that all of them roll, close and go within seconds. */
 const CONFIG: Partial<StorageConfig> = {
   journalFileBytes: 32 * KIBIBYTE,
@@ -19,8 +25,8 @@ const CONFIG: Partial<StorageConfig> = {
   segmentPieceBytes: 2 * KIBIBYTE,
   segmentDelayMilliseconds: 300,
   segmentIndexStrideBytes: KIBIBYTE,
-  freeBytesRefuse: 2 * KIBIBYTE * KIBIBYTE,
-  freeBytesStop: KIBIBYTE * KIBIBYTE,
+  freeBytesRefuse: FREE_SPACE.produceBytesMin,
+  freeBytesStop: FREE_SPACE.runBytesMin,
   freeCheckMilliseconds: 2_000,
   scrubIntervalMilliseconds: 20_000,
 };

@@ -1,5 +1,5 @@
 import type { NodeStore } from '@seriatim/storage';
-import type { NodeConfig } from '../config/settings.ts';
+import type { NodeConfig } from '../config/config.ts';
 
 /**
  * The writes for which a disk has space. Each level includes the lower ones. Retention waits for

@@ -67,6 +67,7 @@ export class Leader {
   readonly replyWaits: ReplyWaits;
   readonly #options: LeaderOptions;
   readonly #replyExpirer: ReplyExpirer;
+  readonly #entries: StepEntries;
   readonly #appender: Appender;
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
@@ -82,7 +83,8 @@ export class Leader {
     const { remover, term } = options;
     const keepsHandlerTimers = withLevelOfLog(options);
     const ports = boundPorts(options);
-    const base = { ...options, ...ports, keepsHandlerTimers, entries: new StepEntries(ports.source) };
+    this.#entries = new StepEntries({ readAllowance: options.readAllowance, source: ports.source, term });
+    const base = { ...options, ...ports, keepsHandlerTimers, entries: this.#entries };
     const outboxes = new Outboxes(base);
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     // `append` stops producers earlier.
@@ -198,6 +200,8 @@ export class Leader {
 
   /** Removes what is no longer needed. It runs regularly, and when a test's clock has jumped. */
   keepUp(): Promise<unknown> {
+    this.#entries.tidy();
+    for (const dispatcher of this.subscriptions.dispatchers.values()) dispatcher.tidy();
     const rounds = [
       this.retention.run(),
       this.#cleaner.round.runIfIdle(),

@@ -24,6 +24,7 @@ import {
 } from '../leader/dispatch/dispatcher-check.ts';
 import { subscribed, turn } from '../leader/dispatch/subscribed.ts';
 import { peek, replay, type Setup, settle } from '../setup.ts';
+import { ModelAllowance } from './model-allowance.ts';
 import { ModelConsumer } from './model-consumer.ts';
 import { EXAMPLES } from './model-examples.ts';
 import { ModelOperator } from './model-operator.ts';
@@ -317,20 +318,29 @@ export interface ModelCounts {
 export async function runModel(options: {
   readonly runs: number;
   readonly seed?: number;
+  /** True: the node often takes the dispatcher's memory away. */
+  readonly isShortOfMemory?: boolean;
 }): Promise<ModelCounts> {
   const one = fc.tuple(fc.nat(17), fc.nat(60), fc.nat(60));
   const counts = { acked: 0, failed: 0, resumed: 0, repeated: 0, rewound: 0, operated: 0, resets: 0 };
   const { runs: numRuns, seed } = options;
   await fc.assert(
     fc.asyncProperty(fc.array(one, { minLength: 30, maxLength: 200 }), fc.nat(40), async (steps, imageAt) => {
-      const setup = await subscribed({ maxDeliveries: 3 }, LIMITS, {
-        tailBytesMax: 60,
-        entryBytesMax: 30,
-      });
+      const readAllowance = new ModelAllowance();
+      const setup = await subscribed(
+        { maxDeliveries: 3 },
+        LIMITS,
+        {
+          tailBytesMax: 60,
+          entryBytesMax: 30,
+        },
+        { readAllowance },
+      );
       const world = new World(setup);
       for (const consumer of world.consumers) void consumer.attach(setup.partition);
       await turn(setup);
       for (const step of steps) {
+        if (options.isShortOfMemory && (step[1] + step[2]) % 3 === 0) readAllowance.takeAway();
         await world.step(step);
         await settle();
         if (step[1] % 4 === 0) await world.checkFloors();

@@ -25,6 +25,7 @@ async function withTopic(...[simulation, connect]: Parameters<Parameters<typeof 
   };
   const statuses = () => NODES.map((node) => world.nodes.get(node)?.storage.store.status());
   return {
+    connect,
     simulation,
     world,
     replicaOn,
@@ -74,6 +75,39 @@ test('produce is refused when most replicas run short, and a short retention end
     await untilSpace();
     await world.scheduler.sleep(2_000);
     expect(await send(3)).toBeNull();
+  }));
+
+test('emits, timers and dead letters go on without producers, and stop above the lower limit', () =>
+  simulate(async ({ connect, leaveFree, send, simulation, statuses, world }) => {
+    const cluster = connect();
+    const { subscriptions, topics } = cluster.admin;
+    const stored = (name: string): number => {
+      const { partitions, state } = world.nodes.get(1 as NodeId) ?? expect.unreachable();
+      return (
+        partitions.get(state.topic(name)?.partitions[0]?.shard ?? expect.unreachable())?.highWatermark ?? 0
+      );
+    };
+    for (const name of ['mail', 'dead']) await topics.create({ name, partitions: 1, replicas: 3 });
+    const letters = { maxDeliveries: 1, poisonPolicy: 'skip', deadLetterTopic: 'dead' } as const;
+    await subscriptions.create({ topic: 'big', name: 's', steps: true, emitsTo: ['mail'], ...letters });
+    const producer = cluster.producer();
+    await producer.send('big', { group: 'good', value: '' });
+    await producer.send('big', { group: 'bad', value: '' });
+    await producer.send('mail', { group: 'late', value: '', timers: { t: { after: '12s', value: '' } } });
+    for (const node of NODES) leaveFree(node, 1_200 * KIB);
+    await world.scheduler.sleep(5_000);
+    const consumer = cluster.consumer({ topic: 'big', subscription: 's', steps: true });
+    const running = consumer.run(({ group, value }, step) => {
+      if (group === 'bad') throw new Error('cannot be handled');
+      step.emit('mail', { group, value });
+    });
+    await world.scheduler.sleep(10_000);
+    expect([stored('mail'), stored('dead')]).toEqual([1, 0]);
+    for (const node of NODES) leaveFree(node, 1_700 * KIB);
+    await simulation.until('all three are stored', () => stored('mail') === 3 && stored('dead') === 1);
+    expect([await send(1), ...statuses()]).toEqual(['DISK_FULL', 'refuse', 'refuse', 'refuse']);
+    await consumer.close();
+    await running;
   }));
 
 test('one short replica refuses nothing until another one is down', () =>

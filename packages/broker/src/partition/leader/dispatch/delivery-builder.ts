@@ -25,7 +25,6 @@ export class DeliveryBuilder {
     this.#taskMessages = taskMessages;
     this.messagesLeft = messagesMax;
     this.bytesLeft = bytesMax;
-    if (!this.empty) this.#draft = emptyDelivery();
   }
 
   get empty(): boolean {
@@ -101,7 +100,10 @@ export class DeliveryBuilder {
     fields: Pick<Delivery, 'generation' | 'tokenEpoch' | 'leaseMilliseconds' | 'timerKeeping'>,
   ): Delivery {
     this.#flush();
-    return Object.assign(this.#draft, fields);
+    const delivery = Object.assign(this.#draft, fields);
+    // The delivery would keep its entries in memory until the next one.
+    this.#draft = emptyDelivery();
+    return delivery;
   }
 
   #flush(): void {

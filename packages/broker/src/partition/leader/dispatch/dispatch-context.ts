@@ -17,7 +17,7 @@ export interface SubscriptionsContext
       LeaderContext,
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
-    Pick<LeaderContext, 'acrossTerms' | 'sessionSilence'>,
+    Pick<LeaderContext, 'acrossTerms' | 'readAllowance' | 'sessionSilence'>,
     Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers'> {
   readonly shardId: number;
   readonly log: LogReader;

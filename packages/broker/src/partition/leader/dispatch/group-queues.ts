@@ -242,6 +242,31 @@ export class GroupQueues {
     group.queued = false;
   }
 
+  /** Like {@link dropReadAhead} for all groups. Those without a holder keep only their rows. */
+  dropAllReadAhead(): void {
+    for (const group of this.active.values()) {
+      if (group.readAheadMessages === 0) continue;
+      if (group.lease === null) this.leaveToIndex(group);
+      else this.dropReadAhead(group);
+      this.wake(group.key);
+    }
+  }
+
+  /** Only for RecordScan.restart: the scan must meet the groups again that are not behind. */
+  deactivateAll(): void {
+    for (const group of this.active.values()) {
+      this.#releaseReadAhead(group);
+      this.active.delete(group.key);
+      this.wake(group.key);
+    }
+  }
+
+  /** Removes what only a delivery would remove from the queues, since none might come. */
+  tidy(): void {
+    for (const holder of this.wanting) if (holder.left) this.wanting.delete(holder);
+    if (this.ready.length > 2 * this.active.size) this.ready.retain((key) => this.active.has(key));
+  }
+
   /** Drops the read-ahead of each group whose first undelivered message is no longer stored. */
   dropRemoved(): void {
     const { pool, state } = this.#options;

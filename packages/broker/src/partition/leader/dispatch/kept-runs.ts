@@ -5,6 +5,7 @@ import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { DispatchContext } from './dispatch-context.ts';
+import type { ReadLimits } from './read-limits.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** The memory of a kept run, without its messages. */
@@ -27,7 +28,8 @@ export interface KeptRun extends Readonly<RecordRun> {
 }
 
 export interface KeptRunsOptions
-  extends Pick<DispatchContext, 'clock' | 'limits' | 'log' | 'settings' | 'state' | 'term' | 'window'> {
+  extends Pick<DispatchContext, 'clock' | 'log' | 'settings' | 'state' | 'term' | 'window'> {
+  readonly readLimits: ReadLimits;
   readonly progress: UncommittedProgress;
   /** Called when {@link KeptRuns.mustWait} has become false. */
   readonly onFree: () => void;
@@ -45,7 +47,6 @@ export class KeptRuns {
   readonly #options: KeptRunsOptions;
   /** Each group's runs, in the order of their offsets. Runs between them can be missing. */
   readonly #groups = new Map<GroupKey, KeptRun[]>();
-  readonly #cursor: RunCursor;
   #bytes = 0;
   /** False if the last read found only its own group. Reads then need not wait for each other. */
   #isShared = true;
@@ -56,8 +57,7 @@ export class KeptRuns {
 
   constructor(options: KeptRunsOptions) {
     this.#options = options;
-    this.#cursor = new RunCursor(options.settings().steps);
-    options.term.onEnd(() => this.#clear());
+    options.term.onEnd(() => this.clear());
   }
 
   /** The memory that the runs take. It is at most `keptBytesMax`. */
@@ -142,20 +142,20 @@ export class KeptRuns {
 
   /** Copies runs from the entries that were read for the group `reader`. */
   #keep(reader: GroupKey, entries: readonly Entry[]): void {
-    const { limits, term } = this.#options;
-    const found = entries.flatMap((entry) => this.#wantedRuns(entry));
+    const { readLimits, settings, term } = this.#options;
+    const cursor = new RunCursor(settings().steps);
+    const found = entries.flatMap((entry) => this.#wantedRuns(cursor, entry));
     if (found.length > 0) this.#isShared = found.some(({ key }) => key !== reader);
     if (found.length === 0 || !this.#isShared) return;
     for (const run of found) this.#add(run);
-    if (this.#bytes > limits.keptBytesMax) this.#evict(reader);
+    if (this.#bytes > readLimits.keptBytesMax) this.#evict(reader);
     this.#cancelExpiry();
-    this.#cancelExpiry = term.after(IDLE_MILLISECONDS, () => this.#clear());
+    this.#cancelExpiry = term.after(IDLE_MILLISECONDS, () => this.clear());
   }
 
   /** The entry's unsettled runs of groups that are behind, if the scan has passed the entry. */
-  #wantedRuns(entry: Entry): KeptRun[] {
+  #wantedRuns(cursor: RunCursor, entry: Entry): KeptRun[] {
     const { state, window } = this.#options;
-    const cursor = this.#cursor;
     const runs: KeptRun[] = [];
     cursor.open(entry);
     const { entryEnd } = cursor;
@@ -194,12 +194,12 @@ export class KeptRuns {
    * their keys, so the groups whose keys follow that of `reader` stay longest.
    */
   #evict(reader: GroupKey): void {
-    const { limits, state } = this.#options;
+    const { readLimits, state } = this.#options;
     for (const [key, runs] of this.#groups)
       this.#drop(key, placeAfter(runs, Math.max(state.lowWatermark, this.#unsettledFrom(key))));
     const distance = (key: GroupKey): number => (key - reader + KEYS) % KEYS;
     for (const key of [...this.#groups.keys()].sort((a, b) => distance(b) - distance(a))) {
-      if (this.#bytes <= limits.keptBytesMax * EVICTED_TO) return;
+      if (this.#bytes <= readLimits.keptBytesMax * EVICTED_TO) return;
       this.#drop(key, Number.POSITIVE_INFINITY);
     }
   }
@@ -211,7 +211,7 @@ export class KeptRuns {
     if (runs.length === 0) this.#groups.delete(key);
   }
 
-  #clear(): void {
+  clear(): void {
     this.#cancelExpiry();
     this.#groups.clear();
     this.#bytes = 0;

@@ -128,7 +128,7 @@ export class PartitionSubscriptions {
   #forgotten(numbers: readonly GroupNumber[]): void {
     for (const { progress, earlier } of this.#dispatchers.values()) {
       for (const group of numbers) {
-        progress.rows.clear(keyOfGroup(group));
+        progress.forget(keyOfGroup(group));
         earlier.forget(keyOfGroup(group));
       }
     }

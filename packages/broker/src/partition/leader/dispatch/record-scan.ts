@@ -14,6 +14,7 @@ import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { KeptRuns } from './kept-runs.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import type { ReadLimits } from './read-limits.ts';
 import { countRemoved } from './removed-records.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -21,8 +22,6 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 const RETRY_MILLISECONDS = 100;
 /** Bytes that one step of the scan reads from the entries in memory. */
 const STEP_BYTES = 256 * 1024;
-/** Each read from disk opens and closes a file, so the scan reads for several deliveries. */
-const DELIVERIES_PER_SCAN_READ = 4;
 /**
  * No group is read for a turn once the read-ahead has `searchBytesMax / TURNS_PART` bytes. The rest
  * is kept for quiet groups.
@@ -46,6 +45,7 @@ export interface RecordScanOptions
   readonly progress: UncommittedProgress;
   readonly intake: GroupIntake;
   readonly kept: KeptRuns;
+  readonly readLimits: ReadLimits;
   /** Called when an asynchronous read has ended, so that the dispatcher looks for work. */
   readonly onRead: () => void;
   /** Called if messages were lost because retention removed `[from, to)` ahead of the scan. */
@@ -59,7 +59,8 @@ export interface RecordScanOptions
  */
 export class RecordScan {
   readonly #options: RecordScanOptions;
-  readonly #runs: RunCursor;
+  /** It keeps its last entry in memory. */
+  #cursor: RunCursor | null = null;
   #seeksQuiet = false;
   #takesTurns = false;
   /** How many groups in `toRead` still get a read in the current round. See `#beginRound`. */
@@ -74,11 +75,43 @@ export class RecordScan {
 
   constructor(options: RecordScanOptions) {
     this.#options = options;
-    this.#runs = new RunCursor(options.settings().steps);
     const { onRead, state, term, window } = options;
     const slowStep = (): Promise<void> =>
       window.end < state.lowWatermark ? this.#passRemoved() : this.#scanLater(window.end);
     this.#slowStep = new Round(term, slowStep, onRead);
+  }
+
+  get #runs(): RunCursor {
+    this.#cursor ??= new RunCursor(this.#options.settings().steps);
+    return this.#cursor;
+  }
+
+  /** About the bytes that the reads in progress will bring. */
+  get readingBytes(): number {
+    const { groupBytesMax, scanBytesMax } = this.#options.readLimits;
+    return (this.#slowStep.isRunning ? scanBytesMax : 0) + this.#groupsReading * groupBytesMax;
+  }
+
+  /** Lets go of the entry that was read last. */
+  leaveEntry(): void {
+    this.#cursor = null;
+  }
+
+  /**
+   * Drops all active groups, and goes back to the floor, where a new leader would begin too. No row
+   * changes. Returns false, and does nothing, while there is a lease or the scan waits.
+   */
+  restart(): boolean {
+    const { groups, kept, positions, progress, window } = this.#options;
+    if (groups.leases.size > 0 || this.#slowStep.isRunning) return false;
+    // Kept runs must lie below the scan position.
+    if (groups.active.size > 0) kept.clear();
+    progress.scansAgain(window.end);
+    groups.deactivateAll();
+    window.rewind();
+    positions.witness = null;
+    this.#roundEnd = 0;
+    return true;
   }
 
   /**
@@ -116,22 +149,24 @@ export class RecordScan {
   }
 
   get #isFull(): boolean {
-    const { groups, limits } = this.#options;
-    return groups.readAheadBytes >= limits.readAheadBytesMax;
+    const { groups, readLimits } = this.#options;
+    return groups.readAheadBytes >= readLimits.readAheadBytesMax;
   }
 
   /** True if the scan searches for a quiet group, and so continues despite a full read-ahead. */
   get #searches(): boolean {
     if (!this.#seeksQuiet) return false;
     const { ready, toRead, readAheadBytes } = this.#options.groups;
-    const { searchBytesMax, searchGroupsMax } = this.#options.limits;
+    const { searchBytesMax } = this.#options.readLimits;
+    const { searchGroupsMax } = this.#options.limits;
     return ready.quietLength === 0 && readAheadBytes < searchBytesMax && toRead.length < searchGroupsMax;
   }
 
   /** True if a group is queued for a read, and the limits allow that read now. */
   get canReadGroups(): boolean {
     const { toRead, ready, readAheadBytes } = this.#options.groups;
-    const { catchUpReadsMax, searchBytesMax } = this.#options.limits;
+    const { searchBytesMax } = this.#options.readLimits;
+    const { catchUpReadsMax } = this.#options.limits;
     if (toRead.length === 0 || this.#groupsReading >= catchUpReadsMax) return false;
     if (this.#options.kept.mustWait) return false;
     // A group that was given back is read even if newer messages have filled the read-ahead.
@@ -142,8 +177,8 @@ export class RecordScan {
 
   /** True if a group can be read for one turn although the read-ahead is full. */
   get #readsTurns(): boolean {
-    const { groups, limits } = this.#options;
-    return this.#takesTurns && groups.readAheadBytes * TURNS_PART < limits.searchBytesMax;
+    const { groups, readLimits } = this.#options;
+    return this.#takesTurns && groups.readAheadBytes * TURNS_PART < readLimits.searchBytesMax;
   }
 
   /**
@@ -166,14 +201,14 @@ export class RecordScan {
 
   /** Starts the queued reads that the limits allow. Returns true if any was served from memory. */
   readGroups(): boolean {
-    const { groups, limits, log } = this.#options;
+    const { groups, log, readLimits } = this.#options;
     let gave = false;
     this.#beginRound();
     while (this.canReadGroups) {
       if (this.#roundGroups > 0) this.#roundGroups--;
       const group = this.#begin(groups.toRead.shift());
       if (group === null) continue;
-      const found = log.readMemory(group.readFrom, limits.deliveryBytesMax, group.key);
+      const found = log.readMemory(group.readFrom, readLimits.groupBytesMax, group.key);
       if (found !== null) this.#take(group, found);
       if (found !== null || this.#takeKept(group)) gave = true;
       else this.#options.term.spawn(() => this.#readSegments(group));
@@ -202,10 +237,8 @@ export class RecordScan {
 
   /** Makes a step of the scan that has to wait: for the disk, or for groups that sleep. */
   async #scanLater(offset: number): Promise<void> {
-    const { limits, log } = this.#options;
-    const found = await this.#readOrNull(
-      log.read(offset, DELIVERIES_PER_SCAN_READ * limits.deliveryBytesMax),
-    );
+    const { log, readLimits } = this.#options;
+    const found = await this.#readOrNull(log.read(offset, readLimits.scanBytesMax));
     const left = [...(found?.entries ?? [])];
     let canGoOn = found !== null;
     // If retention has removed these records meanwhile, their groups might have ended, and new
@@ -288,7 +321,7 @@ export class RecordScan {
   }
 
   async #readSegments(group: ActiveGroup): Promise<void> {
-    const { groups, intake, kept, limits, onRead, state } = this.#options;
+    const { groups, intake, kept, onRead, readLimits, state } = this.#options;
     const { readRestarts } = group;
     this.#groupsReading++;
     const from = Math.max(group.readFrom, state.lowWatermark);
@@ -297,7 +330,7 @@ export class RecordScan {
     const isNear = ahead !== undefined && intake.unreadBefore(group, ahead) <= NEAR_MESSAGES;
     // Settlements wait for the messages of a resumed lease. The backlog must not delay them.
     const isAwaited = group.missingMessages > 0 && group.missingMessages <= NEAR_MESSAGES;
-    const bytesMax = isNear || isAwaited ? ONE_ENTRY : limits.deliveryBytesMax;
+    const bytesMax = isNear || isAwaited ? ONE_ENTRY : readLimits.groupBytesMax;
     const found = await this.#readOrNull(kept.read(group.key, from, bytesMax));
     this.#groupsReading--;
     if (found === null) await this.#pause();
@@ -314,8 +347,8 @@ export class RecordScan {
 
   /** Like `#take`, but with kept runs. Returns false if the group's next run is not kept. */
   #takeKept(group: ActiveGroup): boolean {
-    const { acrossTerms, groups, intake, kept, limits } = this.#options;
-    const bytesMax = groups.readAheadBytes + limits.deliveryBytesMax;
+    const { acrossTerms, groups, intake, kept, readLimits } = this.#options;
+    const bytesMax = groups.readAheadBytes + readLimits.groupBytesMax;
     let run = kept.after(group.key, group.readFrom);
     if (run === undefined || !intake.continues(group, run)) return false;
     for (;;) {
@@ -337,8 +370,8 @@ export class RecordScan {
 
   /** Adds the result of a read to the group's read-ahead, up to about the size of one delivery. */
   #take(group: ActiveGroup, { entries, nextOffset }: EntriesFound): void {
-    const { groups, window, limits } = this.#options;
-    const bytesMax = groups.readAheadBytes + limits.deliveryBytesMax;
+    const { groups, window, readLimits } = this.#options;
+    const bytesMax = groups.readAheadBytes + readLimits.groupBytesMax;
     let reached = group.readFrom;
     for (const entry of entries) {
       if (groups.readAheadBytes >= bytesMax || reached >= window.end) {
@@ -384,7 +417,7 @@ export class RecordScan {
     const { groups, intake } = this.#options;
     const group = this.#waiting(run.key);
     if (group === null) return;
-    const { searchBytesMax, readAheadBytesMax } = this.#options.limits;
+    const { searchBytesMax, readAheadBytesMax } = this.#options.readLimits;
     const bytesMax = group.returned && group.readAheadMessages === 0 ? searchBytesMax : readAheadBytesMax;
     const hasBytes = groups.readAheadBytes < bytesMax || this.#readsTurns;
     const isFull = !hasBytes || groups.allowanceOf(group) <= group.readAheadMessages;

@@ -66,16 +66,29 @@ export class StateLoader {
     return this.#delayed.has(key);
   }
 
-  /** Starts the next reads and fetches. Call it after each round of deliveries. */
-  load(): void {
-    this.#fetches.start();
+  /** The memory that the entries of the last reads take. */
+  get bytes(): number {
+    let bytes = 0;
+    for (const { length } of this.#read.values()) bytes += length;
+    return bytes;
+  }
+
+  /** Drops the entries of the last reads. Returns false if a group still needs them. */
+  dropUnused(): boolean {
     const isReady = (key: GroupKey): boolean => {
       const group = this.#options.groups.active.get(key);
       return group?.queued === true && group.returned;
     };
-    if (this.#reads > 0 || this.#toRead.size === 0 || this.#readFor.some(isReady)) return;
+    if (this.#reads > 0 || this.#readFor.some(isReady)) return false;
     this.#read.clear();
     this.#readFor = [];
+    return true;
+  }
+
+  /** Starts the next reads and fetches. Call it after each round of deliveries. */
+  load(): void {
+    this.#fetches.start();
+    if (this.#toRead.size === 0 || !this.dropUnused()) return;
     for (const [index, keys] of this.#toRead) {
       if (this.#reads === SIZES.stateReads) return;
       this.#options.term.spawn(() => this.#readEntry(index, keys));

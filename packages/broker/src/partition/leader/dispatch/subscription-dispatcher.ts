@@ -23,6 +23,7 @@ import { RunPool } from './collections/run-pool.ts';
 import { ConsumerAttachment } from './consumer-attachment.ts';
 import { DeadLetterSender } from './dead-letter-sender.ts';
 import type { DispatchContext } from './dispatch-context.ts';
+import { DispatcherMemory } from './dispatcher-memory.ts';
 import { EarlierPartitions } from './earlier-partitions.ts';
 import { GroupIntake } from './group-intake.ts';
 import { GroupPositions } from './group-positions.ts';
@@ -30,6 +31,7 @@ import { GroupQueues } from './group-queues.ts';
 import { KeptRuns } from './kept-runs.ts';
 import type { Lease } from './lease.ts';
 import { LeaseRecovery, lostLease } from './lease-recovery.ts';
+import { ReadLimits } from './read-limits.ts';
 import { RecordScan } from './record-scan.ts';
 import { SessionRegister } from './session-register.ts';
 import { Settlements } from './settlements.ts';
@@ -67,8 +69,8 @@ export interface OperatorCommand {
  * With steps, TimerTurns puts a handler's timers in order with its messages.
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
  * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
- * are behind share reads. The constructor connects these parts. Of the parts, only
- * ConsumerAttachment knows the dispatcher.
+ * are behind share reads. DispatcherMemory limits what is read. The constructor connects these
+ * parts. Of the parts, only ConsumerAttachment knows the dispatcher.
  *
  * A group is identified by its {@link GroupKey}. All messages without a group share one key.
  * Other terms in this folder:
@@ -114,6 +116,8 @@ export class SubscriptionDispatcher {
   readonly #portion: Term;
   readonly #positions: GroupPositions;
   readonly #scan: RecordScan;
+  readonly #readLimits: ReadLimits;
+  readonly #memory: DispatcherMemory;
   readonly #turns: Turns;
   /** Null for a subscription without steps. */
   readonly #states: StateLoader | null;
@@ -149,7 +153,8 @@ export class SubscriptionDispatcher {
     this.#positions = positions;
     this.groups = groups;
 
-    const shared = { ...context, progress, positions, groups };
+    this.#readLimits = new ReadLimits(options.limits);
+    const shared = { ...context, progress, positions, groups, readLimits: this.#readLimits };
     const wake = (): void => this.wake();
     const onLost = (from: number, to: number): void => {
       // The groups of removed records are unknown. So each sequence in the event is an offset plus
@@ -180,6 +185,7 @@ export class SubscriptionDispatcher {
     // The applied effects make room for further steps.
     if (this.#states !== null) progress.commandApplied.add(wake);
     this.#turns = new Turns({ ...shared, states: this.#states, timers });
+    this.#memory = new DispatcherMemory({ ...shared, kept, scan: this.#scan, states: this.#states, wake });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
       ...shared,
@@ -282,6 +288,11 @@ export class SubscriptionDispatcher {
     this.#nextPump.soon();
   }
 
+  /** Call it regularly. It frees unused memory, and a read-ahead that nobody can take. */
+  tidy(): void {
+    this.#memory.tidy(this.#consumers.length === 0 || this.settings().paused);
+  }
+
   /** Ends the delays up to this time of `delayTime`, and sets the timer for the next one. */
   endDelays(time: number): void {
     const { groups } = this;
@@ -349,12 +360,14 @@ export class SubscriptionDispatcher {
   #pump(): void {
     this.clock.work?.begin('requests');
     const { term, delivers } = this.#context;
+    this.#memory.limitReads();
     if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
       if (!term.leadsForSure()) this.#confirm();
       else this.#work();
     } else {
       // Nothing is read now, but a deferred settlement can be refused if its lease has ended.
       this.#retryDeferred();
+      this.#memory.report();
       this.#context.reviewHandOver();
     }
     this.#arm();
@@ -386,6 +399,7 @@ export class SubscriptionDispatcher {
     if (rounds === ROUNDS_MAX) this.wake();
     this.#states?.load();
     this.#retryDeferred();
+    this.#memory.report();
   }
 
   #retryDeferred(): void {
@@ -398,7 +412,7 @@ export class SubscriptionDispatcher {
    */
   #shrinkReadAhead(): boolean {
     const { groups } = this;
-    if (groups.readAheadBytes < this.#context.limits.readAheadBytesMax) return false;
+    if (groups.readAheadBytes < this.#readLimits.readAheadBytesMax) return false;
     if (!this.#consumers.some((consumer) => consumer.hasCredit)) return false;
     const before = groups.readAheadBytes;
     for (const group of groups.active.values()) {

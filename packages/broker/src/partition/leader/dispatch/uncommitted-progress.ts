@@ -56,8 +56,8 @@ export class UncommittedProgress {
   readonly #flights: Answer[][] = [];
   #changed = false;
   /**
-   * The highest `next` in the rows that this dispatcher started with, or that an operator has set.
-   * `#correct` changes the totals only after the scan has reached this offset.
+   * The highest `next` in the rows that this dispatcher started with, or that an operator has set,
+   * or an earlier scan position. `#correct` changes the totals only when the scan has reached it.
    */
   #settledTo = 0;
   #totalsTold: Totals;
@@ -154,6 +154,17 @@ export class UncommittedProgress {
     this.rows.setRow(at, row);
     this.#told.add(key);
     this.#dirty.delete(key);
+  }
+
+  /** Call it before the scan goes back from `end`. The totals count messages up to there. */
+  scansAgain(end: number): void {
+    this.#settledTo = Math.max(this.#settledTo, end);
+  }
+
+  /** Call it when a group has left memory. Each replica has cleared its row then. */
+  forget(key: GroupKey): void {
+    this.rows.clear(key);
+    this.#told.delete(key);
   }
 
   /** Counts messages that retention removed before they were settled. */

@@ -133,6 +133,8 @@ export class DeletedStanding {
   }
 
   #mustFindUnscanned(before: Row): boolean {
-    return this.#hasBacklog(before) && !this.#isScanned && this.#unscanned === null;
+    // The scan can go back during the read.
+    const isKnown = this.#unscanned !== null && this.#unscanned.from <= this.#dispatcher.window.end;
+    return this.#hasBacklog(before) && !this.#isScanned && !isKnown;
   }
 }

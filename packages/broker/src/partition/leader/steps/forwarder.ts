@@ -208,7 +208,7 @@ export class Forwarder implements EmitSender {
     const { clock, entries, term } = this.#options;
     const { outbox } = this;
     for (let entry = outbox.next; entry !== undefined; entry = outbox.next) {
-      if (this.#reachesLimit(outbox.queues.flowing)) break;
+      if (this.#reachesLimit(outbox.queues.flowing) || outbox.fillsShare) break;
       const data =
         entries.cached(entry.index) ?? (await term.wait(entries.read(entry.index)).catch(asRefusal));
       if (data instanceof RefusalError) {

@@ -2,6 +2,8 @@ import type { Entry } from '@seriatim/raft';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type { ForwardedPosition } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
+import type { ReadShare } from '../../../runtime/read-allowance.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { type CarryCommand, type PlacedSend, sendsIn } from '../../state/steps/carry-command.ts';
 import type { OutboxEntry } from '../../state/steps/steps-state.ts';
@@ -14,9 +16,11 @@ import { type QueuedSend, type SendTotals, type TargetQueue, TargetQueues } from
  * to a further one.
  */
 export const EXCEPTIONS_MAX = 8_192;
+/** About what a loaded send and its queue take, without the send's bytes. */
+const SEND_BYTES = 400;
 
 export interface LoadedOutboxOptions
-  extends Pick<LeaderContext, 'canCarrySends' | 'clock' | 'config' | 'state'> {
+  extends Pick<LeaderContext, 'canCarrySends' | 'clock' | 'config' | 'readAllowance' | 'state' | 'term'> {
   readonly subscription: number;
   readonly entries: StepEntries;
   readonly onNewQueue: (queue: TargetQueue) => void;
@@ -46,13 +50,25 @@ export class LoadedOutbox {
   readonly #loaded: SendTotals = { sends: 0, bytes: 0 };
   /** The bytes of entries with open sends. Those of stuck sends are the oldest, and go first. */
   readonly #cache: StepEntries;
+  /** Counts the loaded sends. Only their targets can make them fewer. */
+  readonly #share: ReadShare;
+  #listed = 0;
   /** The results of {@link windowEnd}, until a send to that topic is loaded or closed. */
   readonly #windowEnds = new Map<TopicId, number>();
 
   constructor(options: LoadedOutboxOptions) {
-    const { config, entries, onStuckChanged } = options;
+    const { config, entries, onStuckChanged, readAllowance, term } = options;
     this.#options = options;
-    this.#cache = new StepEntries({ command: (index) => entries.read(index) }, config.outboxBytesMax);
+    this.#cache = new StepEntries({
+      readAllowance,
+      term,
+      source: { command: (index) => entries.read(index) },
+      bytesMax: config.outboxBytesMax,
+      // Reads that run together must not evict each other's entries.
+      entriesMin: SIZES.outboxReads + 1,
+    });
+    this.#share = readAllowance.open(() => {});
+    term.onEnd(() => this.#share.close());
     this.queues = new TargetQueues({ onStuckChanged, onClosed: (send) => this.#closed(send) });
   }
 
@@ -74,6 +90,12 @@ export class LoadedOutbox {
   get unloaded(): SendTotals {
     const { sends = 0, bytes = 0 } = this.#options.state.steps.outboxes.get(this.#options.subscription) ?? {};
     return { sends: sends - this.#loaded.sends, bytes: bytes - this.#loaded.bytes };
+  }
+
+  /** True if the sends that are on their way fill the outbox's share of the node's memory. */
+  get fillsShare(): boolean {
+    const { bytes, sends } = this.queues.flowing;
+    return bytes + sends * SEND_BYTES >= this.#share.bytesMax();
   }
 
   /** Queues the sends of {@link next}, and returns them. `data` is that entry's command. */
@@ -197,7 +219,10 @@ export class LoadedOutbox {
     if (entry !== undefined && --entry.open === 0) {
       this.#cache.remove(index);
       // Without carries, confirmed entries pile up behind a stuck send.
-      if (!this.#options.canCarrySends()) entry.list = [];
+      if (!this.#options.canCarrySends()) {
+        this.#countListed(-entry.list.length);
+        entry.list = [];
+      }
     }
     if (isTimers) this.#options.onTimersConfirmed(key, source);
   }
@@ -207,13 +232,20 @@ export class LoadedOutbox {
     this.#cache.add(entry.index, data);
     this.#loaded.sends += entry.sends;
     this.#loaded.bytes += entry.bytes;
+    this.#countListed(entry.list.length);
     return entry;
   }
 
-  #forget({ index, sends, bytes }: LoadedEntry): void {
+  #forget({ index, list, sends, bytes }: LoadedEntry): void {
     this.#byIndex.delete(index);
     this.#cache.remove(index);
     this.#loaded.sends -= sends;
     this.#loaded.bytes -= bytes;
+    this.#countListed(-list.length);
+  }
+
+  #countListed(sends: number): void {
+    this.#listed += sends;
+    this.#share.hold(this.#listed * SEND_BYTES);
   }
 }

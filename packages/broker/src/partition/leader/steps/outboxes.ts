@@ -21,7 +21,16 @@ import type { StepEntries } from './step-entries.ts';
 const FULL_DISK_UNSENT_BYTES_MAX = 1024 * 1024;
 
 type Disk = 'claimCopy' | 'diskHasReserve' | 'diskTakesBacklog';
-type Shared = Disk | 'canCarrySends' | 'clock' | 'config' | 'emits' | 'state' | 'term' | 'topic';
+type Shared =
+  | Disk
+  | 'canCarrySends'
+  | 'clock'
+  | 'config'
+  | 'emits'
+  | 'readAllowance'
+  | 'state'
+  | 'term'
+  | 'topic';
 
 export interface OutboxesOptions extends Pick<LeaderContext, Shared> {
   readonly entries: StepEntries;

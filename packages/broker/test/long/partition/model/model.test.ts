@@ -17,4 +17,9 @@ describe('a subscription under random consumers and leaders', () => {
     expect(counts.resets).toBeGreaterThan(200);
     expect(counts.repeated).toBeGreaterThan(50);
   }, 300_000);
+
+  it('does the same while the node takes its memory away', async () => {
+    const counts = await runModel({ runs: RUNS, isShortOfMemory: true });
+    expect(counts.acked).toBeGreaterThan(1_000);
+  }, 300_000);
 });

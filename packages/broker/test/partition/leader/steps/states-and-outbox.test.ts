@@ -10,8 +10,8 @@ import { texts, withSteps } from './stepper.ts';
 const ACTOR = { who: 'operator', why: 'test' };
 
 /** Groups a and b have the states A and B, and a new leader has none of them in memory. */
-async function withColdStates() {
-  const scene = await withSteps();
+async function withColdStates(others = {}) {
+  const scene = await withSteps({}, others);
   for (const group of 'ab') {
     await produce(scene.setup, `${group}1`);
     scene.one.step(group.toUpperCase());
@@ -143,25 +143,35 @@ describe('a state', () => {
   });
 
   it.each([
-    [1_000, true],
-    [100, false],
-  ])('is copied out of an expired segment of %i bytes: %s', async (bytes, isCopied) => {
-    const { setup, state } = await withColdStates();
-    const lastIndex = setup.shard.committed;
-    const segment = { nextOffset: 2, lastTimestamp: 0, bytes, endOfOlder: () => -1 };
-    setup.source.list = [
-      { ...segment, lastIndex, closed: true },
-      { ...segment, lastIndex: 99, closed: false },
-    ];
-    setup.settings = { ...setup.settings, retentionBytes: 1 };
-    await pass(setup, 10_000);
-    expect(setup.partition.state).toMatchObject({ lowWatermark: 2, firstIndex: 0 });
-    await turn(setup);
-    await pass(setup, 10_000);
-    expect(setup.partition.state.firstIndex).toBe(isCopied ? lastIndex + 1 : 0);
-    expect(setup.partition.state.steps.pointer(1, 0).index > lastIndex).toBe(isCopied);
-    expect([await state('a'), await state('b')]).toEqual(['A', 'B']);
-  });
+    [1_000, 'steps', true],
+    [100, 'steps', false],
+    [1_000, 'copies', true],
+    [1_000, 'commands', false],
+  ])(
+    'is copied out of an expired segment of %i bytes, with space for %s: %s',
+    async (bytes, level, isCopied) => {
+      let space = 'steps';
+      const { setup, state } = await withColdStates({
+        diskHasReserve: () => space === 'steps',
+        claimCopy: () => space !== 'commands',
+      });
+      space = level;
+      const lastIndex = setup.shard.committed;
+      const segment = { nextOffset: 2, lastTimestamp: 0, bytes, endOfOlder: () => -1 };
+      setup.source.list = [
+        { ...segment, lastIndex, closed: true },
+        { ...segment, lastIndex: 99, closed: false },
+      ];
+      setup.settings = { ...setup.settings, retentionBytes: 1 };
+      await pass(setup, 10_000);
+      expect(setup.partition.state).toMatchObject({ lowWatermark: 2, firstIndex: 0 });
+      await turn(setup);
+      await pass(setup, 10_000);
+      expect(setup.partition.state.firstIndex).toBe(isCopied ? lastIndex + 1 : 0);
+      expect(setup.partition.state.steps.pointer(1, 0).index > lastIndex).toBe(isCopied);
+      expect([await state('a'), await state('b')]).toEqual(['A', 'B']);
+    },
+  );
 });
 
 describe('a step', () => {
@@ -293,6 +303,21 @@ describe('an outbox', () => {
     one.grant(1);
     expect((await call('groupOutbox', 1, 'b')).blockedBy.code).toBe('DISK_FULL');
     expect(one.contents()).toEqual(['a:1']);
+  });
+
+  it('takes no steps while the disk takes no emits, and many are unsent', async () => {
+    const { setup, one, call } = await withSteps();
+    one.creditMessages = 1;
+    await produce(setup, 'a1 b1');
+    one.step('', Array(11).fill('x'.repeat(100_000)));
+    await progress(setup);
+    setup.diskHasRoom = false;
+    one.grant(1);
+    expect((await call('groupOutbox', 1, 'b')).blockedBy.code).toBe('DISK_FULL');
+    expect(one.contents()).toEqual(['a:1']);
+    setup.diskHasRoom = true;
+    await pass(setup, 50);
+    expect(one.contents()).toEqual(['a:1', 'b:1']);
   });
 
   it('does not confirm a step that a reset has made void', async () => {

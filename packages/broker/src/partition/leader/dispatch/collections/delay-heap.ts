@@ -1,8 +1,11 @@
 import { type GroupKey, NO_KEY } from '../../../state/group-key.ts';
 
+/** A smaller heap is never built again. */
+const REBUILT_LENGTH_MIN = 64;
+
 /**
  * Keeps delayed groups in a binary heap, ordered by the end of their delay. A cancelled delay stays
- * in the heap until its end, and is then ignored.
+ * in the heap until its end, or until most delays in the heap are cancelled ones.
  */
 export class DelayHeap {
   readonly #times: number[] = [];
@@ -26,6 +29,14 @@ export class DelayHeap {
 
   set(key: GroupKey, time: number): void {
     this.#waits.set(key, time);
+    this.#insert(key, time);
+    if (this.#times.length < Math.max(REBUILT_LENGTH_MIN, 2 * this.#waits.size)) return;
+    this.#times.length = 0;
+    this.#keys.length = 0;
+    for (const [waiting, end] of this.#waits) this.#insert(waiting, end);
+  }
+
+  #insert(key: GroupKey, time: number): void {
     let at = this.#times.length;
     while (at > 0) {
       const above = (at - 1) >> 1;

@@ -65,6 +65,22 @@ export class OffsetWindow {
     this.#floor = floor;
   }
 
+  /** The memory that {@link shrink} can free. */
+  get grownBytes(): number {
+    return (this.#ring.length - CAPACITY_AT_FIRST) * Int32Array.BYTES_PER_ELEMENT;
+  }
+
+  /** Sets the scan position back to the floor. No record is open afterwards. */
+  rewind(): void {
+    this.#ring.fill(0);
+    this.#end = this.#floor;
+  }
+
+  /** Gives up a ring that has grown, if no record is open. */
+  shrink(): void {
+    if (this.#floor === this.#end && this.grownBytes > 0) this.#ring = new Int32Array(CAPACITY_AT_FIRST);
+  }
+
   /** Grows the ring to cover the offsets from the floor to `end`. Unused slots hold 0. */
   #growTo(end: number): void {
     const needed = end - this.#floor;

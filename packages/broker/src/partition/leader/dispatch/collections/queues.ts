@@ -1,8 +1,12 @@
 import type { GroupKey } from '../../../state/group-key.ts';
 
+const CAPACITY_AT_FIRST = 8;
+/** An empty queue gives up a larger ring. */
+const EMPTY_CAPACITY_MAX = 2_048;
+
 /** A first-in, first-out queue of numbers, in a ring buffer that grows. */
 export class NumberQueue<T extends number = number> {
-  #ring: Float64Array = new Float64Array(8);
+  #ring: Float64Array = new Float64Array(CAPACITY_AT_FIRST);
   #first = 0;
   #length = 0;
 
@@ -31,6 +35,10 @@ export class NumberQueue<T extends number = number> {
     const value = this.#at(0);
     this.#first = (this.#first + 1) & (this.#ring.length - 1);
     this.#length--;
+    if (this.#length === 0 && this.#ring.length > EMPTY_CAPACITY_MAX) {
+      this.#ring = new Float64Array(CAPACITY_AT_FIRST);
+      this.#first = 0;
+    }
     return value;
   }
 

@@ -41,6 +41,22 @@ export class ReadyGroups {
     (returned ? kind.returned : kind.others).push(key);
   }
 
+  /** Keeps only the first place of each wanted key. */
+  retain(isWanted: (key: GroupKey) => boolean): void {
+    const kept = new Set<GroupKey>();
+    for (const queue of [this.#quiet.returned, this.#quiet.others, this.#busy.returned, this.#busy.others]) {
+      for (let left = queue.length; left > 0; left--) {
+        const key = queue.shift();
+        if (kept.has(key) || !isWanted(key)) {
+          this.turns++;
+          continue;
+        }
+        kept.add(key);
+        queue.push(key);
+      }
+    }
+  }
+
   /** Takes the key of the next quiet or busy group. Returns NO_KEY if there is none. */
   shift(quiet: boolean = this.nextIsQuiet): GroupKey {
     const { returned, others } = quiet ? this.#quiet : this.#busy;

@@ -14,6 +14,14 @@ const SLOTS_AT_FIRST = 8;
 /** A waiting run's bytes are copied after at least this many bytes of newer entries were read. */
 const ENTRY_BYTES_MAX = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
+/** What a slot takes in all arrays. */
+const SLOT_BYTES = 60;
+
+/** A buffer that runs keep in memory. */
+interface BufferUse {
+  readonly buffer: ArrayBufferLike;
+  runs: number;
+}
 
 /**
  * Stores the runs that are read ahead or in flight. A run is a slot in typed arrays, so neither
@@ -36,6 +44,21 @@ export class RunPool {
   #entryBytes = 0;
   #slots = 0;
   #free = NO_RUN;
+  readonly #uses: (BufferUse | null)[] = [];
+  readonly #buffers = new Map<ArrayBufferLike, BufferUse>();
+  #bufferBytes = 0;
+  /** The run that got its bytes last. Most runs share their entry with it, and need no look-up. */
+  #newest = 0;
+
+  /** The whole size of the buffers in which runs have their bytes. */
+  get bufferBytes(): number {
+    return this.#bufferBytes;
+  }
+
+  /** The memory that {@link clear} frees. */
+  get grownBytes(): number {
+    return (this.next.length - SLOTS_AT_FIRST) * SLOT_BYTES;
+  }
 
   /** Adds a run to the end of a list; its bytes lie in `data[start, end)`. */
   push(
@@ -54,7 +77,7 @@ export class RunPool {
     this.sequence[run] = sequence;
     this.count[run] = count;
     this.timestamp[run] = timestamp;
-    this.data[run] = data;
+    this.#setBytes(run, data);
     this.start[run] = start;
     this.end[run] = end;
     this.append(list, run);
@@ -88,7 +111,7 @@ export class RunPool {
     this.sequence[rest] = (this.sequence[run] as number) + count;
     this.count[rest] = (this.count[run] as number) - count;
     this.timestamp[rest] = this.timestamp[run] as number;
-    this.data[rest] = data;
+    this.#setBytes(rest, data);
     this.start[rest] = middle;
     this.end[rest] = end;
     this.next[rest] = this.next[run] as number;
@@ -100,11 +123,16 @@ export class RunPool {
 
   /** Drops the run's bytes, but keeps its offset, sequence and count. */
   forgetBytes(run: number): void {
+    const use = this.#uses[run];
     this.data[run] = NO_BYTES;
+    this.#uses[run] = null;
+    if (!use || --use.runs > 0) return;
+    this.#buffers.delete(use.buffer);
+    this.#bufferBytes -= use.buffer.byteLength;
   }
 
   release(run: number): void {
-    this.data[run] = NO_BYTES;
+    this.forgetBytes(run);
     this.next[run] = this.#free;
     this.#free = run;
   }
@@ -126,11 +154,47 @@ export class RunPool {
     this.#ages++;
   }
 
+  /** Copies the bytes of all runs that are a small part of their buffers. */
+  leaveEntries(): void {
+    for (let run = 0; run < this.#slots; run++) this.#leaveEntry(run);
+  }
+
+  /** Gives up the slots that the pool has added. All runs must be released. */
+  clear(): void {
+    if (this.grownBytes === 0) return;
+    this.data.length = 0;
+    this.#uses.length = 0;
+    this.#slots = 0;
+    this.#free = NO_RUN;
+    this.#resize(SLOTS_AT_FIRST);
+  }
+
+  #setBytes(run: number, data: Uint8Array): void {
+    const known = this.data[this.#newest] === data ? this.#uses[this.#newest] : null;
+    const use = known ?? this.#useOf(data.buffer);
+    use.runs++;
+    this.data[run] = data;
+    this.#uses[run] = use;
+    this.#newest = run;
+  }
+
+  #useOf(buffer: ArrayBufferLike): BufferUse {
+    const known = this.#buffers.get(buffer);
+    if (known !== undefined) return known;
+    const use = { buffer, runs: 0 };
+    this.#buffers.set(buffer, use);
+    this.#bufferBytes += buffer.byteLength;
+    return use;
+  }
+
   #leaveEntry(run: number): void {
     const data = this.data[run] as Uint8Array;
     if (data.length === 0) return;
-    const own = ownBytes(data.subarray(this.start[run], this.end[run]));
-    this.data[run] = own;
+    const view = data.subarray(this.start[run], this.end[run]);
+    const own = ownBytes(view);
+    if (own === view) return;
+    this.forgetBytes(run);
+    this.#setBytes(run, own);
     this.start[run] = 0;
     this.end[run] = own.length;
   }
@@ -141,23 +205,22 @@ export class RunPool {
       this.#free = this.next[run] as number;
       return run;
     }
-    if (this.#slots === this.next.length) this.#grow();
+    if (this.#slots === this.next.length) this.#resize(2 * this.#slots);
     return this.#slots++;
   }
 
-  #grow(): void {
-    const slots = this.#slots * 2;
-    const larger = <T extends Int32Array | Float64Array>(target: T, source: T): T => {
-      target.set(source);
+  #resize(slots: number): void {
+    const copied = <T extends Int32Array | Float64Array>(target: T, source: T): T => {
+      target.set(source.subarray(0, slots));
       return target;
     };
-    this.#age = larger(new Int32Array(slots), this.#age);
-    this.start = larger(new Int32Array(slots), this.start);
-    this.end = larger(new Int32Array(slots), this.end);
-    this.count = larger(new Int32Array(slots), this.count);
-    this.next = larger(new Int32Array(slots), this.next);
-    this.offset = larger(new Float64Array(slots), this.offset);
-    this.sequence = larger(new Float64Array(slots), this.sequence);
-    this.timestamp = larger(new Float64Array(slots), this.timestamp);
+    this.#age = copied(new Int32Array(slots), this.#age);
+    this.start = copied(new Int32Array(slots), this.start);
+    this.end = copied(new Int32Array(slots), this.end);
+    this.count = copied(new Int32Array(slots), this.count);
+    this.next = copied(new Int32Array(slots), this.next);
+    this.offset = copied(new Float64Array(slots), this.offset);
+    this.sequence = copied(new Float64Array(slots), this.sequence);
+    this.timestamp = copied(new Float64Array(slots), this.timestamp);
   }
 }

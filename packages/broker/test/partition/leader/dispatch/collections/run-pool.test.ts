@@ -27,3 +27,16 @@ describe('runs that wait', () => {
     expect(keptBytes).toBeLessThanOrEqual(8 * KIBIBYTE * KIBIBYTE + 2_000);
   });
 });
+
+it('a pool counts each buffer whole and once, until the last run has left it', () => {
+  const pool = new RunPool();
+  const list = { first: NO_RUN, last: NO_RUN };
+  const read = new Uint8Array(64 * KIBIBYTE);
+  for (let at = 0; at < 3; at++) pool.push(list, at, at + 1, 1, 0, read.subarray(at * 100), 0, 10);
+  pool.release(pool.shift(list));
+  expect(pool.bufferBytes).toBe(64 * KIBIBYTE);
+  pool.leaveEntries();
+  expect(pool.bufferBytes).toBe(20);
+  pool.releaseAll(list);
+  expect(pool.bufferBytes).toBe(0);
+});
