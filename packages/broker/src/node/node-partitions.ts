@@ -25,6 +25,7 @@ import {
   shardPrefix,
 } from '../partition/index.ts';
 import type { Logger } from '../runtime/log.ts';
+import { ReadAllowance } from '../runtime/read-allowance.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
@@ -32,6 +33,7 @@ import { levelSwitches } from './level-switches.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
+const READ_BYTES_MAX = 256 * 1024 * 1024;
 const DAMAGED_SLEEP =
   'no replica can read an entry with sleeping groups, so retention frees no later file; see runbook 22';
 const LATE_HAND_OVER =
@@ -50,8 +52,10 @@ export interface PartitionStorage {
 export interface DiskSpace {
   /** False: appends are refused until there is more room on the disks. */
   hasRoom(shard: ShardId): boolean;
-  // NodeServices describes the next two.
-  hasReserve(): boolean;
+  // NodeServices describes the next four.
+  takesBacklog(shard: ShardId): boolean;
+  hasReserve(shard: ShardId): boolean;
+  claimCopy(shard: ShardId, bytes: number): boolean;
   majorityHasRoom(shard: ShardId): boolean;
 }
 
@@ -102,6 +106,9 @@ export interface ReplicaServices extends Pick<ControlContext, 'catchUp'> {
  * where it no longer does.
  */
 export class NodePartitions implements LocalPartitions {
+  readonly readAllowance: ReadAllowance;
+  /** What the memory budget leaves for {@link readAllowance} at present. */
+  readBudgetBytes: number = Number.POSITIVE_INFINITY;
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
@@ -113,9 +120,14 @@ export class NodePartitions implements LocalPartitions {
   readonly #recovered: Map<ShardId, RecoveredShard>;
   readonly #open = new Map<ShardId, OpenPartition>();
   readonly #timerPace: TimerPace;
+  /** The producers of all dead letters. Null: not collected since a subscription changed. */
+  #letterProducers: ReadonlySet<number> | null = null;
 
   constructor(context: Context) {
     this.#context = context;
+    this.readAllowance = new ReadAllowance(context.clock, () =>
+      Math.min(READ_BYTES_MAX, this.readBudgetBytes),
+    );
     this.#timerPace = new TimerPace(context.clock, context.timersPerSecondMax);
     this.#warnings = new RepeatLog(
       (event, fields) => context.log.warn(fields, event),
@@ -129,6 +141,7 @@ export class NodePartitions implements LocalPartitions {
     this.#indexStore = context.indexStore ?? new MemoryIndexStore();
     this.#recovered = new Map(context.disk.recovered.map((found) => [found.shard, found]));
     context.state.onSubscriptionChange((topic) => {
+      this.#letterProducers = null;
       for (const partition of this.#open.values()) {
         if (partition.topic === topic) partition.definitionsChanged();
       }
@@ -172,10 +185,14 @@ export class NodePartitions implements LocalPartitions {
       isNamedProducer: (producerId) => state.isNamedProducer(producerId),
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
+      readAllowance: this.readAllowance,
       timerPace: this.#timerPace,
       timerSpill: this.#context.timerSpill,
       diskHasRoom: () => space.hasRoom(shard),
-      diskHasReserve: () => space.hasReserve(),
+      diskTakesBacklog: () => space.takesBacklog(shard),
+      diskHasReserve: () => space.hasReserve(shard),
+      claimCopy: (bytes) => space.claimCopy(shard, bytes),
+      sendsDeadLetters: (producerId) => this.#sendsDeadLetters(producerId),
       majorityHasRoom: () => space.majorityHasRoom(shard),
       topic: wanted.topic.id,
       definitions: state,
@@ -245,6 +262,14 @@ export class NodePartitions implements LocalPartitions {
         if (isLight && opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
       },
     });
+  }
+
+  #sendsDeadLetters(producerId: number): boolean {
+    const { state } = this.#context;
+    this.#letterProducers ??= new Set(
+      state.topics().flatMap(({ id }) => state.subscriptions(id).map((one) => one.deadLetterProducer)),
+    );
+    return this.#letterProducers.has(producerId);
   }
 
   #ledCount(topic: TopicId): number {

@@ -31,6 +31,7 @@ import { NodeClock, type NodeClockOptions } from './clock/node-clock.ts';
 import { timeStore } from './clock/time-store.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
 import { bufferBytesMax } from './config/memory-size.ts';
+import { diskLevel } from './disk/disk-level.ts';
 import { FullDiskWatch } from './disk/full-disk.ts';
 import { tellLostMetaState } from './disk/lost-state.ts';
 import { trimMetaLog } from './disk/meta-retention.ts';
@@ -134,6 +135,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   const { cache, host, faults, isReplaying, silenceOf } = await openConsensus(base, stops);
   const state = await openMeta(base, host, part);
   stops.add('meta retention', trimMetaLog(config, clock, store.segments));
+  const ownDiskLevel = (): number => diskLevel(store, config.freeSpace);
   const memory = machine.gauge && new Shortages(state, machine.gauge);
   const services: Services = openServices({
     ...base,
@@ -153,6 +155,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       stalls: machine.recentStalls?.(),
     }),
     diskHasRoom: () => store.status() === 'ok',
+    diskLevel: ownDiskLevel,
     isReplaying,
     awaitsRepair: (shard) => store.awaitsRepair(shard),
     repairedSegments: () => store.repairedSegments,
@@ -171,7 +174,9 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     host,
     store,
     locate: (shard, replica) => state.partitionNode(shard, replica),
-    hasRoom: async (peer, deadline) => (await meta.context.ask(peer, { type: 'room' }, deadline)).done,
+    runBytesMin: config.freeSpace.runBytesMin,
+    diskLevel: ownDiskLevel,
+    askSpace: (peer, deadline) => meta.context.ask(peer, { type: 'room' }, deadline),
     isRemoved: (shard, index, deadline) => isRemovedAtLeader(base, shard, index, deadline),
   });
   disks.start();
@@ -196,11 +201,12 @@ function openBudget(
   parts: Base & Services & Pick<MultiRaft, 'cache'> & Pick<MemoryBudgetOptions, 'shortages' | 'state'>,
   stops: StopList,
 ): MemoryBudget | undefined {
-  const { cache, config, gauge, workers } = parts;
+  const { cache, config, gauge, partitions, workers } = parts;
   if (gauge === undefined) return undefined;
   workers.memory.limit(bufferBytesMax(gauge.bytesMax, 'tasks'));
   const limitCaches = (bytesMax: number): void => {
     cache.resize(Math.min(bytesMax, config.entryCacheBytesMax));
+    partitions.readBudgetBytes = Math.min(bytesMax, bufferBytesMax(gauge.bytesMax, 'readAhead'));
   };
   const budget = new MemoryBudget({ ...parts, gauge, limitCaches });
   stops.add('memory budget', budget.start());

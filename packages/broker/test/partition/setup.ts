@@ -13,6 +13,7 @@ import {
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
+import { ReadAllowance } from '../../src/runtime/read-allowance.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
 import { FakeSource } from './fake-source.ts';
@@ -53,6 +54,9 @@ export const ALONE = {
   get indexStore() {
     return new MemoryIndexStore();
   },
+  get readAllowance() {
+    return new ReadAllowance(new ManualClock(), () => Number.POSITIVE_INFINITY);
+  },
   get nameFilters() {
     return new NameFilters();
   },
@@ -64,7 +68,10 @@ export const ALONE = {
   onCleanup: () => {},
   holdsTimers: () => false,
   timerPace: { sliceTimers: 128, fired: () => 0 },
+  diskTakesBacklog: () => true,
   diskHasReserve: () => true,
+  claimCopy: () => true,
+  sendsDeadLetters: () => false,
 } satisfies Partial<PartitionOptions>;
 
 type Surroundings = Partial<Pick<PartitionOptions, keyof typeof ALONE> & { featureLevel: () => number }>;
@@ -94,6 +101,8 @@ export async function setUp(
   const partition = await openPartition({
     shard: 7 as FakeShard['id'],
     ...ALONE,
+    diskTakesBacklog: () => holder.diskHasRoom,
+    claimCopy: others.diskHasReserve ?? ALONE.claimCopy,
     ...others,
     clock,
     source,

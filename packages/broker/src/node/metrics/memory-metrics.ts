@@ -28,12 +28,13 @@ export function memoryMetrics(sources: Sources): PulledMetric[] {
   ];
 }
 
-function usedSamples({ api, budget, grpc, host, workers }: Sources): Sample[] {
+function usedSamples({ api, budget, grpc, host, partitions, workers }: Sources): Sample[] {
   const uses = budget?.uses;
   if (!uses) return [];
   const samples: Sample[] = [
     ...TABLE_USES.map((use): Sample => [{ use }, bytesOfUses(uses.filter((one) => one.use === use))]),
     [{ use: 'entry_cache' }, host.cachedBytes()],
+    [{ use: 'read_ahead' }, partitions.readAllowance.usedBytes],
     [
       { use: 'requests' },
       grpc.bytesInFlight + grpc.unsent.bytes + api.callHandler.bytes + workers.memory.bytes,

@@ -9,6 +9,7 @@ import type {
 import { delayTime } from '../../contracts/node-time.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import { Appender } from './append/appender.ts';
+import { appendRefusal } from './append/pending-batch.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import type { SubscriptionLimits } from './dispatch/limits.ts';
 import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
@@ -39,6 +40,9 @@ import { TimerAdministration } from './timers/timer-administration.ts';
 import { TimerClearings } from './timers/timer-clearings.ts';
 import { TimerFiring } from './timers/timer-firing.ts';
 
+const NO_SPACE =
+  "the disk of the partition's leader, or of a replica that its majority needs, is nearly full; start the nodes and consumers that are down, free space, delete a topic, or shorten a retention";
+
 /** What a leader gets from its replica. */
 export interface LeaderOptions extends LeaderContext, WaitedPorts {
   readonly shardId: ShardId;
@@ -63,6 +67,7 @@ export class Leader {
   readonly replyWaits: ReplyWaits;
   readonly #options: LeaderOptions;
   readonly #replyExpirer: ReplyExpirer;
+  readonly #entries: StepEntries;
   readonly #appender: Appender;
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
@@ -78,10 +83,16 @@ export class Leader {
     const { remover, term } = options;
     const keepsHandlerTimers = withLevelOfLog(options);
     const ports = boundPorts(options);
-    const base = { ...options, ...ports, keepsHandlerTimers, entries: new StepEntries(ports.source) };
+    this.#entries = new StepEntries({ readAllowance: options.readAllowance, source: ports.source, term });
+    const base = { ...options, ...ports, keepsHandlerTimers, entries: this.#entries };
     const outboxes = new Outboxes(base);
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
-    const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
+    // `append` stops producers earlier.
+    const appender = new Appender({
+      ...base,
+      diskHasRoom: options.diskTakesBacklog,
+      onOldRoutes: removeRoutes,
+    });
     const sleep = new GroupSleep({ ...base, appender });
     const context = { ...base, appender, clearings: new TimerClearings(base), outboxes, sleep };
 
@@ -141,12 +152,19 @@ export class Leader {
 
   /** See Partition.append. */
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
+    if (this.#lacksSpaceFor(batch)) return Promise.resolve(appendRefusal('DISK_FULL', NO_SPACE));
     return this.#sleep.append(batch, deadline);
   }
 
   /** See Partition.appendAhead. */
   appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null {
-    return this.#appender.appendAhead(batch, routeEpoch, deadline);
+    return this.#lacksSpaceFor(batch) ? null : this.#appender.appendAhead(batch, routeEpoch, deadline);
+  }
+
+  /** True for the batch of a producer, if the rest of the disk is kept for backlogs. */
+  #lacksSpaceFor({ forwarded, producerId }: AppendBatch): boolean {
+    const { diskHasRoom, sendsDeadLetters } = this.#options;
+    return !diskHasRoom() && forwarded === undefined && !sendsDeadLetters(producerId);
   }
 
   /** See Partition.openWriter. */
@@ -182,6 +200,8 @@ export class Leader {
 
   /** Removes what is no longer needed. It runs regularly, and when a test's clock has jumped. */
   keepUp(): Promise<unknown> {
+    this.#entries.tidy();
+    for (const dispatcher of this.subscriptions.dispatchers.values()) dispatcher.tidy();
     const rounds = [
       this.retention.run(),
       this.#cleaner.round.runIfIdle(),

@@ -39,7 +39,7 @@ const BYTES_TIMES = 32;
 const UNLIMITED = Number.POSITIVE_INFINITY;
 
 export interface ForwarderOptions
-  extends Pick<LeaderContext, 'diskHasReserve' | 'emits' | 'term'>,
+  extends Pick<LeaderContext, 'claimCopy' | 'emits' | 'term'>,
     Omit<LoadedOutboxOptions, 'onNewQueue'> {
   /** Called regularly, because the outbox might not be full any more. */
   readonly onTick: () => void;
@@ -147,6 +147,11 @@ export class Forwarder implements EmitSender {
     return this.outbox.queues.open.sends + this.outbox.unloaded.sends;
   }
 
+  /** About the bytes of {@link unsent}. */
+  get unsentBytes(): number {
+    return this.outbox.queues.open.bytes + this.outbox.unloaded.bytes;
+  }
+
   /** True while the subscription must deliver nothing. */
   get isFull(): boolean {
     const { canCarrySends, config, state, subscription } = this.#options;
@@ -203,7 +208,7 @@ export class Forwarder implements EmitSender {
     const { clock, entries, term } = this.#options;
     const { outbox } = this;
     for (let entry = outbox.next; entry !== undefined; entry = outbox.next) {
-      if (this.#reachesLimit(outbox.queues.flowing)) break;
+      if (this.#reachesLimit(outbox.queues.flowing) || outbox.fillsShare) break;
       const data =
         entries.cached(entry.index) ?? (await term.wait(entries.read(entry.index)).catch(asRefusal));
       if (data instanceof RefusalError) {
