@@ -116,7 +116,7 @@ function segmentRecordLine({ entry, description }: SegmentRecord): string {
 }
 
 function indexLine(name: string, bytes: Uint8Array, shard: ShardId): string {
-  const index = SegmentIndex.decode(bytes, shard, 1);
+  const index = SegmentIndex.decode(bytes, shard);
   if (index === null) return ` index ${name} size ${bytes.length}: DAMAGED`;
   const { last, firstOffset, endOffset, firstTimestamp, lastTimestamp } = index;
   return ` index ${name} last ${last} offsets ${firstOffset} to ${endOffset} timestamps ${firstTimestamp} to ${lastTimestamp}`;

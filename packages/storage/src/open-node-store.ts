@@ -38,6 +38,7 @@ import {
   interruptedDirectory,
   ownerOfDirectory,
 } from './segments/incoming-records.ts';
+import { IndexCache } from './segments/index-cache.ts';
 import { type OpenedLog, openAfterLostImage } from './segments/lost-image.ts';
 import type { Segment } from './segments/segment.ts';
 import { removeSegmentDirectory } from './segments/segment-recovery.ts';
@@ -258,6 +259,7 @@ class StoreOpening {
   readonly #journals: string;
   readonly #shardFiles: PooledFiles;
   readonly #backlog: WriteBacklog;
+  readonly #indexCache = new IndexCache();
   readonly #earlySyncs: EarlySyncs | undefined;
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
@@ -437,6 +439,7 @@ class StoreOpening {
       onFault: (error) => this.#fault(error),
       onWritten: (bytes) => this.#space.wrote(bytes),
       backlog: this.#backlog,
+      indexCache: this.#indexCache,
       earlySyncs: this.#earlySyncs,
     };
   }

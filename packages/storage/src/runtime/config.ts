@@ -25,7 +25,7 @@ export interface StorageConfig {
   readonly segmentDelayMilliseconds: number;
   /** Bytes of all shards that wait for a write to a segment. Above it, the journal waits too. */
   readonly segmentBacklogBytesMax: number;
-  /** Bytes of a segment between two entries of its position index in memory. */
+  /** Bytes of a segment between two of its seek points. */
   readonly segmentIndexStrideBytes: number;
   /**
    * Limit for rebuilding a shard whose image is damaged: most bytes of entries that are read from

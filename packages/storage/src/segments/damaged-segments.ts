@@ -139,6 +139,10 @@ export class DamagedSegments {
     if (segments === undefined) return { type: 'unknown' };
     const answer = await readRecords(segments, question);
     if (answer.type === 'damaged') this.mark(shard, answer.segment);
+    for (const segment of segments.withDamagedIndex) {
+      segments.withDamagedIndex.delete(segment);
+      this.mark(shard, segment);
+    }
     return answer;
   }
 

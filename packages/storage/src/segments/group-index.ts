@@ -12,7 +12,7 @@ export type Pause = () => Promise<void>;
 /** Postings that one slice handles: about a millisecond's work on a slow machine. */
 export const SLICE_POSTINGS = 16_384;
 /** Bytes that one slice adds to a checksum. */
-const SLICE_BYTES = 1024 * 1024;
+export const SLICE_BYTES: number = 1024 * 1024;
 const DIGITS = 2 ** 16;
 
 /** Pairs of group and position, in the order of the entries. */
@@ -54,25 +54,6 @@ export async function checksumInSlices(bytes: Uint8Array, pause: Pause): Promise
     await pause();
   }
   return checksum;
-}
-
-/** Finds the positions of a group in the result of {@link encodeGroups}. */
-export function searchGroups(groups: Uint8Array, group: number): number[] {
-  const view = new DataView(groups.buffer, groups.byteOffset, groups.byteLength);
-  const distinct = view.getUint32(0, true);
-  let low = 0;
-  let high = distinct;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (view.getUint32(4 + middle * 8, true) < group) low = middle + 1;
-    else high = middle;
-  }
-  if (low === distinct || view.getUint32(4 + low * 8, true) !== group) return [];
-  const from = low === 0 ? 0 : view.getUint32(4 + low * 8 - 4, true);
-  const to = view.getUint32(4 + low * 8 + 4, true);
-  const positions: number[] = [];
-  for (let i = from; i < to; i++) positions.push(view.getUint32(4 + distinct * 8 + i * 4, true));
-  return positions;
 }
 
 /**

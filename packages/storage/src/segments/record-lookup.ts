@@ -1,6 +1,7 @@
 /** Finds records in this replica's segments and their tail: by index, offset, group and time. */
 import type { Index, Term } from '@seriatim/raft';
-import { groupPositions, type Segment, scanSegment } from './segment.ts';
+import { groupPositions, seekPointsOf } from './index-lookup.ts';
+import { type Segment, scanSegment } from './segment.ts';
 import type { SegmentRecord } from './segment-format.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
@@ -33,6 +34,8 @@ interface GroupQuestion {
   readonly bytesMax: number;
   /** Leaves out what is damaged on this replica. So no other replica gets this question. */
   readonly skipsDamage?: boolean;
+  /** The answer may stop at this offset. Other replicas don't get it. */
+  readonly end?: number;
 }
 
 /** Records asked for, in order; empty: there are none yet. */
@@ -64,8 +67,15 @@ export interface Damaged {
 export type RecordAnswer = RecordsFound | BelowFirst | Damaged;
 
 const WINDOW_BYTES = 64 * 1024;
+const WINDOW_BYTES_MAX = 4 * 1024 * 1024;
 /** The first read of a single record. A larger record is then read with its exact size. */
 const FIRST_READ_BYTES = 512;
+/** One answer for a group looks into so many segments. */
+const GROUP_SEGMENTS_MAX = 32;
+/** It also ends when it has loaded so many bytes of group indexes. */
+const GROUP_LOAD_BYTES_MAX = 4 * 1024 * 1024;
+/** For so few offsets, reading their entries costs less than loading a group index. */
+const SCANNED_OFFSETS_MAX = 8;
 
 /** Answers from this replica alone. */
 export function readRecords(shard: ShardSegments, question: RecordQuestion): Promise<RecordAnswer> {
@@ -86,14 +96,16 @@ async function readByIndex(
   { from, bytesMax, skipsTerm }: IndexQuestion,
 ): Promise<RecordAnswer> {
   if (from >= shard.tail.first) return byIndexFromTail(shard, from, bytesMax);
-  const segment = shard.segments.find(({ index }) => index.last >= from);
+  const segment = shard.segmentFrom(from);
   if (segment === undefined || from < segment.index.head.first) return { type: 'below', first: shard.first };
   const { index } = segment;
   const records: SegmentRecord[] = [];
   let previousTerm = index.head.previousTerm;
   let bytes = 0;
-  const start = index.positionOfIndex(skipsTerm ? from : (Math.max(from - 1, index.head.first) as Index));
-  const windowBytes = bytesMax <= 1 ? index.positionAfterIndex(from) - start : window(bytesMax);
+  const points = await seekPointsOf(shard, segment);
+  const start = points.positionOfIndex(skipsTerm ? from : (Math.max(from - 1, index.head.first) as Index));
+  const windowBytes =
+    bytesMax <= 1 ? Math.min(points.positionAfterIndex(from) - start, WINDOW_BYTES_MAX) : window(bytesMax);
   await scanSegment(shard.options.files, segment, start, windowBytes, (record) => {
     const { entry } = record;
     if (entry.index < from) {
@@ -116,12 +128,12 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
   const first = firstOffset(shard);
   if (first < 0) return found([]);
   if (offset < first) return { type: 'below', first };
-  const segment = shard.segments.find(({ index }) => index.mayReach(offset));
+  const [segment] = shard.segmentsReaching(offset, 1);
   if (segment === undefined) return found([]);
   if (segment.index.firstOffset > offset) return { type: 'damaged', segment };
   const records: SegmentRecord[] = [];
   let bytes = 0;
-  const start = segment.index.positionOfOffset(offset);
+  const start = (await seekPointsOf(shard, segment)).positionOfOffset(offset);
   await scanSegment(shard.options.files, segment, start, window(bytesMax), (record) => {
     const { description } = record;
     if (description === null || description.offset + description.count <= offset) return true;
@@ -136,14 +148,16 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
 
 async function readGroup(
   shard: ShardSegments,
-  { group, offset, bytesMax, skipsDamage }: GroupQuestion,
+  { group, offset, bytesMax, skipsDamage, end = Number.POSITIVE_INFINITY }: GroupQuestion,
 ): Promise<RecordAnswer> {
   const records: SegmentRecord[] = [];
   let bytes = 0;
-  const searchedTo = Math.max(endOffset(shard), offset);
+  let searchedTo = Math.max(Math.min(endOffset(shard), end), offset);
+  let loadedBytes = 0;
   const take = (record: SegmentRecord): boolean => {
     const { description, entry } = record;
     if (description === null || description.offset + description.count <= offset) return true;
+    if (description.offset >= searchedTo) return true;
     bytes += entry.data.length;
     if (records.length > 0 && bytes > bytesMax) return false;
     records.push(record);
@@ -151,14 +165,21 @@ async function readGroup(
   };
   // Decide now what to read from files and what from memory. Both change while this waits for the
   // disk.
-  const inFiles = shard.segments.map((segment) => ({ segment, written: segment.written }));
+  const inFiles = shard
+    .segmentsReaching(offset, GROUP_SEGMENTS_MAX)
+    .map((segment) => ({ segment, written: segment.written }));
   const inMemory = shard.waiting().filter(({ description }) => description?.groups.includes(group));
-  for (const { segment, written } of inFiles) {
-    if (!segment.index.mayReach(offset)) continue;
-    const positions = await groupPositions(shard.options.files, segment, group);
-    const start = segment.index.positionOfOffset(offset);
+  const first = inFiles[0]?.segment;
+  const scanned =
+    first && isWorthScanning(shard, first, offset, end) && (await entryWith(shard, first, offset, end));
+  if (scanned)
+    return found(scanned.description?.groups.includes(group) ? [scanned] : [], 0, behindLast([scanned]));
+  for (const [at, { segment, written }] of inFiles.entries()) {
+    if (segment.index.firstOffset >= end) break;
+    const positions = await groupPositions(shard, segment, { group, from: offset, to: end }, (loaded) => {
+      loadedBytes += loaded;
+    });
     for (const position of positions ?? [-1]) {
-      if (position >= 0 && position < start) continue;
       if (position >= written) break;
       const record = position < 0 ? null : await recordAt(shard, segment, position);
       if (!record?.description?.groups.includes(group)) {
@@ -169,11 +190,40 @@ async function readGroup(
       }
       if (!take(record)) return found(records, 0, behindLast(records));
     }
+    if (at + 1 === GROUP_SEGMENTS_MAX || loadedBytes >= GROUP_LOAD_BYTES_MAX) {
+      searchedTo = Math.max(Math.min(searchedTo, segment.index.endOffset), offset);
+      break;
+    }
   }
   for (const record of inMemory) {
     if (!take(record)) return found(records, 0, behindLast(records));
   }
-  return found(records, 0, searchedTo);
+  return found(records, 0, Math.max(searchedTo, behindLast(records)));
+}
+
+function isWorthScanning(shard: ShardSegments, segment: Segment, offset: number, end: number): boolean {
+  if (end - offset > SCANNED_OFFSETS_MAX || segment.index.seekPoints !== null) return false;
+  return shard.options.indexCache.outlines.cached(segment) === undefined;
+}
+
+/** The entry that has all offsets in `[offset, end)`. Null: none has, or damage is in the way. */
+async function entryWith(
+  shard: ShardSegments,
+  segment: Segment,
+  offset: number,
+  end: number,
+): Promise<SegmentRecord | null> {
+  const points = await seekPointsOf(shard, segment);
+  const start = points.positionOfOffset(offset);
+  const windowBytes = Math.min(points.positionAfterOffset(offset) - start, WINDOW_BYTES_MAX);
+  const records: SegmentRecord[] = [];
+  await scanSegment(shard.options.files, segment, start, windowBytes, (record) => {
+    const { description } = record;
+    if (description === null || description.offset + description.count <= offset) return true;
+    if (description.offset <= offset && description.offset + description.count >= end) records.push(record);
+    return false;
+  });
+  return records[0] ?? null;
 }
 
 async function readByTime(shard: ShardSegments, timestamp: number): Promise<RecordAnswer> {
@@ -184,7 +234,7 @@ async function readByTime(shard: ShardSegments, timestamp: number): Promise<Reco
   for (const { segment, written } of inFiles) {
     if (segment.index.lastTimestamp >= timestamp) {
       const records: SegmentRecord[] = [];
-      const start = segment.index.positionOfTime(timestamp);
+      const start = (await seekPointsOf(shard, segment)).positionOfTime(timestamp);
       const end = await scanSegment(shard.options.files, segment, start, WINDOW_BYTES, (record) => {
         if (isFound(record)) records.push(record);
         return records.length === 0;
@@ -267,5 +317,5 @@ function isKept(shard: ShardSegments, { index }: Segment): boolean {
 }
 
 function window(bytesMax: number): number {
-  return Math.max(WINDOW_BYTES, Math.min(bytesMax, 4 * 1024 * 1024));
+  return Math.max(WINDOW_BYTES, Math.min(bytesMax, WINDOW_BYTES_MAX));
 }

@@ -8,6 +8,7 @@ import { ByteWriter } from '@seriatim/bytes';
 import type { LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { StorageError } from '../files/ports.ts';
+import { seekPointsOf } from './index-lookup.ts';
 import { type Segment, scanSegment } from './segment.ts';
 import {
   decodeSegmentHead,
@@ -53,7 +54,7 @@ export async function* copyRecords(
   let from = after === undefined ? shard.first : ((after.index + 1) as Index);
   let previousTerm: Term | null = after?.term ?? null;
   while (from <= to) {
-    const segment = shard.segments.find(({ index }) => index.last >= from);
+    const segment = shard.segmentFrom(from);
     if (segment === undefined) return;
     const { head } = segment.index;
     if (from <= head.first || previousTerm === null) {
@@ -62,7 +63,7 @@ export async function* copyRecords(
     }
     const piece: SegmentRecord[] = [];
     let bytes = 0;
-    const start = segment.index.positionOfIndex(from);
+    const start = (await seekPointsOf(shard, segment)).positionOfIndex(from);
     const end = await scanSegment(shard.options.files, segment, start, PIECE_BYTES, (record) => {
       if (record.entry.index < from) return true;
       if (record.entry.index > to) return false;

@@ -3,7 +3,6 @@ import type { ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import type { DamagedSegments, Unreadable } from './damaged-segments.ts';
 import { type BelowFirst, endOffset, firstOffset, type RecordsFound } from './record-lookup.ts';
-import type { Segment } from './segment.ts';
 import type { SegmentIndex } from './segment-index.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
@@ -22,7 +21,7 @@ export interface SegmentExtent {
   readonly closed: boolean;
   /** It is closed, or the next entry can close it: see {@link SegmentReader.removeBefore}. */
   readonly isRemovable: boolean;
-  /** See {@link SegmentIndex.endOfOlder}. */
+  /** See {@link SegmentIndex.endOfOlder}. `offsetAtTime` loads the seek points that it needs. */
   endOfOlder(timestamp: number): number;
 }
 
@@ -49,7 +48,8 @@ export interface SegmentReader {
   /**
    * Like `readByOffset`, but only for entries with records of one group. `group` is its
    * number in the shard's group table. With `skipsDamage`, it leaves out the entries that are
-   * damaged on this replica, and asks no other one.
+   * damaged on this replica, and asks no other one. It need not look at offsets from `end` on. The
+   * work for one answer is bounded, so an answer may have only a `nextOffset` to go on from.
    */
   readGroup(
     shard: ShardId,
@@ -57,6 +57,7 @@ export interface SegmentReader {
     offset: number,
     bytesMax: number,
     skipsDamage?: boolean,
+    end?: number,
   ): Promise<RecordsFound | BelowFirst | Unreadable>;
   /**
    * Reads the entries from `index` on, with or without records: about `bytesMax` bytes, but at
@@ -105,8 +106,8 @@ export function segmentReader(
     endOffset: (shard) => endOffset(find(shard)),
     readByOffset: async (shard, offset, bytesMax) =>
       (await damaged.read(shard, { type: 'offset', offset, bytesMax })) ?? { ...none, nextOffset: 0 },
-    readGroup: async (shard, group, offset, bytesMax, skipsDamage = false) =>
-      (await damaged.read(shard, { type: 'group', group, offset, bytesMax, skipsDamage })) ?? {
+    readGroup: async (shard, group, offset, bytesMax, skipsDamage = false, end = Number.POSITIVE_INFINITY) =>
+      (await damaged.read(shard, { type: 'group', group, offset, bytesMax, skipsDamage, end })) ?? {
         ...none,
         nextOffset: offset,
       },
@@ -120,7 +121,7 @@ export function segmentReader(
       if (found?.type === 'unreadable') return found;
       return found?.type === 'records' ? (found.records[0]?.description?.offset ?? -1) : -1;
     },
-    segments: (shard) => extentsOf(find(shard)?.segments ?? [], canEndNewest(shard) === true),
+    segments: (shard) => extentsOf(find(shard), canEndNewest(shard) === true),
     removeBefore: remove,
     expect: (shard, first, endOffset) => {
       const missing = find(shard)?.expect(first, endOffset);
@@ -129,17 +130,22 @@ export function segmentReader(
   };
 }
 
-function extentsOf(segments: readonly Segment[], canEndNewest: boolean): SegmentExtent[] {
-  return segments.map(({ index, closed }) => ({
-    firstIndex: index.head.first,
-    lastIndex: index.last,
-    firstOffset: index.firstOffset,
-    endOffset: index.endOffset,
-    firstTimestamp: index.firstTimestamp,
-    lastTimestamp: index.lastTimestamp,
-    bytes: index.bytes,
-    closed,
-    isRemovable: closed || canEndNewest,
-    endOfOlder: (timestamp) => index.endOfOlder(timestamp),
-  }));
+function extentsOf(shard: ShardSegments | undefined, canEndNewest: boolean): SegmentExtent[] {
+  if (shard === undefined) return [];
+  const { seekPoints } = shard.options.indexCache;
+  return shard.segments.map((segment) => {
+    const { index, closed } = segment;
+    return {
+      firstIndex: index.head.first,
+      lastIndex: index.last,
+      firstOffset: index.firstOffset,
+      endOffset: index.endOffset,
+      firstTimestamp: index.firstTimestamp,
+      lastTimestamp: index.lastTimestamp,
+      bytes: index.bytes,
+      closed,
+      isRemovable: closed || canEndNewest,
+      endOfOlder: (timestamp) => index.endOfOlder(timestamp, seekPoints.cached(segment)),
+    };
+  });
 }

@@ -10,9 +10,9 @@ import type { Index, Term } from '@seriatim/raft';
 import { ifMissing, ifUnreadable, namesIn, reading, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
-import { INDEX_SUFFIX, SEGMENT_SUFFIX, type Segment, segmentName } from './segment.ts';
+import { INDEX_SUFFIX, readBeforeGroups, SEGMENT_SUFFIX, type Segment, segmentName } from './segment.ts';
 import { decodeSegmentHead, decodeSegmentRecord, SEGMENT_HEAD_BYTES } from './segment-format.ts';
-import { BOUNDS_BYTES, bytesBeforeGroups, SegmentIndex } from './segment-index.ts';
+import { SegmentIndex } from './segment-index.ts';
 
 /** A segment is read in pieces of this size, which share their memory. */
 const PIECE_BYTES = 1024 * 1024;
@@ -153,7 +153,7 @@ export function gap(
     endOffset: -1,
     lastTimestamp: Number.MAX_SAFE_INTEGER,
   });
-  return { index, directory, written: 0, handle: null, closed: true, groupsInFile: true };
+  return { index, directory, written: 0, handle: null, closed: true };
 }
 
 /**
@@ -201,15 +201,11 @@ function firstIndexes(names: readonly string[]): number[] {
  * must be truncated.
  */
 async function byIndexFile(place: SegmentPlace, first: number, to: Index): Promise<Found | null> {
-  const { files, directory, shard, config } = place;
-  const bytes = await reading(files, join(directory, segmentName(first, INDEX_SUFFIX)), async (file) => {
-    // The group index is most of the file. A look-up reads and checks it.
-    const length = bytesBeforeGroups(await file.read(0, BOUNDS_BYTES));
-    return file.read(0, Math.min(length, await file.size()));
-  }).catch(ifUnreadable(null));
-  const index = bytes === null ? null : SegmentIndex.decode(bytes, shard, config.segmentIndexStrideBytes);
+  const { files, directory, shard } = place;
+  const bytes = await readBeforeGroups(files, join(directory, segmentName(first, INDEX_SUFFIX)));
+  const index = bytes === null ? null : SegmentIndex.decode(bytes, shard);
   if (index === null || index.head.first !== first || index.last > to) return null;
-  const segment = { index, directory, written: index.bytes, handle: null, closed: true, groupsInFile: true };
+  const segment = { index, directory, written: index.bytes, handle: null, closed: true };
   const path = join(directory, segmentName(first, SEGMENT_SUFFIX));
   const size = await sizeOf(files, path);
   if (size >= index.bytes) return { segment, damage: '' };
@@ -275,7 +271,6 @@ async function readRecords(
     written: index.bytes,
     handle: null,
     closed: false,
-    groupsInFile: false,
   };
   return { segment, damage };
 }

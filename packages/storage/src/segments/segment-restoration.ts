@@ -24,7 +24,7 @@ import {
   SEGMENT_HEAD_BYTES,
   type SegmentRecord,
 } from './segment-format.ts';
-import { groupPositionsIn, SegmentIndex } from './segment-index.ts';
+import { groupsIn, SegmentIndex, seekPointsIn } from './segment-index.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
 /** Bytes of records that are read, asked for and written at a time. */
@@ -145,10 +145,9 @@ async function headIsSound(files: FileSystem, segment: Segment): Promise<boolean
 }
 
 async function indexIsSound(files: FileSystem, segment: Segment): Promise<boolean> {
-  const file = segment.groupsInFile ? await readIndexFile(files, segment) : null;
-  if (file === null) return false;
-  const { head, last } = segment.index;
-  return SegmentIndex.decode(file, head.shard, 0)?.last === last && groupPositionsIn(file, head, 0) !== null;
+  const { index } = segment;
+  const file = index.seekPoints === null ? await readIndexFile(files, segment) : null;
+  return file !== null && seekPointsIn(file, index) !== null && groupsIn(file, index.head) !== null;
 }
 
 /**
@@ -229,14 +228,14 @@ function takeOver(shard: ShardSegments, segment: Segment, index: SegmentIndex): 
   // Retention removed it while its files were written, and removes those next.
   if (at < 0) return;
   const { directory } = segment;
-  index.dropGroups();
+  index.keepOnlyBounds();
+  shard.options.indexCache.forget(segment);
   const restored: Segment = {
     index,
     directory,
     written: index.bytes,
     handle: null,
     closed: true,
-    groupsInFile: true,
   };
   const next: Segment[] = [restored];
   if (index.last < segment.index.last) {

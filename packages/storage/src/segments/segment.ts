@@ -2,10 +2,12 @@
 
 import { join } from 'node:path/posix';
 import type { Clock } from '@seriatim/multiraft';
-import { ifMissing, ifUnreadable, readWholeFile, unlinkIfThere } from '../files/file-operations.ts';
+import { ifMissing, ifUnreadable, reading, readWholeFile, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
+import type { Pause } from './group-index.ts';
+import { GroupOutline } from './group-outline.ts';
 import { decodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
-import { groupPositionsIn, type SegmentIndex } from './segment-index.ts';
+import { BOUNDS_BYTES, bytesBeforeGroups, type SegmentIndex } from './segment-index.ts';
 
 export const SEGMENT_SUFFIX = '.segment';
 export const INDEX_SUFFIX = '.index';
@@ -19,8 +21,6 @@ export interface Segment {
   handle: OpenFile | null;
   /** No more records come. */
   closed: boolean;
-  /** The group index is in the index file and no longer in memory. */
-  groupsInFile: boolean;
 }
 
 /** How a scan of a segment ended. `gone`: there is no such file. */
@@ -105,15 +105,16 @@ async function scanFile(
 
 /**
  * Writes a segment's index file in one atomic step. The file and all names in the directory are
- * durable when it resolves. Returns the file's length.
+ * durable when it resolves. Returns the file's length, and the outline of its group index.
  */
 export async function writeIndexFile(
   { files, clock }: { readonly files: FileSystem; readonly clock: Clock },
   segment: Segment,
   index: SegmentIndex,
-): Promise<number> {
+): Promise<{ readonly bytes: number; readonly outline: GroupOutline }> {
   const path = segmentPath(segment, INDEX_SUFFIX);
-  const parts = await index.encode(() => new Promise((resolve) => clock.soon(resolve)));
+  const parts = await index.encode(pauseOn(clock));
+  const outline = await GroupOutline.of(parts[1], parts[0].length, pauseOn(clock));
   await unlinkIfThere(files, `${path}.new`);
   const file = await files.create(`${path}.new`);
   try {
@@ -127,19 +128,20 @@ export async function writeIndexFile(
   }
   await files.rename(`${path}.new`, path);
   await files.syncDirectory(segment.directory);
-  return parts.reduce((sum, { length }) => sum + length, 0);
+  return { bytes: parts.reduce((sum, { length }) => sum + length, 0), outline };
 }
 
-/** Positions of a group's entries in a segment, null: they can't be read. */
-export async function groupPositions(
-  files: FileSystem,
-  segment: Segment,
-  group: number,
-): Promise<number[] | null> {
-  if (segment.index.isMissing) return null;
-  if (!segment.groupsInFile) return segment.index.positionsOfGroup(group);
-  const file = await readIndexFile(files, segment);
-  return file === null ? null : groupPositionsIn(file, segment.index.head, group);
+/** A pause of one turn of the clock's event loop. */
+export function pauseOn(clock: Clock): Pause {
+  return () => new Promise((resolve) => clock.soon(resolve));
+}
+
+/** The bounds and seek points of an index file, unchecked; null if it can't be read. */
+export function readBeforeGroups(files: FileSystem, path: string): Promise<Uint8Array | null> {
+  return reading(files, path, async (file) => {
+    const length = bytesBeforeGroups(await file.read(0, BOUNDS_BYTES));
+    return file.read(0, Math.min(length, await file.size()));
+  }).catch(ifUnreadable(null));
 }
 
 /** A segment's index file; null if it is missing or can't be read. */

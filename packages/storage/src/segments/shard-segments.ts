@@ -1,9 +1,11 @@
 import { PartsWriter } from '@seriatim/bytes';
 import { type Clock, type EntryDescription, type LogPosition, META_SHARD } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
+import { countLeading } from '../runtime/count-leading.ts';
 import { invariant } from '../runtime/invariant.ts';
 import { Serial } from '../runtime/serial.ts';
 import type { EarlySyncs } from './early-syncs.ts';
+import type { IndexCache } from './index-cache.ts';
 import { SEGMENT_SUFFIX, type Segment, segmentPath, writeIndexFile } from './segment.ts';
 import { encodeSegmentHead, encodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
 import { SegmentIndex } from './segment-index.ts';
@@ -29,6 +31,7 @@ export interface ShardSegmentsOptions extends SegmentPlace {
   readonly onFault: (error: Error) => void;
   /** Called with the number of bytes that were written to a file. */
   readonly onWritten: (bytes: number) => void;
+  readonly indexCache: IndexCache;
   readonly backlog?: WriteBacklog;
   readonly earlySyncs?: EarlySyncs | undefined;
 }
@@ -53,6 +56,8 @@ export class ShardSegments {
   readonly options: ShardSegmentsOptions;
   /** In the order of the log, without a gap. Only the last one grows. */
   readonly segments: Segment[];
+  /** Segments whose seek points a read had to do without. `DamagedSegments` takes them out. */
+  readonly withDamagedIndex: Set<Segment> = new Set();
   tail: SegmentTail;
   readonly #serial: Serial;
   #next: Index;
@@ -139,6 +144,29 @@ export class ShardSegments {
   /** First index kept. */
   get first(): Index {
     return this.segments[0]?.index.head.first ?? this.#next;
+  }
+
+  /** The first segment that ends at or after `index`. */
+  segmentFrom(index: Index): Segment | undefined {
+    const { segments } = this;
+    return segments[countLeading(segments.length, (at) => (segments[at] as Segment).index.last < index)];
+  }
+
+  /** The first `countMax` segments that may hold a record at or after `offset`. */
+  segmentsReaching(offset: number, countMax: number): Segment[] {
+    const { segments } = this;
+    const passed = countLeading(segments.length, (from) => {
+      // A segment without a known end counts like the next one that has one.
+      let at = from;
+      while (segments[at]?.index.endOffset === -1) at++;
+      return segments[at]?.index.mayReach(offset) === false;
+    });
+    const reaching: Segment[] = [];
+    for (let at = passed; at < segments.length && reaching.length < countMax; at++) {
+      const segment = segments[at] as Segment;
+      if (segment.index.mayReach(offset)) reaching.push(segment);
+    }
+    return reaching;
   }
 
   /** Records that are not yet in a file. */
@@ -314,7 +342,7 @@ export class ShardSegments {
     if (segment === undefined || segment.closed) {
       const head = { shard, first: entry.index, previousTerm: this.#lastTerm };
       const index = new SegmentIndex(head, segmentIndexStrideBytes);
-      segment = { index, directory, written: 0, handle: null, closed: false, groupsInFile: false };
+      segment = { index, directory, written: 0, handle: null, closed: false };
       this.segments.push(segment);
     }
     if (this.#piece.totalBytes === 0) this.#piecePosition = segment.index.bytes;
@@ -379,12 +407,12 @@ export class ShardSegments {
   /** Syncs a full segment, writes its index file and closes it. */
   async #finish(segment: Segment): Promise<void> {
     await segment.handle?.sync();
-    const bytes = await writeIndexFile(this.options, segment, segment.index);
+    const { bytes, outline } = await writeIndexFile(this.options, segment, segment.index);
     this.#newNames = false;
     await segment.handle?.close();
     segment.handle = null;
-    segment.groupsInFile = true;
-    segment.index.dropGroups();
+    segment.index.keepOnlyBounds();
+    this.options.indexCache.outlines.set(segment, outline);
     this.options.onWritten(bytes);
   }
 
@@ -399,6 +427,7 @@ export class ShardSegments {
       for (const segment of removed) {
         await segment.handle?.close();
         segment.handle = null;
+        this.options.indexCache.forget(segment);
         await removeSegmentFiles(this.options.files, this.options.directory, segment.index.head.first);
       }
     });

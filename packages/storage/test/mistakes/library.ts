@@ -10,6 +10,7 @@ export { FAST_DISK, SimulatedDisk } from '../../../testkit/src/simulation/simula
 export { SimulatedFileSystem } from '../../../testkit/src/simulation/simulated-file-system.ts';
 export { SimulatedProcess } from '../../../testkit/src/simulation/simulated-process.ts';
 export { openNodeStore } from '../../src/open-node-store.ts';
-export { encodeGroups, searchGroups } from '../../src/segments/group-index.ts';
+export { encodeGroups } from '../../src/segments/group-index.ts';
+export { GroupOutline } from '../../src/segments/group-outline.ts';
 export { decodeQuestion, encodeQuestion } from '../../src/segments/record-exchange.ts';
 export { decodeSegmentRecord, encodeSegmentRecord } from '../../src/segments/segment-format.ts';

@@ -175,13 +175,15 @@ export const segmentMistakes: readonly Mistake[] = [
   },
   {
     title: 'the group index gives each group its own positions, all of them',
-    check: async ({ encodeGroups, searchGroups }) => {
+    check: async ({ encodeGroups, GroupOutline }) => {
       const groups = [70_000, 3, 5, 65_539, 3, 70_000, 0, 5, 3, 131_075];
       const postings = Uint32Array.from(groups.flatMap((group, i) => [group, 100 * (i + 1)]));
       const encoded = await encodeGroups(postings, async () => {});
+      const outline = await GroupOutline.of(encoded, 0, async () => {});
+      const read = async (at: number, length: number) => encoded.subarray(at, at + length);
       for (const group of [...groups, 1, 4, 65_536, 200_000]) {
         const positions = groups.flatMap((other, i) => (other === group ? [100 * (i + 1)] : []));
-        expect(searchGroups(encoded, group), `group ${group}`).toEqual(positions);
+        expect(await outline.positionsOf(group, read), `group ${group}`).toEqual(positions);
       }
     },
     mutants: [

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
+import { IndexCache } from '../../src/segments/index-cache.ts';
 import { readRecords } from '../../src/segments/record-lookup.ts';
 import type { Segment } from '../../src/segments/segment.ts';
 import { ShardSegments, type ShardSegmentsOptions } from '../../src/segments/shard-segments.ts';
@@ -25,6 +26,7 @@ function optionsFor(directory: string): ShardSegmentsOptions {
     onFault: (error) => {
       throw error;
     },
+    indexCache: new IndexCache(),
     onWritten: () => {},
   };
 }

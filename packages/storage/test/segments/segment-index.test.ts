@@ -2,7 +2,8 @@ import type { EntryDescription } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { describe, expect, it } from 'vitest';
 import { SLICE_POSTINGS } from '../../src/segments/group-index.ts';
-import { groupPositionsIn, SegmentIndex } from '../../src/segments/segment-index.ts';
+import { GroupOutline } from '../../src/segments/group-outline.ts';
+import { bytesBeforeGroups, groupsIn, SegmentIndex } from '../../src/segments/segment-index.ts';
 import { entry, SHARD } from '../support/fixture.ts';
 
 const HEAD = { shard: SHARD, first: 1 as Index, previousTerm: 0 as Term };
@@ -20,6 +21,14 @@ function indexOf(groupsOfEntries: readonly (readonly number[])[]): SegmentIndex 
 const fileOf = async (index: SegmentIndex, pause = async () => {}): Promise<Uint8Array> =>
   Buffer.concat(await index.encode(pause));
 
+/** `later` is the file at the time of the search. */
+async function positionsIn(file: Uint8Array, group: number, later = file): Promise<number[] | null> {
+  const groups = groupsIn(file, HEAD);
+  if (groups === null) return null;
+  const outline = await GroupOutline.of(groups, bytesBeforeGroups(file), async () => {});
+  return outline.positionsOf(group, async (at, length) => later.subarray(at, at + length));
+}
+
 describe('the group index of a closed segment', () => {
   it.each([
     ['few groups', [5, 0, 7, 65_535]],
@@ -34,21 +43,36 @@ describe('the group index of a closed segment', () => {
     for (const group of groups) {
       const positions = index.positionsOfGroup(group);
       expect(positions.length, `${group}`).toBeGreaterThan(0);
-      expect(groupPositionsIn(file, HEAD, group), `${group}`).toEqual(positions);
+      expect(await positionsIn(file, group), `${group}`).toEqual(positions);
     }
-    expect(groupPositionsIn(file, HEAD, 3)).toEqual([]);
+    expect(await positionsIn(file, 3)).toEqual([]);
   });
 
   it('has nothing when no entry had records', async () => {
     const file = await fileOf(indexOf([[], []]));
-    expect(groupPositionsIn(file, HEAD, 0)).toEqual([]);
+    expect(await positionsIn(file, 0)).toEqual([]);
   });
 
   it('is refused when a byte of it changed', async () => {
     const file = await fileOf(indexOf([[1, 2], [2]]));
     const damaged = Uint8Array.from(file);
     damaged[file.length - 10] = (damaged[file.length - 10] ?? 0) ^ 1;
-    expect(groupPositionsIn(damaged, HEAD, 2)).toBeNull();
+    expect(await positionsIn(damaged, 2)).toBeNull();
+  });
+
+  it('finds every group in an index of many blocks, and none between them', async () => {
+    const index = indexOf(Array.from({ length: 1_500 }, (_, at) => [1, 4 + 2 * (at % 1_100)]));
+    const file = await fileOf(index);
+    for (let group = 0; group < 2_210; group++)
+      expect(await positionsIn(file, group)).toEqual(index.positionsOfGroup(group));
+  });
+
+  it('is refused when a byte changes after its outline was made', async () => {
+    const file = await fileOf(indexOf([[1, 2], [2]]));
+    for (let at = bytesBeforeGroups(file) + 4; at < file.length - 4; at++) {
+      const later = Uint8Array.from(file, (byte, place) => (place === at ? byte ^ 1 : byte));
+      expect(await positionsIn(file, 2, later)).toBeNull();
+    }
   });
 
   it('is built in steps of a bounded size, with a pause behind each', async () => {

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import { nodeFileSystem } from '../../../src/files/node-file-system.ts';
 import { defaultStorageConfig } from '../../../src/runtime/config.ts';
+import { IndexCache } from '../../../src/segments/index-cache.ts';
 import {
   endOffset,
   firstOffset,
@@ -26,6 +27,7 @@ function optionsFor(directory: string): ShardSegmentsOptions {
     onFault: (error) => {
       throw error;
     },
+    indexCache: new IndexCache(),
     onWritten: () => {},
   };
 }
