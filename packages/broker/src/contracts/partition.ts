@@ -48,9 +48,15 @@ export interface Partition {
    * Reads records from `offset` on: about `bytesMax` bytes of body, but at least one record. The
    * result is empty when `offset` is the high watermark. With `group`, it has only the runs of that
    * group; with `routeEpoch`, only those in this epoch of its route. Refuses with
-   * OFFSET_OUT_OF_RANGE below the low or above the high watermark.
+   * OFFSET_OUT_OF_RANGE below the low or above the high watermark. The work is bounded, so the
+   * result for a group may have only a `nextOffset` to go on from.
    */
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange>;
+  /**
+   * Continues a search in a stay, with a bounded amount of work. Null: the partition has no record
+   * of the stay, or can't read an entry that the search needs.
+   */
+  search(group: string, routeEpoch: number, search: SequenceSearch): Promise<SequenceSearch | null>;
   /** Says where a group was before its route led here, in this epoch, and whether it has left. */
   stay(group: string, routeEpoch: number): Promise<StayStatus>;
   /**
@@ -132,6 +138,27 @@ export interface StayStatus {
   readonly earlier: readonly GroupStay[];
   /** Missing if the partition has no record of the stay, or its leader is of an earlier release. */
   readonly lastSequence?: number;
+}
+
+/** How far the search for a sequence in a stay has come. Any replica can continue it. */
+export interface SequenceSearch {
+  readonly sequence: number;
+  /** Unless it is `open`, the read begins at `low`. `none`: no wanted message is stored. */
+  readonly outcome: 'open' | 'found' | 'none';
+  /** The stay's stored messages below this offset have a lower sequence. */
+  readonly low: number;
+  /** Those from this offset on have `sequence` or a higher one. */
+  readonly high: number;
+  /** The last probe began here, and has found no message below `probeNext`. */
+  readonly probeFrom: number;
+  /** The probe is over if this lies outside of `[low, high)`. */
+  readonly probeNext: number;
+}
+
+/** A search that knows nothing yet. */
+export function newSearch(sequence: number): SequenceSearch {
+  const high = Number.MAX_SAFE_INTEGER;
+  return { sequence, outcome: 'open', low: 0, high, probeFrom: high, probeNext: high };
 }
 
 /** The last append to a group and its route's epoch, as this replica knows them. */

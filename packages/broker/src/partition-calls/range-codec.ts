@@ -1,7 +1,7 @@
 /** Encodes the request for a range of records, and its answer. */
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import type { RecordRange, StayStatus } from '../contracts/partition.ts';
+import type { RecordRange, SequenceSearch, StayStatus } from '../contracts/partition.ts';
 import { type Codec, type Field, flag, list, oneOf, record, text, varint } from '../peer/codec.ts';
 
 const VERSION = 1;
@@ -25,6 +25,8 @@ export interface ReadRequest {
   readonly waitMilliseconds: number;
   /** If true, a quorum must confirm the high watermark after the request has arrived. */
   readonly confirm: boolean;
+  /** A search that the leader continues. It needs a route epoch. Earlier releases ignore it. */
+  readonly search?: SequenceSearch;
 }
 
 /** The records from the requested start. The range is empty if there are none yet. */
@@ -33,9 +35,11 @@ export interface ReadAnswer {
   readonly range: RecordRange;
   /** The status of the stay just before the read. Null if the request had no route epoch. */
   readonly stay: StayStatus | null;
+  /** How far the search has come. Missing if the leader can't search. */
+  readonly search?: SequenceSearch;
 }
 
-const requestFields = record<Omit<ReadRequest, 'routeEpoch'>>({
+const requestFields = record<Omit<ReadRequest, 'routeEpoch' | 'search'>>({
   shard: varint,
   from: oneOf(['offset', 'earliest', 'latest'], 'an unknown start'),
   offset: varint,
@@ -45,19 +49,34 @@ const requestFields = record<Omit<ReadRequest, 'routeEpoch'>>({
   group: text,
 });
 
-/** A request has the version, then `requestFields`, and in version 2 the route epoch. */
+const searchFields = record<SequenceSearch>({
+  sequence: varint,
+  outcome: oneOf(['open', 'found', 'none'], 'an unknown outcome'),
+  low: varint,
+  high: varint,
+  probeFrom: varint,
+  probeNext: varint,
+});
+
+/**
+ * A request has the version, then `requestFields`, and in version 2 the route epoch.
+ * `searchFields` may follow. Earlier releases neither send nor read them.
+ */
 export const readRequestCodec: Codec<ReadRequest> = {
   encode(request) {
     const { routeEpoch } = request;
     const writer = new ByteWriter(128).varint(routeEpoch === 0 ? VERSION : VERSION_WITH_STAY);
     requestFields.write(writer, request);
     if (routeEpoch > 0) writer.varint(routeEpoch);
+    if (request.search !== undefined) searchFields.write(writer, request.search);
     return [writer.view()];
   },
   decode(bytes) {
     const reader = new ByteReader(bytes);
     const version = readVersion(reader);
-    return { ...requestFields.read(reader), routeEpoch: version === VERSION ? 0 : reader.varint() };
+    const fields = requestFields.read(reader);
+    if (version === VERSION) return { ...fields, routeEpoch: 0 };
+    return { ...fields, routeEpoch: reader.varint(), ...readSearch(reader) };
   },
 };
 
@@ -90,15 +109,19 @@ const stayFields = record<Omit<StayStatus, 'lastSequence'>>({
 /**
  * An answer has the length of its header as u32, the header, and the records, which are not copied.
  * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
- * The stay's last sequence may follow. Earlier releases neither send nor read it.
+ * The stay's last sequence may follow, and after it `searchFields`. A release that does not know
+ * them ignores them.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
-  encode({ highWatermark, range, stay }) {
+  encode({ highWatermark, range, stay, search }) {
     const writer = new ByteWriter(64 + range.runLengths.length * 24).u32(0);
     writer.varint(stay === null ? VERSION : VERSION_WITH_STAY).varint(highWatermark);
     rangeFields.write(writer, range);
     if (stay !== null) stayFields.write(writer, stay);
-    if (stay?.lastSequence !== undefined) writer.varint(stay.lastSequence);
+    if (stay?.lastSequence !== undefined) {
+      writer.varint(stay.lastSequence);
+      if (search !== undefined) searchFields.write(writer, search);
+    }
     writer.bytes.writeUInt32LE(writer.length - 4);
     return [writer.view(), ...range.body];
   },
@@ -110,6 +133,7 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
       highWatermark: header.varint(),
       range: { ...rangeFields.read(header), body: [outer.view(outer.remaining)] },
       stay: version === VERSION ? null : readStay(header),
+      ...(version === VERSION ? null : readSearch(header)),
     };
   },
 };
@@ -117,6 +141,10 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
 function readStay(header: ByteReader): StayStatus {
   const stay = stayFields.read(header);
   return header.done ? stay : { ...stay, lastSequence: header.varint() };
+}
+
+function readSearch(reader: ByteReader): { readonly search?: SequenceSearch } {
+  return reader.done ? {} : { search: searchFields.read(reader) };
 }
 
 function readVersion(reader: ByteReader): number {

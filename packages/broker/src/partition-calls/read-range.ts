@@ -70,10 +70,14 @@ async function readHere(
   if (mayWait && (routeEpoch === 0 || (await stayed())?.isOver !== true))
     await waitAtEnd(clock, partition, offset, waits, signal);
   const stay = await stayed();
+  const hasRecord = stay?.lastSequence !== undefined;
+  const search =
+    request.search && hasRecord ? await partition.search(group, routeEpoch, request.search) : null;
   for (let from = offset; ; ) {
     try {
       const range = await partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);
-      return { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };
+      const answer = { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };
+      return search === null ? answer : { ...answer, search };
     } catch (error) {
       // Retention can overtake each attempt. It stops at the end of the log, and so does this loop.
       const later = startOf(partition, request, confirmed);

@@ -18,6 +18,7 @@ import type {
   RecordRange,
   RetentionChange,
   RetentionPreview,
+  SequenceSearch,
   StayStatus,
 } from '../contracts/partition.ts';
 import type { PartitionTimers, TimerFigures } from '../contracts/partition-timers.ts';
@@ -39,6 +40,7 @@ import { ChangeLog } from './read/change-log.ts';
 import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
+import { searchSequence } from './read/sequence-search.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { ReplicaDispatch } from './replica-dispatch.ts';
 import { AwakeNames } from './sleep/awake-names.ts';
@@ -268,6 +270,13 @@ class LocalPartition implements OpenPartition {
     const read = (stays?: readonly StayView[]): Promise<RecordRange> =>
       readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, stays);
     return group === null ? read() : this.#sleeping.staysFor(group, routeEpoch || 'messages', read);
+  }
+
+  search(group: string, routeEpoch: number, search: SequenceSearch): Promise<SequenceSearch | null> {
+    return this.#sleeping.staysFor(group, routeEpoch, (stays) => {
+      const stay = stays.find((one) => one.routeEpoch === routeEpoch);
+      return stay ? searchSequence(this.#log, stay, search, this.#options.config.scanBytesMax) : null;
+    });
   }
 
   stay(group: string, routeEpoch: number): Promise<StayStatus> {

@@ -155,6 +155,7 @@ export class FakePartition {
       screenGroups: () => [],
       findGroups: async () => ({ applied: 1, groups: [] }),
       listGroups: () => Promise.reject(new Error('no group of this fake sleeps')),
+      search: async () => null,
       stay: async () => ({ isOver: false, earlier: [] }),
       dispatch: this.dispatch,
       get administration(): never {

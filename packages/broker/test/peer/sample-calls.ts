@@ -91,6 +91,7 @@ const status = {
   groups: 4,
   members,
 };
+const search = { sequence: 7, outcome: 'open', low: 1, high: 9, probeFrom: 3, probeNext: 4 } as const;
 const sleeper = { routeEpoch: 1, lastSequence: 300, lastOffset: 6, lastTimestamp: 1.7e12 };
 const read = { shard, offset: 300, bytesMax: 1000, waitMilliseconds: 50 };
 const range = {
@@ -192,8 +193,16 @@ const PLAIN_CALLS = {
         { ...read, from: 'offset', confirm: false, group: 'grün', routeEpoch: 2 },
         hex('020500ac02e8073200056772c3bc6e02'),
       ],
+      [
+        { ...read, from: 'offset', confirm: false, group: 'grün', routeEpoch: 2, search },
+        hex('020500ac02e8073200056772c3bc6e02070001090304'),
+      ],
     ],
     [
+      [
+        { highWatermark: 9, range, stay: { isOver: true, earlier: [], lastSequence: 8 }, search },
+        hex(`1c000000020903050102010701010180d095ffbc310103010008070001090304${BODY}`),
+      ],
       [{ highWatermark: 9, range, stay: null }, hex(`13000000010903050102010701010180d095ffbc310103${BODY}`)],
       [
         { highWatermark: 9, range, stay: { isOver: true, earlier: [{ partition: 4, routeEpoch: 1 }] } },

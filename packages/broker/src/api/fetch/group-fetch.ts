@@ -14,6 +14,7 @@ import { pauseUnless } from '../../runtime/deadline.ts';
 import { requireTopic } from '../look-up.ts';
 import { fetchRecords, ROUTE_MILLISECONDS } from './fetch.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpTo } from './fetch-stream.ts';
+import { firstOffsetOf } from './find-sequence.ts';
 import { GapCounter } from './gap-counter.ts';
 import { findStart, type GroupStart } from './group-start.ts';
 import type { GroupWatch } from './group-watch.ts';
@@ -107,7 +108,9 @@ async function nextPlace(stream: FetchStream, after: number): Promise<FetchPlace
   const present = await newerRoute(stream, after);
   const stays = present && (await staysUpTo(stream, present));
   const next = stays?.find(({ routeEpoch }) => routeEpoch > after);
-  return next === undefined ? null : { ...next, from: 'earliest', offset: 0 };
+  if (next === undefined) return null;
+  const offset = await firstOffsetOf(stream, next);
+  return { ...next, from: offset === 0 ? 'earliest' : 'offset', offset };
 }
 
 /**

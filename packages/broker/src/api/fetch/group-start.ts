@@ -1,6 +1,7 @@
 /**
  * Finds where the read of a group begins: after a sequence, at a time, or with its last messages.
- * Sequences and time stamps rise with the offsets of a stay, so a binary search finds each of them.
+ * The leader finds a sequence. A binary search from here finds a time, and also a sequence if the
+ * leader can't: both rise with the offsets of a stay.
  */
 import {
   FETCH_FROM_LAST_MESSAGES,
@@ -20,6 +21,7 @@ import {
   readLed,
   staysUpTo,
 } from './fetch-stream.ts';
+import { findSequence, firstOffsetOf } from './find-sequence.ts';
 import { untilLed } from './until-led.ts';
 
 /** Where the read of a group begins. */
@@ -45,6 +47,9 @@ interface Search {
   /** At the first wanted message, or at the end of the stay. */
   readonly place: FetchPlace;
   readonly isFound: boolean;
+}
+
+interface BinarySearch extends Search {
   /** The last stored message before `place`. */
   readonly before: Message | null;
 }
@@ -56,13 +61,15 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
   if (stays === null) return null;
   if (request.from === FETCH_FROM_TIME) {
     const { timeMs = 0 } = request;
-    const { place } = await searchStays(stream, stays, ({ timestamp }) => timestamp >= timeMs);
+    const { place } = await searchStays(stays, async (stay) =>
+      searchStay(stream, stay, ({ timestamp }) => timestamp >= timeMs, await firstOffsetOf(stream, stay)),
+    );
     return { place, previous: null, removed: 0 };
   }
   await requireCurrentRoute(stream, present);
   const last = await lastSequenceOf(stream, stays);
   const previous = sequenceBefore(request, stays, last);
-  const { place, isFound } = await searchStays(stream, stays, ({ sequence }) => sequence > previous);
+  const { place, isFound } = await searchStays(stays, (stay) => searchAfter(stream, stay, previous));
   if (isFound || last === null) return { place, previous, removed: 0 };
   return { place, previous: last, removed: missedBetween(previous, last + 1) };
 }
@@ -122,27 +129,38 @@ async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]):
 
 /** Searches the stays in order. Without a wanted message, it gives the end of the last one. */
 async function searchStays(
-  stream: FetchStream,
   stays: readonly GroupStay[],
-  isWanted: IsWanted,
+  searchIn: (stay: GroupStay) => Promise<Search>,
 ): Promise<Search> {
   for (const stay of stays.slice(0, -1)) {
-    const search = await searchStay(stream, stay, isWanted);
+    const search = await searchIn(stay);
     if (search.isFound) return search;
   }
-  return searchStay(stream, stays.at(-1) as GroupStay, isWanted);
+  return searchIn(stays.at(-1) as GroupStay);
 }
 
-async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWanted): Promise<Search> {
+async function searchAfter(stream: FetchStream, stay: GroupStay, previous: number): Promise<Search> {
+  const found = await findSequence(stream, stay, Math.min(previous + 1, Number.MAX_SAFE_INTEGER));
+  if (found === null) return searchStay(stream, stay, ({ sequence }) => sequence > previous);
+  return { place: { ...stay, from: 'offset', offset: found.offset }, isFound: found.isFound };
+}
+
+/** The stay has no message below the offset `first`. */
+async function searchStay(
+  stream: FetchStream,
+  stay: GroupStay,
+  isWanted: IsWanted,
+  first = 0,
+): Promise<BinarySearch> {
   // The messages below `low` are not wanted, and those from `high` on are.
-  let low = 0;
+  let low = first;
   let high = Number.POSITIVE_INFINITY;
   let isFound = false;
   let before: Message | null = null;
   let end = 0;
-  for (let offset = 0; low < high; offset = Math.floor((low + high) / 2)) {
+  for (let offset = first; low < high; offset = Math.floor((low + high) / 2)) {
     const { message, highWatermark } = await firstMessage(stream, stay, offset, end);
-    if (offset === 0) end = highWatermark;
+    if (offset === first) end = highWatermark;
     high = Math.min(high, end);
     if (message === null || isWanted(message)) {
       high = offset;
@@ -157,7 +175,7 @@ async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWant
 }
 
 /**
- * The first message of a stay from an offset on. A quorum confirms the answer for offset 0. Other
+ * The first message of a stay from an offset on. A quorum confirms the answer if `end` is 0. Other
  * answers come from a leader that has applied all offsets below `end`.
  */
 async function firstMessage(
@@ -167,7 +185,7 @@ async function firstMessage(
   end: number,
 ): Promise<{ readonly message: Message | null; readonly highWatermark: number }> {
   const question = { from: 'offset', bytesMax: 1, routeEpoch, waitMilliseconds: 0 } as const;
-  let confirm = from === 0;
+  let confirm = end === 0;
   let knownEnd = end;
   for (let next = from; ; ) {
     const answer = await readLed(stream, partitionOf(stream, partition), {

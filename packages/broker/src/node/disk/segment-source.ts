@@ -17,11 +17,11 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
     return entries[0]?.index === index ? entries : [];
   };
   return {
-    read: async (offset, bytesMax, group, skipsDamage) => {
+    read: async (offset, bytesMax, group, skipsDamage, end) => {
       const found =
         group === null
           ? await reader.readByOffset(shard, offset, bytesMax)
-          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage);
+          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage, end);
       if (found.type === 'unreadable') throw refusal(found);
       if (found.type === 'below') return { entries: [], nextOffset: offset };
       const last = found.records.at(-1)?.description;

@@ -66,13 +66,24 @@ export class LogReader {
 
   /**
    * Returns the entries with records of a group at or after `offset`, in order. They have about
-   * `bytesMax` bytes, but at least one entry is returned if there is any. Rejects with NOT_READY or
-   * RECORDS_DAMAGED if no replica can provide them now.
+   * `bytesMax` bytes. The read of a named group may stop at `end`, or after a bounded search
+   * without an entry: go on at `nextOffset`. Rejects with NOT_READY or RECORDS_DAMAGED if no
+   * replica can provide the entries now.
    */
-  async read(offset: number, bytesMax: number, key: GroupKey = EVERY_GROUP): Promise<EntriesFound> {
+  async read(
+    offset: number,
+    bytesMax: number,
+    key: GroupKey = EVERY_GROUP,
+    end: number = Number.POSITIVE_INFINITY,
+  ): Promise<EntriesFound> {
     const inMemory = this.readMemory(offset, bytesMax, key);
     if (inMemory !== null) return inMemory;
-    const found = await this.#source.read(offset, bytesMax, groupToRead(key));
+    const { names, records, nextOffset } = this.state;
+    const group = groupToRead(key);
+    const groupEnd =
+      group !== null && names.has(group) ? records.lastOffset(group) + 1 : Number.POSITIVE_INFINITY;
+    const found = await this.#source.read(offset, bytesMax, group, false, Math.min(end, groupEnd));
+    if (found.nextOffset >= groupEnd) return { ...found, nextOffset: Math.max(found.nextOffset, nextOffset) };
     if (found.nextOffset > offset) return found;
     const message = `offset ${offset} can't be read on this replica now; read from another one, or try again`;
     throw new RefusalError('NOT_READY', message);

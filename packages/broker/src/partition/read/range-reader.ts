@@ -9,10 +9,13 @@ import type { StayView } from '../state/stay-view.ts';
 import type { LogReader } from './log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
 
+/** The most reads of the log for one answer. Each of them searches a bounded number of segments. */
+const READS_MAX = 4;
+
 /**
- * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, and
- * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read. `known` has
- * the group's stays in this partition, the oldest first.
+ * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, or
+ * READS_MAX reads, and returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like
+ * LogReader.read. `known` has the group's stays in this partition, the oldest first.
  */
 export async function readRange(
   log: LogReader,
@@ -27,14 +30,20 @@ export async function readRange(
   const range = new GrowingRange(offset, bytesMax);
   passRemoved(range, log);
   const stays = staysOf(known, routeEpoch);
-  for (let looked = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
+  for (let looked = 0, reads = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
     const stay = stays.find(({ lastOffset }) => lastOffset >= range.nextOffset);
     const { key, lastOffset } = group === null ? EVERYTHING : (stay ?? NOTHING);
     if (key === NOTHING.key) {
       range.nextOffset = end as Offset;
       break;
     }
-    const found = await log.read(Math.max(range.nextOffset, log.state.deleted.endOf(key)), bytesMax, key);
+    const from = Math.max(range.nextOffset, log.state.deleted.endOf(key));
+    if (from > lastOffset) {
+      range.nextOffset = Math.min(lastOffset + 1, end) as Offset;
+      continue;
+    }
+    if (reads++ === READS_MAX) break;
+    const found = await log.read(from, bytesMax, key, lastOffset + 1);
     // If retention removed these records meanwhile, another group may have the key now.
     passRemoved(range, log);
     for (const entry of found.entries) {

@@ -19,7 +19,7 @@ export interface SegmentView {
   readonly closed: boolean;
   /**
    * Returns an offset below which every record of the segment is older than `timestamp`; -1: there
-   * is none. A few older records may follow.
+   * is none. Older records may follow: only a few after an `offsetAtTime` in this segment.
    */
   endOfOlder(timestamp: number): number;
 }
@@ -30,13 +30,15 @@ export interface RecordSource {
    * Returns the entries with records at or after `offset`, in order: about `bytesMax` bytes, at
    * least one entry. With a `group`, it returns only entries that have records of this group. The
    * group indexes find them. If the segments lack `offset`, `nextOffset` is `offset`. With a
-   * `group` and `skipsDamage`, it leaves out the entries that are damaged on this replica.
+   * `group` and `skipsDamage`, it leaves out the entries that are damaged on this replica. The read
+   * of a group may stop at `end`. It also stops after a bounded search, even without an entry.
    */
   read(
     offset: number,
     bytesMax: number,
     group: GroupNumber | null,
     skipsDamage?: boolean,
+    end?: number,
   ): Promise<EntriesFound>;
   /**
    * First offset whose entry has a time stamp at or above `timestamp` (milliseconds since 1970);

@@ -59,6 +59,11 @@ export class RunCursor implements RecordRun {
     this.#nextOffset = this.#header.baseOffset;
   }
 
+  /** Offset of the first record of the entry. */
+  get entryStart(): number {
+    return this.#header.baseOffset;
+  }
+
   /** Offset after the last record of the entry. */
   get entryEnd(): number {
     return this.#header.baseOffset + this.#header.records;

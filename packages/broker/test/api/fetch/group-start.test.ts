@@ -5,6 +5,7 @@ import type { ApiContext } from '../../../src/api/context.ts';
 import type { FetchStream } from '../../../src/api/fetch/fetch-stream.ts';
 import { Followers } from '../../../src/api/fetch/followers.ts';
 import { findStart } from '../../../src/api/fetch/group-start.ts';
+import type { SequenceSearch } from '../../../src/contracts/partition.ts';
 
 /** The offsets of the messages 1 to 18. The last one is the newest entry of the partition. */
 const OFFSETS = [...Array(17).keys(), 999];
@@ -22,6 +23,7 @@ function failingOver(confirmsByItself: boolean) {
     },
     findGroups: async () => ({ groups: [{ routeEpoch: 1, lastSequence: OFFSETS.length }] }),
     stay: async () => ({ earlier: [] }),
+    search: async () => null,
     async read(from: number) {
       const end = partition.highWatermark;
       if (from === 0) partition.highWatermark = END - 1;
@@ -98,6 +100,15 @@ it.each([
 ])('an epoch beyond the route gets %s if the group %s that stay', async (code, _where, isOver) => {
   const stay = async () => ({ isOver, earlier: [], lastSequence: 5 });
   await expect(startAt(3, { stay })).rejects.toMatchObject({ code });
+});
+
+it("a read continues the leader's search until it ends, and reads no range for it", async () => {
+  const stay = async () => ({ isOver: false, earlier: [], lastSequence: 18 });
+  const search = async (_group: string, _routeEpoch: number, asked: SequenceSearch) =>
+    asked.low < asked.sequence ? { ...asked, low: asked.low + 5 } : { ...asked, outcome: 'found' };
+  const read = vi.fn(failingOver(true).read);
+  expect(await startAt(2, { stay, search, read })).toMatchObject({ place: { offset: 10 }, previous: 9 });
+  expect(read.mock.calls.filter(([from]) => from < END)).toEqual([]);
 });
 
 it('a read goes on if retention overtakes a leader that does not try again by itself', async () => {
