@@ -27,6 +27,7 @@ import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
+import { releaseEntries } from './disk/release-entries.ts';
 import { levelSwitches } from './level-switches.ts';
 
 /** Above all positions of an outbox. */
@@ -226,6 +227,7 @@ export class NodePartitions implements LocalPartitions {
           recovered: found?.replica === wanted.replica ? found : null,
         }),
     });
+    releaseEntries(this.#recovered.get(shard));
     this.#recovered.delete(shard);
     this.#open.set(shard, opened);
     const background = timeSlices(clock, 'background');
@@ -273,6 +275,7 @@ export class NodePartitions implements LocalPartitions {
 
   /** Forgets a closed replica and its files. */
   async remove(shard: ShardId): Promise<void> {
+    releaseEntries(this.#recovered.get(shard));
     this.#recovered.delete(shard);
     // If this fails, the store throws all its values away.
     this.#indexStore.clear(shardPrefix(shard)).catch(() => {});

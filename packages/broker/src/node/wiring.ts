@@ -34,6 +34,7 @@ import { tellLostMetaState } from './disk/lost-state.ts';
 import { trimMetaLog } from './disk/meta-retention.ts';
 import type { NodeStorage } from './disk/open-storage.ts';
 import { RecordGate } from './disk/record-gate.ts';
+import { releaseEntries } from './disk/release-entries.ts';
 import { segmentSource } from './disk/segment-source.ts';
 import { watchSetAside } from './disk/set-aside-watch.ts';
 import { watchFitness } from './fitness/fitness-watch.ts';
@@ -280,6 +281,7 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
   storage.store.connectReplicas(replicaLinks({ ...base, alive, state }), (event) =>
     log.warn({ room: 'storage' }, event),
   );
+  const recovered = storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null;
   await host.open({
     shard: META_SHARD,
     replica: part.metaReplica,
@@ -287,8 +289,9 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
     initial: part.metaConfiguration,
     followersRead: true,
     locate: (replica) => state.metaNode(replica),
-    recovered: storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null,
+    recovered,
   });
+  releaseEntries(recovered);
   if (host.get(META_SHARD)?.status().awaitsImage === true) tellLostMetaState(log);
   return state;
 }
