@@ -13,6 +13,7 @@ const BENCHMARKS = {
   fairness: 'bench/fairness.ts',
   followers: 'bench/followers.ts',
   growth: 'bench/growth.ts',
+  history: 'bench/history/run.ts',
   limits: 'bench/limits/run.ts',
   'one-address': 'bench/one-address.ts',
   'partial-failures': 'bench/partial-failures.ts',
