@@ -37,6 +37,7 @@ import { tellLostMetaState } from './disk/lost-state.ts';
 import { trimMetaLog } from './disk/meta-retention.ts';
 import type { NodeStorage } from './disk/open-storage.ts';
 import { RecordGate } from './disk/record-gate.ts';
+import { releaseEntries } from './disk/release-entries.ts';
 import { segmentSource } from './disk/segment-source.ts';
 import { watchSetAside } from './disk/set-aside-watch.ts';
 import { watchFitness } from './fitness/fitness-watch.ts';
@@ -316,6 +317,7 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
   storage.store.connectReplicas(replicaLinks({ ...base, alive, state }), (event) =>
     log.warn({ room: 'storage' }, event),
   );
+  const recovered = storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null;
   await host.open({
     shard: META_SHARD,
     replica: part.metaReplica,
@@ -323,8 +325,9 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
     initial: part.metaConfiguration,
     followersRead: true,
     locate: (replica) => state.metaNode(replica),
-    recovered: storage.recovered.find(({ shard }) => shard === META_SHARD) ?? null,
+    recovered,
   });
+  releaseEntries(recovered);
   if (host.get(META_SHARD)?.status().awaitsImage === true) tellLostMetaState(log);
   return state;
 }
