@@ -115,7 +115,8 @@ function lineOf(sample: Sample, previous: Sample): string {
   const valuesOf = ({ nodes, client }: Sample, figure: Figure | 'cpuSeconds'): number[] =>
     [...nodes, client].flatMap((usage) => usage[figure] ?? []);
   const cores =
-    (sum(valuesOf(sample, 'cpuSeconds')) - sum(valuesOf(previous, 'cpuSeconds'))) / (60 * (sample.minute - previous.minute));
+    (sum(valuesOf(sample, 'cpuSeconds')) - sum(valuesOf(previous, 'cpuSeconds'))) /
+    (60 * (sample.minute - previous.minute));
   const figures = (Object.keys(FIGURES) as Figure[]).map(
     (figure) => `${figure} ${valuesOf(sample, figure).map(Math.round).join('/')}`,
   );

@@ -46,6 +46,7 @@ export function growthFindings(samples: readonly Sample[]): Finding[] {
       ({ name, riseMax, of }) => {
         const means = rows.map((row) => sum(row.map((usage) => of(usage) ?? Number.NaN)) / row.length);
         const { middle, last, isLevel } = levelling(means, riseMax);
+        if (Number.isNaN(last)) return { text: `${subject}, ${name}: too few samples`, isGood: false };
         const text = `${subject}, ${name}: ${middle.toFixed(1)} in the middle third, ${last.toFixed(1)} in the last (may rise by ${riseMax})`;
         return { text, isGood: isLevel };
       },

@@ -2,7 +2,7 @@
 const THIRD_SAMPLES_MIN = 5;
 
 export interface Levelling {
-  /** The medians of the middle third and the last third. */
+  /** The medians of the middle third and the last third. NaN: too few samples. */
   readonly middle: number;
   readonly last: number;
   readonly isLevel: boolean;
@@ -15,10 +15,12 @@ export interface Levelling {
  */
 export function levelling(values: readonly number[], riseMax: number): Levelling {
   const third = Math.floor(values.length / 3);
+  if (third < THIRD_SAMPLES_MIN || !values.every(Number.isFinite)) {
+    return { middle: Number.NaN, last: Number.NaN, isLevel: false };
+  }
   const middle = median(values.slice(-2 * third, -third));
   const last = median(values.slice(-third));
-  const isKnown = third >= THIRD_SAMPLES_MIN && values.every(Number.isFinite);
-  return { middle, last, isLevel: isKnown && last - middle <= riseMax };
+  return { middle, last, isLevel: last - middle <= riseMax };
 }
 
 function median(values: readonly number[]): number {

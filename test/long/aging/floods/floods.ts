@@ -76,7 +76,10 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
     lanes: 4,
     acceptedMax: twiceTheLimit(STATE.length),
     async prepare(client) {
-      await runSteps(client, (step) => step.set(STATE));
+      await runSteps(client, (step) => {
+        step.set(STATE);
+        step.reply('r');
+      });
       const producer = client.producer();
       // The answer to a call shows that the state is stored.
       return (round) =>
@@ -96,6 +99,7 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
       const { cluster } = client;
       const producer = client.producer();
       const topics = new Map([[0, storeBacklog(client, producer, client.topic)]]);
+      await topics.get(0);
       return async (round) => {
         const at = Math.floor(client.accepted / SUBSCRIPTIONS_PER_TOPIC);
         const filling = topics.get(at) ?? storeBacklog(client, producer, `${client.topic}-${at}`);
@@ -106,7 +110,9 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
         client.accepted++;
         // Each second subscription gets a consumer that takes a little, and settles nothing.
         if (round % 2 === 0) return;
-        const consumer = client.own(withoutConnectionLines(cluster.consumer({ topic, subscription: name, creditMessages: 8 })));
+        const consumer = client.own(
+          withoutConnectionLines(cluster.consumer({ topic, subscription: name, creditMessages: 8 })),
+        );
         consumer.batches().next().catch(client.noteError);
       };
     },
@@ -180,7 +186,9 @@ async function sendAll(
 async function runSteps(client: FloodClient, handle: (step: ReplyingStep) => void): Promise<void> {
   const { cluster, topic } = client;
   await cluster.admin.subscriptions.create({ topic, name: STEPS, steps: true });
-  const consumer = client.own(withoutConnectionLines(cluster.consumer({ topic, subscription: STEPS, steps: true })));
+  const consumer = client.own(
+    withoutConnectionLines(cluster.consumer({ topic, subscription: STEPS, steps: true })),
+  );
   consumer.run((_, step) => handle(step), { concurrency: 256 }).catch(client.noteError);
 }
 

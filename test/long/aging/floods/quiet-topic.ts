@@ -38,7 +38,9 @@ export class QuietTopic {
     );
     this.#handledAt = performance.now();
     const consumer = client.own(
-      withoutConnectionLines(client.cluster.consumer({ topic: QUIET, subscription: QUIET, groupMessagesMax: 1 })),
+      withoutConnectionLines(
+        client.cluster.consumer({ topic: QUIET, subscription: QUIET, groupMessagesMax: 1 }),
+      ),
     );
     consumer
       .run(({ sequence }) => {

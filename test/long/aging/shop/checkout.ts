@@ -34,12 +34,14 @@ export async function openCheckout({ admin }: Cluster): Promise<void> {
 
 /** The state of a group is the number of its steps. */
 export function runCheckout(cluster: Cluster, signal?: AbortSignal): Promise<void> {
-  const consumer = withoutConnectionLines(cluster.consumer({
-    topic: ORDERS,
-    subscription: CHECKOUT,
-    steps: true,
-    lingerMilliseconds: 20,
-  }));
+  const consumer = withoutConnectionLines(
+    cluster.consumer({
+      topic: ORDERS,
+      subscription: CHECKOUT,
+      steps: true,
+      lingerMilliseconds: 20,
+    }),
+  );
   return consumer.run(
     ({ group, value }, step) => {
       const handled = Number(`${step.state ?? 0}`);

@@ -1,8 +1,8 @@
 import type { Cluster, OrderedProducer } from '@seriatim/client';
-import { withoutConnectionLines } from '../without-connection-lines.ts';
 import { pause } from '../../../../scripts/lib/node-process.mjs';
 import type { Crossings } from '../counters/crossings.ts';
 import type { StreamIds } from '../counters/stream-ids.ts';
+import { withoutConnectionLines } from '../without-connection-lines.ts';
 import { type Activities, doneIf } from './activities.ts';
 import { runCheckout } from './checkout.ts';
 import { Customer } from './customer.ts';
@@ -23,7 +23,7 @@ export interface ChurnOptions {
   readonly streamIds: StreamIds;
 }
 
-/** Starts one worker that stays, and the clients, workers, followers and topics that come and go. */
+/** Starts a worker that stays, and the clients, workers, followers and topics that come and go. */
 export function startChurn({
   steady,
   connect,

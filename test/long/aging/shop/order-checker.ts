@@ -1,4 +1,4 @@
-/** Checks order, loss and repeats. Its memory follows the open orders, and not the finished ones. */
+/** Checks order, loss and repeats. Its memory holds only the open orders. */
 
 /** The events of an order have the numbers from 1 to this. The last one is a timer. */
 export const ORDER_STEPS = 8;
