@@ -21,6 +21,8 @@ import { hasCode, SqsError } from './sqs-error.ts';
 const PRODUCER_CONFIG = { timeoutMilliseconds: 3_600_000 } as const;
 /** A fenced endpoint waits at most this long before it takes the queue back. */
 const TURN_MILLISECONDS_MAX = 2_000;
+/** A group that the sender has forgotten costs one more refused attempt. */
+export const REFUSING_GROUPS_MAX = 10_000;
 
 /**
  * Stores the messages of one queue, each deduplication id once. It is a named producer, so it is
@@ -38,6 +40,7 @@ export class Sender {
   readonly #named: OrderedProducer;
   /** For groups that have forgotten the named producer, and so refuse it for ever. */
   readonly #unnamed: OrderedProducer;
+  /** The one that was used longest ago is first. */
   readonly #refusingGroups = new Set<string>();
   /** By partition: the route epochs that the last read found, by offset. */
   readonly #epochs: Promise<Map<number, number> | undefined>[] = [];
@@ -88,10 +91,11 @@ export class Sender {
     return this.#window.once(this.#key(group, outgoing.deduplicationId), async () => {
       const message = storedForm(outgoing, this.#definition.topicId);
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
+      if (producer === this.#unnamed) this.#noteRefusing(group);
       const receipt = await producer.send(this.#topic, message).catch((error: unknown) => {
         if (!(error instanceof SeriatimError)) throw error;
         if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close(error);
-        if (error.code === 'WRITER_UNKNOWN') this.#refusingGroups.add(group);
+        if (error.code === 'WRITER_UNKNOWN') this.#noteRefusing(group);
         // In SQS, a refused message does not stop later ones.
         producer.resumeGroup(this.#topic, group);
         throw error;
@@ -100,6 +104,13 @@ export class Sender {
       const { partition, offset, routeEpoch } = receipt;
       return routeEpoch === undefined ? this.#readPlace(receipt) : { partition, offset, routeEpoch };
     });
+  }
+
+  #noteRefusing(group: string): void {
+    const groups = this.#refusingGroups;
+    groups.delete(group);
+    groups.add(group);
+    if (groups.size > REFUSING_GROUPS_MAX) groups.delete(groups.values().next().value as string);
   }
 
   /** Below feature level 9, a receipt has no route epoch. Concurrent sends share a read for it. */
