@@ -107,6 +107,11 @@ export class ProducerLanes {
     for (const topic of this.active) if (!topic.hasQueuedLanes) this.active.delete(topic);
   }
 
+  /** A topic that becomes active again is last, so a busy one must not stay ahead of it. */
+  endTurn(topic: TopicLanes): void {
+    if (this.topics.size >= QUIET_TOPICS_MAX && this.active.delete(topic)) this.active.add(topic);
+  }
+
   /** Lets the lanes of a call go on after it was held. */
   release(call: SendCall): void {
     for (const lane of this.#lanesOf(call)) this.ready(lane);

@@ -65,6 +65,7 @@ export class RequestFormer {
     this.#identity = identity;
     this.identitySpoiled = false;
     this.#lanes.deactivateQuietTopics();
+    let firstServed: TopicLanes | null = null;
     for (const topic of this.#lanes.active) {
       // Each round begins with another partition, so that no partition is always last.
       const queues = [...topic.queues.values()];
@@ -72,9 +73,11 @@ export class RequestFormer {
       for (let i = 0; i < queues.length; i++) {
         const queue = queues[(first + i) % queues.length] as LaneQueue;
         let request = this.#form(topic, queue, queues);
+        if (request !== null) firstServed ??= topic;
         for (; request !== null; request = this.#form(topic, queue, queues)) yield request;
       }
     }
+    if (firstServed !== null) this.#lanes.endTurn(firstServed);
   }
 
   /** Notes that a request has ended. If it was `answered`, its memory serves the next requests. */

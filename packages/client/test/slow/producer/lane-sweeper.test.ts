@@ -124,3 +124,22 @@ it('neither visits nor keeps all topics that it has used, and can continue them'
   expect([topics.size, topics.has('t')]).toEqual([QUIET_TOPICS_MAX, false]);
   expect(await send('a')).toMatchObject([{ sequence: 3, duplicate: false }]);
 });
+
+it('a topic that was quiet does not wait for the whole backlog of another one', async () => {
+  const { broker, producer, send } = setUp({ requestsPerNodeMax: 1, requestBytesTarget: 1024 });
+  await send('a');
+  for (let index = 0; index < QUIET_TOPICS_MAX; index++) {
+    broker.createTopic(`t${index}`, 1);
+    await send('a', {}, `t${index}`);
+  }
+  const stored: string[] = [];
+  const store = (topic: string, group: string) =>
+    producer
+      .send({ topic, messages: [{ group, value: 'x'.repeat(1024) }], options: {} }, receiptsOf)
+      .then(() => stored.push(topic));
+  const sends = [...Array.from({ length: 50 }, (_, index) => store('t0', `g${index}`)), store('t', 'a')];
+  await send('last', {}, 't0');
+  await send('a');
+  await Promise.all(sends);
+  expect(stored.indexOf('t')).toBeLessThan(5);
+});
