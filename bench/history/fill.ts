@@ -3,8 +3,8 @@ import type { ProcessCluster } from '../../test/support/process-cluster.ts';
 import { bulkSend } from '../support/bulk-send.ts';
 
 export const TOPIC = 'chat';
-const OTHER_GROUPS = 8_000;
-const VALUE = randomBytes(2_048);
+const OTHER_GROUPS = 4_000;
+const VALUE = randomBytes(8_192);
 /** More than a segment, so that recent messages lie in a closed one. */
 const AFTER_RECENT_BYTES = 70 * 2 ** 20;
 
@@ -20,7 +20,7 @@ export async function fill({ admin, cluster }: ProcessCluster, bytes: number): P
     bulkSend(producer, { topic: TOPIC, from: 0, to: Math.ceil(size / VALUE.length), messageOf });
   const converse = async (...groups: string[]): Promise<void> => {
     for (let round = 0; round < 3; round++) {
-      const others = Array.from({ length: 16 }, (_, number) => messageOf(number));
+      const others = Array.from({ length: 4 }, (_, number) => messageOf(number));
       await producer.send(TOPIC, [...groups.map((group) => ({ group, value: 'hello' })), ...others]);
       await sendOthers(100 * VALUE.length);
     }
@@ -31,6 +31,6 @@ export async function fill({ admin, cluster }: ProcessCluster, bytes: number): P
   await converse('new', 'quiet');
   await sendOthers(afterRecent);
   // A node keeps its last entries in memory. They must have the same size in each run.
-  for (let number = 0; number < 64; number++) await sendOthers(16 * VALUE.length);
+  for (let number = 0; number < 64; number++) await sendOthers(4 * VALUE.length);
   await producer.close();
 }

@@ -23,6 +23,8 @@ const SETTLED_BYTES = 64 * 1024;
 const SETTLE_SECONDS_MAX = 20;
 /** The cached entries would hide the growth: their number depends on the time of the last image. */
 const SETTINGS = { entryCacheBytesMax: '1MiB' };
+/** A full segment. Its heap is from a heap snapshot: it is far below the noise of two samples. */
+const SEGMENT = { bytes: 64 * MIB, heapBytes: 600, seekPointBytes: 64 * 1024 };
 
 const { values } = parseArgs({
   options: {
@@ -44,11 +46,12 @@ const growth = perGib('heap') + perGib('buffers');
 console.log(
   `\nMiB for each GiB: ${growth.toFixed(3)} (heap ${perGib('heap').toFixed(3)}, buffers ${perGib('buffers').toFixed(3)}); the goal is below ${GROWTH_MIB_PER_GIB_MAX}`,
 );
+const segmentsAt10Tb = Math.round(1e13 / SEGMENT.bytes);
 console.log(
-  `10 TB, extrapolated with the noise of two samples: ${Math.round(((large.segments / largeGib) * 1e13) / GIB)} segments, ${Math.round((Math.max(0, perGib('heap')) * 1e13) / GIB)} MiB more heap`,
+  `10 TB, calculated: ${segmentsAt10Tb} segments, ${mib(segmentsAt10Tb * SEGMENT.heapBytes)} of heap, and a start checks up to ${mib(segmentsAt10Tb * SEGMENT.seekPointBytes)}`,
 );
 
-async function measure(gib: number): Promise<{ heap: number; buffers: number; segments: number }> {
+async function measure(gib: number): Promise<{ heap: number; buffers: number }> {
   const nodes = await ProcessCluster.prepare({ nodes: 2, settings: SETTINGS });
   try {
     const { program } = nodes.node(1);
@@ -72,7 +75,7 @@ async function measure(gib: number): Promise<{ heap: number; buffers: number; se
     console.log(`leader: ${segments} closed segments, heap ${mib(heap)}, buffers ${mib(buffers)}`);
     console.table(await measureReads(nodes));
     if (nodes.unexpectedEnds.length > 0) throw new Error(nodes.unexpectedEnds.join('\n'));
-    return { heap, buffers, segments };
+    return { heap, buffers };
   } finally {
     await nodes.destroy();
   }

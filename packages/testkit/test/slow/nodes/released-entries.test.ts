@@ -1,7 +1,4 @@
 import * as broker from '@seriatim/broker/internal';
-
-    return { info, warn: info, error } as unknown as broker.NodeOptions['log'];
-
 import { Cluster } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, onTestFinished, test, vi } from 'vitest';
