@@ -116,7 +116,7 @@ async function openMachine(
   return {
     storage,
     indexStore,
-    timerSpill: openTimerSpill(options, stops, storage),
+    timerSpill: openTimerSpill(options, stops, storage, memorySize(config)),
     links: test?.links ?? (await openLinks()),
     openClock: test?.openClock,
     random: Math.random,

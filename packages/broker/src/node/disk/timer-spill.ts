@@ -1,4 +1,3 @@
-import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { ScratchFile } from '@seriatim/storage';
 import type { TimerSpill } from '../../partition/index.ts';
@@ -16,7 +15,7 @@ export function openTimerSpill(
   { clock, log, onFault }: Pick<StorageOptions, 'clock' | 'log' | 'onFault'>,
   stops: StopList,
   storage: NodeStorage,
-  memoryBytes: number = Math.min(process.constrainedMemory() || totalmem(), totalmem()),
+  memoryBytes: number,
 ): TimerSpill {
   const warnings = new RepeatLog(
     (event, fields) => log.warn(fields, event),
