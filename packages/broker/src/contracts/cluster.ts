@@ -22,6 +22,8 @@ export interface AppendBatch {
   /** A safe integer; 0 if the producer is not idempotent. */
   readonly producerId: number;
   readonly producerEpoch: number;
+  /** See WriterRecord. The sender says it, because the leader may not know the name yet. */
+  readonly isAlwaysFenced?: true;
   readonly runs: number;
   /**
    * Start of the group's name in `body`, inside the run's first message. If start and end are

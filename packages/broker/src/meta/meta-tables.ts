@@ -91,8 +91,8 @@ export class MetaTables {
   readonly routes: Map<TopicId, RouteTable> = new Map();
   /** Named producers. */
   readonly writers: Map<string, WriterRecord> = new Map();
-  /** The producer ids of {@link writers}. */
-  readonly writerIds: Set<number> = new Set();
+  /** The {@link writers} by producer id. */
+  readonly writersById: Map<number, WriterRecord> = new Map();
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly repairs: Map<number, Repair> = new Map();
   access: AccessTable = new AccessTable();
@@ -144,7 +144,7 @@ export class MetaTables {
 
   putWriter(name: string, writer: WriterRecord): void {
     this.writers.set(name, writer);
-    this.writerIds.add(writer.producerId);
+    this.writersById.set(writer.producerId, writer);
   }
 
   /** Adds a topic or puts its new record in place of the old one. */

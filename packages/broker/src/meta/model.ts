@@ -159,6 +159,11 @@ export const placedPartitions = ({ partitions, adding }: TopicRecord): readonly 
 export interface WriterRecord extends WriterView {
   /** The word of the newest instance. If its opening is sent again, it keeps its epoch. */
   readonly instance: string;
+  /**
+   * The name began at {@link KEEP_NAMED_LEVEL} or later, so each partition has its fence before its
+   * first run. A group may have displaced any other name as a producer without one.
+   */
+  readonly isAlwaysFenced?: true | undefined;
 }
 
 /** A subscription as the meta state keeps it. */

@@ -395,7 +395,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
     return this.#tables.writers.size;
   }
   isNamedProducer(producerId: number): boolean {
-    return this.#tables.writerIds.has(producerId);
+    return this.#tables.writersById.has(producerId);
+  }
+  isAlwaysFenced(producerId: number): boolean {
+    return this.#tables.writersById.get(producerId)?.isAlwaysFenced === true;
   }
   writer(name: string): WriterView | undefined {
     return this.#tables.writers.get(name);

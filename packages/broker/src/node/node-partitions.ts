@@ -163,6 +163,7 @@ export class NodePartitions implements LocalPartitions {
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
       isNamedProducer: (producerId) => state.isNamedProducer(producerId),
+      isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       timerPace: this.#timerPace,

@@ -11,7 +11,8 @@
  * - its timer changes, see {@link RUN_TIMERS} (since version 3)
  * - its id as five u32, see contracts/ids.ts (in version 5)
  *
- * In version 4, {@link FORWARDED} follows the runs.
+ * In version 4, {@link FORWARDED} follows the runs. Version 6 says `isAlwaysFenced`, and a whole
+ * request of a lower version follows its first byte.
  *
  * An answer has u8 version and u8 type. A refusal (type 1) continues with u8 "not applied", text
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
@@ -50,6 +51,7 @@ const VERSION_WITH_TIMERS = 3;
 const VERSION_WITH_CANCELS = 3;
 const VERSION_FORWARDED = 4;
 const VERSION_WITH_IDS = 5;
+const VERSION_ALWAYS_FENCED = 6;
 /** Of an answer. */
 const VERSION_WITH_REPEATS = 4;
 const RECEIPT = 0;
@@ -66,6 +68,7 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
   const ofClient = timers ? VERSION_WITH_TIMERS : expectedSequence ? VERSION_WITH_EXPECTATIONS : VERSION;
   const withoutIds = forwarded ? VERSION_FORWARDED : ofClient;
   const version = ids ? VERSION_WITH_IDS : withoutIds;
+  if (batch.isAlwaysFenced) writer.u8(VERSION_ALWAYS_FENCED);
   writer.u8(version);
   writer.varint(batch.shard);
   writer.varint(batch.producerId);
@@ -95,6 +98,11 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
+  if (bytes[0] !== VERSION_ALWAYS_FENCED) return decodeRequest(bytes);
+  return { ...decodeRequest(bytes.subarray(1)), isAlwaysFenced: true };
+}
+
+function decodeRequest(bytes: Uint8Array): AppendBatch {
   const reader = new ByteReader(bytes);
   const version = readVersion(reader, VERSION_WITH_IDS);
   const expecting = version > VERSION;

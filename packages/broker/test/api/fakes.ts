@@ -408,6 +408,7 @@ export class FakeCluster {
       appliedIndex: 1,
       featureLevel: FEATURE_LEVEL,
       producersEnd: 1_000,
+      isAlwaysFenced: (id: number) => [...this.writers.values()].some(({ producerId }) => producerId === id),
       nodes: () => [1, 2].map((id) => this.#node(id)),
       node: (id) => this.#node(id),
       topics: () => [this.topic],

@@ -29,7 +29,10 @@ export function message(group: string, value: string): Uint8Array {
 
 export function batch(
   runs: readonly RunSpec[],
-  producer: { readonly id: number; readonly epoch: number } = { id: 0, epoch: 0 },
+  producer: { readonly id: number; readonly epoch: number; readonly isAlwaysFenced?: true } = {
+    id: 0,
+    epoch: 0,
+  },
 ): AppendBatch {
   const parts: Uint8Array[] = [];
   const columns = {
@@ -61,6 +64,7 @@ export function batch(
     shard: 7 as ShardId,
     producerId: producer.id,
     producerEpoch: producer.epoch,
+    ...(producer.isAlwaysFenced && { isAlwaysFenced: true }),
     runs: runs.length,
     ...columns,
     ...(runs.some(({ expected }) => expected !== undefined)

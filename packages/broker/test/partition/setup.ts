@@ -46,6 +46,7 @@ export const ALONE = {
   routes: { partition: 0, count: () => 0, list: () => [] },
   routeCount: () => 0,
   isNamedProducer: (_producerId: number): boolean => false,
+  isAlwaysFenced: (_producerId: number): boolean => false,
   routeEpochOf: () => 0,
   partitionOf: async () => -1,
   partitionCount: () => 1,

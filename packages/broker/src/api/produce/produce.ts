@@ -318,7 +318,10 @@ export class ProduceHandler {
     planned: PlannedBatch,
     probes: ReadonlyMap<number, ProbeMiss> | undefined,
   ): Promise<void> {
-    answer.add(planned, await this.#appendBatch(planned.batch, attempt, deadline), probes);
+    // This node knows the producer's id, and so its name: one command of meta gives both.
+    const isAlwaysFenced = this.#context.state.isAlwaysFenced(planned.batch.producerId);
+    const batch = isAlwaysFenced ? { ...planned.batch, isAlwaysFenced } : planned.batch;
+    answer.add(planned, await this.#appendBatch(batch, attempt, deadline), probes);
   }
 
   /**

@@ -1,7 +1,7 @@
 /** Named producers: a name gives the same producer id for ever, and each opening the next epoch. */
 import type { OpenedWriter, WriterRequest } from '../../contracts/cluster.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import { NAMED_WRITERS_MAX, type Refused, refused } from '../model.ts';
+import { KEEP_NAMED_LEVEL, NAMED_WRITERS_MAX, type Refused, refused } from '../model.ts';
 
 /**
  * Opens the next instance of a named producer if `previousEpoch` is still the newest epoch. So an
@@ -26,6 +26,8 @@ export function openWriter(
     );
   }
   const producerId = known?.producerId ?? tables.take('producer');
-  tables.putWriter(name, { producerId, epoch: epoch + 1, instance, topic: known?.topic ?? command.topic });
+  const writer = { producerId, epoch: epoch + 1, instance, topic: known?.topic ?? command.topic };
+  const isAlwaysFenced = known === undefined ? tables.featureLevel >= KEEP_NAMED_LEVEL : known.isAlwaysFenced;
+  tables.putWriter(name, isAlwaysFenced ? { ...writer, isAlwaysFenced } : writer);
   return { type: 'writer', producerId, epoch: epoch + 1, opened: true };
 }

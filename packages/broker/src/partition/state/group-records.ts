@@ -176,10 +176,10 @@ export class GroupRecords {
   /**
    * Highest producer id whose row was displaced in this group; 0: none. An unknown producer up to
    * this id can't begin at sequence 1, because its run may be a late retry of a stored one. With
-   * `isNamed`, it leaves out the producers that are known to have no name.
+   * `isAlwaysFenced`, it leaves out the producers that were displaced without a fence.
    */
-  displacedProducer(group: GroupNumber, isNamed = false): number {
-    return this.#writers.of(this.#rows.rowOf(group))?.displaced(isNamed) ?? 0;
+  displacedProducer(group: GroupNumber, isAlwaysFenced = false): number {
+    return this.#writers.of(this.#rows.rowOf(group))?.displaced(isAlwaysFenced) ?? 0;
   }
 
   /** Adds an empty record for a new group. */

@@ -85,6 +85,8 @@ export interface NodeServices {
   readonly canKeepNamed: () => boolean;
   /** True if this node knows a name for the producer. */
   readonly isNamedProducer: (producerId: number) => boolean;
+  /** See WriterRecord. False if this node does not know the name. */
+  readonly isAlwaysFenced: (producerId: number) => boolean;
   /** Calls PartitionTimers.ofHandlers at the partition that has the group's route now. */
   readonly askHandlerTimers: (
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },

@@ -422,3 +422,18 @@ test('a request is counted once, also if the node first has to learn of its topi
   await cluster.client.produce(plain(0, [['', 'x']]), cluster.deadline());
   expect(cluster.client.api.produced).toMatchObject({ requests: 2, messages: 2 });
 });
+
+test('tells local and remote leaders which producers need a fence', async () => {
+  const cluster = new FakeCluster(2, 2);
+  cluster.writers.set('import', { producerId: 7, epoch: 1 });
+  for (const [partition, group] of ['a', 'b'].entries()) {
+    cluster.addRoute(group, partition);
+    const append = vi.spyOn(cluster.partitions[partition], 'append');
+    for (const producerId of [7, 8])
+      await send(
+        cluster,
+        request([[group, '1']], { producerId, producerEpoch: 1, runLengths: [1], runSequences: [1] }),
+      );
+    expect(append.mock.calls.map(([batch]) => batch.isAlwaysFenced)).toEqual([true, undefined]);
+  }
+});

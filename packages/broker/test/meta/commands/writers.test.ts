@@ -20,6 +20,16 @@ const open = (tables: MetaTables, name: string, instance: string, previousEpoch 
   apply(tables, { type: 'openWriter', name, instance, previousEpoch });
 
 describe('names of producers', () => {
+  it('are always fenced only if they began at level 10', () => {
+    const tables = new MetaTables();
+    tables.featureLevel = 9;
+    open(tables, 'old', 'a');
+    tables.featureLevel = 10;
+    open(tables, 'new', 'a');
+    for (const name of ['old', 'new']) open(tables, name, 'b', 1);
+    expect([1, 2].map((id) => tables.writersById.get(id)?.isAlwaysFenced)).toEqual([undefined, true]);
+  });
+
   it('give the same id for ever and each opening the next epoch, the same request only one', () => {
     const tables = new MetaTables();
     apply(tables, { type: 'reserveProducerIds', count: 1 });

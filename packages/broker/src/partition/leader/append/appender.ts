@@ -319,10 +319,11 @@ export class Appender {
    * opening misses a partition that is added later. KEEP_NAMED waits until the cluster has had
    * enough producers to displace one.
    */
-  #proposeMissingFences({ producerId, producerEpoch }: AppendBatch): Refusal | null {
+  #proposeMissingFences({ isAlwaysFenced, producerId, producerEpoch }: AppendBatch): Refusal | null {
     const { canKeepNamed, isNamedProducer } = this.#options;
     const refusal = producerId > GROUP_WRITERS_MAX && canKeepNamed() ? this.#fenceOnce(KEEP_NAMED) : null;
-    return refusal ?? (producerEpoch > 0 && isNamedProducer(producerId) ? this.#fenceOnce(producerId) : null);
+    const isNamed = isAlwaysFenced ?? isNamedProducer(producerId);
+    return refusal ?? (producerEpoch > 0 && isNamed ? this.#fenceOnce(producerId) : null);
   }
 
   /** Epochs begin at 1, so this fence refuses no instance. */

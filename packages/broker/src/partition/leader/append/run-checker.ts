@@ -241,7 +241,7 @@ export class RunChecker {
     }
     const place = records.writer(this.group, producer);
     if (place === null) {
-      const displaced = records.displacedProducer(this.group, this.#fence(producer) > 0);
+      const displaced = records.displacedProducer(this.group, batch.isAlwaysFenced);
       return this.#checkUnknownWriter(batch, run, displaced);
     }
     const { rows, at } = place;

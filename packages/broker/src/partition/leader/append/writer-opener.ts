@@ -8,7 +8,7 @@ import { notLeading } from '../term/refusals.ts';
 import type { Appender } from './appender.ts';
 
 /** What opening a producer needs. */
-export interface WriterOpenerOptions extends Pick<LeaderContext, 'acrossTerms' | 'state'> {
+export interface WriterOpenerOptions extends Pick<LeaderContext, 'acrossTerms' | 'isAlwaysFenced' | 'state'> {
   readonly appender: Pick<Appender, 'fence'>;
   /** As in AppenderOptions. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
@@ -102,7 +102,7 @@ export class WriterOpener {
     const lastGroupSequence = records.lastSequence(group);
     const place = records.writer(group, producer);
     if (place === null) {
-      const known = producer > records.displacedProducer(group, true);
+      const known = producer > records.displacedProducer(group, this.#options.isAlwaysFenced(producer));
       return { known, lastProducerSequence: 0, lastGroupSequence };
     }
     const first = place.rows[place.at + WRITER_SEQUENCE] as number;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { WriterOpening } from '../../../../src/contracts/cluster.ts';
+import { applyInstall, installationOf, sealedRecords } from '../../../../src/partition/state/group-move.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { GROUP_NAMED_WRITERS_MAX, GROUP_WRITERS_MAX } from '../../../../src/partition/state/writer-rows.ts';
 import { batch } from '../../batches.ts';
@@ -7,6 +8,7 @@ import { peek, replay, type Setup, settle, setUp } from '../../setup.ts';
 import { DEADLINE, leading, send, store } from './appending.ts';
 
 const OLD = { id: 21, epoch: 1 };
+const FENCED = { ...OLD, isAlwaysFenced: true };
 const NEW = { id: 21, epoch: 2 };
 
 const opening = (epoch: number, groups: readonly string[], routeEpoch = 1): WriterOpening => ({
@@ -111,7 +113,7 @@ describe('a named producer in a partition', () => {
 
   it('says that it can not tell where later producers displaced it below level 10', async () => {
     let level = 9;
-    const setup = await setUp({}, {}, {}, { featureLevel: () => level });
+    const setup = await setUp({}, {}, {}, { featureLevel: () => level, isAlwaysFenced: () => true });
     setup.shard.leadConfirmed();
     await open(setup, 1, ['a']);
     await store(setup, [{ group: 'a', sequence: 1, values: ['1'] }], OLD);
@@ -143,10 +145,43 @@ describe('a named producer in a partition', () => {
   });
 
   it('begins in a group that has displaced only producers without a name', async () => {
-    const setup = await leading();
+    const setup = await setUp({}, {}, {}, { isAlwaysFenced: (id) => id === OLD.id });
+    setup.shard.leadConfirmed();
     await crowd(setup, 100, 100);
     expect(await open(setup, 1, ['a'])).toMatchObject([{ known: true, lastProducerSequence: 0 }]);
-    expect((await store(setup, FIRST, OLD)).firstSequence).toEqual([101]);
+    expect((await store(setup, FIRST, FENCED)).firstSequence).toEqual([101]);
+  });
+
+  it('does not begin again if it was displaced before it had a fence', async () => {
+    const setup = await leading();
+    await store(setup, FIRST, OLD);
+    await crowd(setup, 100, 100);
+    const positions = await open(setup, 1, ['a']);
+    expect((await store(setup, FIRST, OLD)).errors).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
+    expect(positions).toMatchObject([{ known: false }]);
+  });
+
+  it('is kept by a leader that has not heard of its name', async () => {
+    const setup = await leading();
+    await store(setup, FIRST, FENCED);
+    await crowd(setup, 100, 100);
+    expect(await open(setup, 1, ['a'])).toMatchObject([{ known: true, lastProducerSequence: 1 }]);
+    expect((await store(setup, FIRST, FENCED)).firstSequence).toEqual([1]);
+  });
+
+  it('is kept after its group has moved, also by a replica that starts from an image', async () => {
+    const [from, to] = [await leading(), await leading()];
+    await store(from, FIRST, FENCED);
+    await crowd(from, 100, 100);
+    const sealed = sealedRecords(from.partition.state, 1, [{ group: 'a', routeEpoch: 1 }], () => false);
+    const { state } = to.partition;
+    applyInstall(state, installationOf(state, 1, sealed, []));
+    const copy = new PartitionState({ tailBytesMax: 0 });
+    copy.restore(state.image());
+    await crowd(to, 200, 70);
+    expect((await store(to, FIRST, FENCED)).firstSequence).toEqual([1]);
+    copy.apply(to.shard.log.slice(copy.appliedIndex, to.shard.committed));
+    expect(copy.hash()).toBe(state.hash());
   });
 
   it('is kept by a partition that its opening has missed', async () => {
@@ -159,14 +194,14 @@ describe('a named producer in a partition', () => {
   });
 
   it('is displaced by too many other names, and its retry is then refused', async () => {
-    const setup = await setUp({}, {}, {}, { isNamedProducer: () => true });
+    const setup = await setUp({}, {}, {}, { isNamedProducer: () => true, isAlwaysFenced: () => true });
     setup.shard.leadConfirmed();
     await store(setup, FIRST, OLD);
     await crowd(setup, 100, GROUP_NAMED_WRITERS_MAX - 1);
     expect(await open(setup, 1, ['a'])).toMatchObject([{ known: true }]);
     await crowd(setup, 1_000, 1);
     expect(await open(setup, 1, ['a'])).toMatchObject([{ known: false }]);
-    expect((await store(setup, FIRST, OLD)).errors).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
+    expect((await store(setup, FIRST, FENCED)).errors).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
   });
 
   it('refuses to be told of an older epoch of a group, and knows nothing of a newer one', async () => {
