@@ -184,6 +184,7 @@ export class NodePartitions implements LocalPartitions {
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
       isNamedProducer: (producerId) => state.isNamedProducer(producerId),
+      isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
