@@ -10,7 +10,8 @@ const REFUSED = { seconds: 5, growthMax: 0.01 };
 const QUIET_WAIT_MILLISECONDS_MAX = 15_000;
 /** For each of the restart, the quiet consumer's return, the removal and the end of refusals. */
 const PHASE_MILLISECONDS_MAX = 90_000;
-const REST_MILLISECONDS = 3_000;
+/** An idle node gives memory back within two of its looks. */
+const REST_MILLISECONDS = 12_000;
 const WATCH_MILLISECONDS = 50;
 const RETRY_MILLISECONDS = 100;
 
