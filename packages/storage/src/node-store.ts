@@ -90,6 +90,8 @@ export class NodeStore implements LogStore {
   #links: ReplicaLinks | null = null;
   #journalBytesSeen = 0;
   #hasStarted = false;
+  /** What the shards had yet to write at the last check of the free space. */
+  #reservedBytes = 0;
 
   constructor(parts: NodeStoreParts) {
     this.#parts = parts;
@@ -114,8 +116,12 @@ export class NodeStore implements LogStore {
 
   /** Begins the journal's new file and the watch over free space. */
   async start(): Promise<void> {
-    // A start may find old files that no shard needs, and only a release removes those.
-    await this.#space.start(() => (this.#hasStarted ? void this.#releaseJournal() : this.#reviewJournal()));
+    await this.#space.start(() => {
+      this.#reservedBytes = this.#bytesToWrite();
+      // A start may find old files that no shard needs, and only a release removes those.
+      if (this.#hasStarted) void this.#releaseJournal();
+      else this.#reviewJournal();
+    });
     await this.#journal.start();
     this.#hasStarted = true;
     this.#scrub.start();
@@ -128,7 +134,7 @@ export class NodeStore implements LogStore {
 
   /** True if another file on this disk may grow by `bytes`. The last space is for the store. */
   claimSpace(bytes: number): boolean {
-    const fits = this.#space.claim(bytes, this.#parts.config.freeBytesStop / 2);
+    const fits = this.#space.claim(bytes, this.#reservedBytes + this.#parts.config.freeBytesStop / 2);
     if (fits) this.#space.wrote(bytes);
     return fits;
   }
@@ -334,6 +340,17 @@ export class NodeStore implements LogStore {
     for (const { segments } of this.#shards.values()) await segments.close();
     if (lastFrame !== null) await this.identity.update({ lastFrame });
     await this.#parts.unlock();
+  }
+
+  /** Estimates the writes that the store can't refuse. All images may be due at once. */
+  #bytesToWrite(): number {
+    let bytes = 0;
+    for (const { shard, segments, recoveredCommit, uncoveredBytes } of this.#shards.values()) {
+      bytes += (this.#parts.images.newest(shard)?.bytes ?? 0) + uncoveredBytes;
+      // A start truncates the segments to the image, and writes the later entries again.
+      if (segments.next <= recoveredCommit) bytes += uncoveredBytes;
+    }
+    return bytes;
   }
 
   #scrubItems(): ScrubItem[] {

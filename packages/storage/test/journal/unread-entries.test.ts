@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import type { NodeStore } from '../../src/node-store.ts';
 import type { OpenedNodeStore } from '../../src/open-node-store.ts';
 import {
@@ -102,4 +103,17 @@ test('an entry that is damaged after the first reading is a fault', async () => 
   }
   await expect(applyAll(opened)).rejects.toThrow('is damaged');
   await expect.poll(() => onFault.mock.calls.length).toBe(1);
+});
+
+test.each([
+  { freeBytes: 70_000, fits: false },
+  { freeBytes: 90_000, fits: true },
+])('other files leave space for the replay and the next image: %o', async ({ freeBytes, fits }) => {
+  // The 15 kB of entries above this image go to the segments, and may go to the next image.
+  const image = [Buffer.alloc(50_000)];
+  const directory = await stored((store) => store.checkpoint(SHARD, REPLICA, meta(16), image));
+  const files = { ...nodeFileSystem(), freeBytes: async () => freeBytes };
+  const { store } = await openWhole(directory, { config, files });
+  onTestFinished(() => store.close());
+  expect(store.claimSpace(512)).toBe(fits);
 });
