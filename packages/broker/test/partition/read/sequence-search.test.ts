@@ -37,9 +37,9 @@ async function filled(span = 1e9, config: Parameters<typeof setUp>[0] = { tailBy
       ? { entries: [], nextOffset: offset + span }
       : unbounded(offset, bytesMax, group);
   });
-  const find = async (group: string, sequence: number): Promise<SequenceSearch | null> => {
+  const find = async (group: string, sequence: number, routeEpoch = 1): Promise<SequenceSearch | null> => {
     let search: SequenceSearch | null = newSearch(sequence);
-    while (search?.outcome === 'open') search = await partition.search(group, 1, search);
+    while (search?.outcome === 'open') search = await partition.search(group, routeEpoch, search);
     return search;
   };
   return { ...setup, owners, read, find };
@@ -64,6 +64,17 @@ it.each([
       }
     }
   }
+});
+
+it('finds each sequence of a group that has begun again under the same number', async () => {
+  const { clock, find, owners, partition, shard } = await filled();
+  for (let entry = 0; entry < 20; entry++) {
+    void partition.append(batch([{ group: 'busy', routeEpoch: 2, values: ['a', 'b'] }]), 100_000);
+    clock.turn();
+    shard.commit();
+  }
+  for (let at = 0; at < 40; at++)
+    expect(await find('busy', at + 1, 2)).toMatchObject({ outcome: 'found', low: owners.length + at });
 });
 
 it('reads one entry for the last message', async () => {
