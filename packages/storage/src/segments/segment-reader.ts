@@ -21,8 +21,10 @@ export interface SegmentExtent {
   readonly closed: boolean;
   /** It is closed, or the next entry can close it: see {@link SegmentReader.removeBefore}. */
   readonly isRemovable: boolean;
-  /** See {@link SegmentIndex.endOfOlder}. `offsetAtTime` loads the seek points that it needs. */
+  /** See {@link SegmentIndex.endOfOlder}. */
   endOfOlder(timestamp: number): number;
+  /** True if `endOfOlder` needs seek points that are only on disk. `offsetAtTime` loads them. */
+  lacksSeekPoints(timestamp: number): boolean;
 }
 
 /**
@@ -146,6 +148,10 @@ function extentsOf(shard: ShardSegments | undefined, canEndNewest: boolean): Seg
       closed,
       isRemovable: closed || canEndNewest,
       endOfOlder: (timestamp) => index.endOfOlder(timestamp, seekPoints.cached(segment)),
+      lacksSeekPoints: (timestamp) =>
+        index.firstTimestamp < timestamp &&
+        timestamp <= index.lastTimestamp &&
+        (index.seekPoints ?? seekPoints.cached(segment)) === undefined,
     };
   });
 }

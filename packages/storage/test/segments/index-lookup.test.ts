@@ -47,7 +47,10 @@ async function restarted(last = LAST) {
 test('seek points come from the index file once, and then serve retention too', async () => {
   const { segments, indexBytesOf } = await restarted(4);
   const read = () => segments.offsetAtTime(SHARD, 2);
+  const lacking = () => [1, 2, 3].filter((time) => segments.segments(SHARD)[0]?.lacksSeekPoints(time));
+  expect(lacking()).toEqual([2]);
   expect(await indexBytesOf(read)).toBeGreaterThan(0);
+  expect(lacking()).toEqual([]);
   expect(await indexBytesOf(read)).toBe(0);
   expect(segments.segments(SHARD)[0]?.endOfOlder(2)).toBe(offsetOf(2));
 });

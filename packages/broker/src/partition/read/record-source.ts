@@ -19,9 +19,11 @@ export interface SegmentView {
   readonly closed: boolean;
   /**
    * Returns an offset below which every record of the segment is older than `timestamp`; -1: there
-   * is none. Older records may follow: only a few after an `offsetAtTime` in this segment.
+   * is none. A few older records may follow, or many if the segment lacks its seek points.
    */
   endOfOlder(timestamp: number): number;
+  /** True if `endOfOlder` needs seek points that are only on disk. `offsetAtTime` loads them. */
+  lacksSeekPoints?(timestamp: number): boolean;
 }
 
 /** One shard's segments. */

@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 
-/** A search reads from the disk, so it repeats only this often within one retention period. */
+/** Searches in one retention period while the seek points are in memory. Each reads the disk. */
 const SEARCHES_PER_RETENTION = 100;
 
 type Source = Pick<RecordSource, 'offsetAtTime' | 'segments'>;
@@ -24,10 +24,11 @@ export class OlderRecords {
   needsSearch(time: number, retentionMs: number): boolean {
     if (retentionMs === 0) return false;
     const isRecent = Math.abs(time - this.#searchedFor) < retentionMs / SEARCHES_PER_RETENTION;
-    return !isRecent && this.#source.segments().some(({ lastTimestamp }) => lastTimestamp >= time);
+    const segment = this.#source.segments().find(({ lastTimestamp }) => lastTimestamp >= time);
+    return segment !== undefined && (!isRecent || segment.lacksSeekPoints?.(time) === true);
   }
 
-  /** Rejects if the records can't be read. Even then, the next search must wait. */
+  /** Rejects if the records can't be read. Even then, it counts as a recent search. */
   async search(time: number): Promise<void> {
     this.#searchedFor = time;
     this.#found = { time, offset: await this.#source.offsetAtTime(time) };

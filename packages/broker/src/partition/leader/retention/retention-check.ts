@@ -162,8 +162,8 @@ export class RetentionCheck {
   }
 
   #noteKept(waiting: ReadonlyMap<number, number>): void {
-    const { definitions, settings, source, state } = this.#options;
-    const segments = source.segments();
+    const { definitions, settings, state } = this.#options;
+    const segments = this.#older.segments();
     const needed = neededFrom(definitions, state.subscriptions);
     this.#kept.clear();
     for (const [id, from] of waiting) {

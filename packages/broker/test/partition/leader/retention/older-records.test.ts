@@ -29,6 +29,16 @@ test('a search is due after a hundredth of the retention, unless all records are
   expect(needs).toEqual([true, false, true, false]);
 });
 
+test('a check and a preview search at once if the seek points are only on disk', async () => {
+  const { source, older } = setUp();
+  await older.search(1_000);
+  const segments = source.segments().map((segment) => ({ ...segment, lacksSeekPoints: () => true }));
+  source.segments = () => segments;
+  expect(older.needsSearch(1_050, RETENTION)).toBe(true);
+  const preview = await older.forPreview(1_050, RETENTION, 'upper');
+  expect(preview.segments()[0]?.endOfOlder(1_050)).toBe(11);
+});
+
 test('a failed search rejects, keeps the last result, and is not repeated at once', async () => {
   const { source, older, endOfOlder } = setUp();
   await older.search(1_000);

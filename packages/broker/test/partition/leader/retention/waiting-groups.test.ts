@@ -295,6 +295,18 @@ describe('messages of a parked group', () => {
     expect(setup.partition.lowWatermark).toBe(4);
   });
 
+  it('count as overdue if only the search knows their age', async () => {
+    const setup = await parked();
+    const lastTimestamp = setup.clock.wall;
+    setup.source.list = [
+      { lastIndex: 1e9, nextOffset: 5, lastTimestamp, bytes: 100, closed: true, endOfOlder: () => -1 },
+    ];
+    setup.source.offsetAtTime = async () => 4;
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    expect(await checked(setup)).toBe(2);
+    expect([...setup.partition.dispatch.standings()]).toMatchObject([{ kept: { overdue: 2 } }]);
+  });
+
   it('yield to a disk that stays full, a few files at a time', async () => {
     const setup = await parked();
     outlast(setup, 64 * MEBIBYTE);
