@@ -116,6 +116,7 @@ export class NodePartitions implements LocalPartitions {
   readonly #recovered: Map<ShardId, RecoveredShard>;
   readonly #open = new Map<ShardId, OpenPartition>();
   readonly #timerPace: TimerPace;
+  readonly #drainers: PartitionOptions['drainers'] = new Map();
   /** The producers of all dead letters. Null: not collected since a subscription changed. */
   #letterProducers: ReadonlySet<number> | null = null;
 
@@ -178,6 +179,7 @@ export class NodePartitions implements LocalPartitions {
       diskHasRoom: () => space.hasRoom(shard),
       diskTakesBacklog: () => space.takesBacklog(shard),
       diskHasReserve: () => space.hasReserve(shard),
+      drainers: this.#drainers,
       claimCopy: (bytes) => space.claimCopy(shard, bytes),
       sendsDeadLetters: (producerId) => this.#sendsDeadLetters(producerId),
       majorityHasRoom: () => space.majorityHasRoom(shard),

@@ -56,6 +56,9 @@ export const ALONE = {
   get readAllowance() {
     return new ReadAllowance(new ManualClock(), () => Number.POSITIVE_INFINITY);
   },
+  get drainers() {
+    return new Map();
+  },
   get nameFilters() {
     return new NameFilters();
   },

@@ -13,6 +13,7 @@ import { Listeners } from '../../../runtime/listeners.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { type GroupKey, type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { DrainTurns, type DrainTurnsOptions } from './drain-turns.ts';
 import { Forwarder, STUCK_MILLISECONDS } from './forwarder.ts';
 import { oldestTarget, stuckSendOf, unsentOf, unsentToOthers } from './outbox-reports.ts';
 import type { StepEntries } from './step-entries.ts';
@@ -32,7 +33,7 @@ type Shared =
   | 'term'
   | 'topic';
 
-export interface OutboxesOptions extends Pick<LeaderContext, Shared> {
+export interface OutboxesOptions extends Pick<LeaderContext, Shared>, DrainTurnsOptions {
   readonly entries: StepEntries;
 }
 
@@ -51,9 +52,12 @@ export class Outboxes {
     new Listeners();
   readonly #options: OutboxesOptions;
   readonly #forwarders = new Map<number, Forwarder>();
+  readonly #turns: DrainTurns;
 
   constructor(options: OutboxesOptions) {
     this.#options = options;
+    this.#turns = new DrainTurns(options);
+    this.ticked.add(() => this.#turns.tick());
   }
 
   /** Call it when the term is confirmed. */
@@ -63,6 +67,7 @@ export class Outboxes {
       stepped: ({ index, data }, { subscription, source, sends }) => {
         entries.add(index, data);
         if (sends > 0) (this.#forwarders.get(subscription) ?? this.#open(subscription)).added(source);
+        if (sends > 0) this.#turns.emitted(subscription, data.length);
       },
       sendsCarried: (entry, command) =>
         this.#forwarders.get(command.subscription)?.outbox.followCarry(entry, command),
@@ -79,7 +84,7 @@ export class Outboxes {
   /** Emits that can't be stored must not take the space that other steps and retention need. */
   #hasSpace(subscription: number): boolean {
     const { diskHasReserve, diskTakesBacklog } = this.#options;
-    if (!diskHasReserve()) return false;
+    if (!diskHasReserve() || this.#turns.mustWait(subscription)) return false;
     return (
       diskTakesBacklog() ||
       (this.#forwarders.get(subscription)?.unsentBytes ?? 0) < FULL_DISK_UNSENT_BYTES_MAX
