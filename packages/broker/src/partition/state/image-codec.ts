@@ -7,7 +7,8 @@
  * - the groups' names in order of row, each v length and bytes; a free row has length 0. Since
  *   version 7, v group number follows each name. Before, the row is the number.
  * - the groups' rows as they are in memory (GroupRecords.rowBytes), which makes an image cheap
- * - v groups with further writers, each v row and writers (WriterRows.write)
+ * - v groups with further writers, each v row and writers (WriterTable.write); since version 15
+ *   named writers can be kept apart
  * - v groups with stays, each v row, v stays, each (v partition, v route epoch, v first
  *   sequence, v last sequence)
  * - since version 2: v fenced producers, each v id, v epoch
@@ -38,6 +39,7 @@ import {
   FENCES_SECTION,
   LAST_REMOVED_SECTION,
   LASTING_SECTION,
+  NAMED_WRITERS_SINCE,
   REPLIES_SECTION,
   SLEEP_SECTION,
   type StateTables,
@@ -62,7 +64,7 @@ const SECTIONS = [
     ...GROUP_PARTS.map(({ image }) => image),
   ]),
 ].sort((a, b) => a.since - b.since);
-const IMAGE_VERSION = Math.max(...SECTIONS.map(({ since }) => since));
+const IMAGE_VERSION = Math.max(NAMED_WRITERS_SINCE, ...SECTIONS.map(({ since }) => since));
 /** The first image version that lists the groups that moved away. No older one is written. */
 const FORMER_GROUPS_SINCE = 5;
 /** Largest chunk that the log store accepts. */

@@ -13,6 +13,9 @@ import { SubscriptionsState } from './subscription-state.ts';
 import type { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
+/** The first image version whose groups can keep named writers apart. It adds no section. */
+export const NAMED_WRITERS_SINCE = 15;
+
 /** The tables of the state that an image replaces. */
 export interface StateTables {
   names: GroupNames;
@@ -67,7 +70,8 @@ export const FENCES_SECTION: ImageSection = {
   since: 2,
   copy(tables) {
     const fences = tables.fences.copy();
-    return { versionMin: 0, write: (writer) => fences.write(writer) };
+    const versionMin = fences.keepsNamed ? NAMED_WRITERS_SINCE : 0;
+    return { versionMin, write: (writer) => fences.write(writer) };
   },
   *read(tables, reader) {
     tables.fences = yield* WriterFences.read(reader);

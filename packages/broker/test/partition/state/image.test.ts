@@ -6,7 +6,7 @@ import { applySeal } from '../../../src/partition/state/group-move.ts';
 import type { GroupRecords } from '../../../src/partition/state/group-records.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import type { SubscriptionRows } from '../../../src/partition/state/subscription-rows.ts';
-import { WriterFences } from '../../../src/partition/state/writer-fences.ts';
+import { KEEP_NAMED, WriterFences } from '../../../src/partition/state/writer-fences.ts';
 
 const GROUPS = 3_000;
 
@@ -54,6 +54,22 @@ function changeRow(rows: SubscriptionRows, choice: number): void {
 }
 
 describe("the image of a partition's state", () => {
+  it.each([
+    { fenced: 1, version: 5 },
+    { fenced: KEEP_NAMED, version: 15 },
+  ])('needs a newer program only if named writers are kept apart: %o', ({ fenced, version }) => {
+    const state = newState();
+    addGroup(state);
+    state.fences.raise(fenced, 1);
+    for (let id = 1; id <= 100; id++)
+      state.records.remember(0, id, 1, 1, 1, id, id, id, id, id, state.fences);
+    const chunks = [...state.image()];
+    expect(chunks[0]?.[0]).toBe(version);
+    const copy = newState();
+    copy.restore(chunks);
+    expect(copy.hash()).toBe(state.hash());
+  });
+
   it('is that of the moment it was asked for, whatever changes while it is taken', () => {
     const choices = fc.array(fc.nat({ max: 1_000_000 }), { minLength: 100, maxLength: 1_000 });
     fc.assert(
