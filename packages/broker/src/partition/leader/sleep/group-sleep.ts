@@ -34,6 +34,10 @@ import { reviewedBefore } from './sleep-reasons.ts';
 export const COMMAND_GROUPS_MAX = 512;
 /** A command takes no further record when its timers and stays have this many bytes. */
 const COMMAND_BYTES = 64 * 1024;
+/** The same for its writers. Only groups with more than 64 writers get there early. */
+const COMMAND_WRITER_BYTES = 1024 * 1024;
+/** About what a writer takes in a record. */
+const WRITER_BYTES = 32;
 /** About what an earlier stay takes in a record. */
 const STAY_BYTES = 16;
 /** In {@link GroupSleep.woken}: the group's newest record does not describe it. */
@@ -182,11 +186,13 @@ export class GroupSleep {
       flights.push(this.#proposeSleep(encodeForget(ends, COMMAND_SLEEP_AGAIN), unchanged, false));
     }
     const previous = (): number => this.#proposedIndex ?? state.sleep.lastIndex;
-    if (changed.length > 0 || (!state.sleep.hasBegun && lasting.length === 0))
-      flights.push(this.#proposeSleep(encodeSleep(state, previous(), changed), changed, true));
+    const writerBytesOf = (group: GroupNumber): number => WRITER_BYTES * state.records.writerCount(group);
+    const onlyBegins = !state.sleep.hasBegun && changed.length === 0 && lasting.length === 0;
+    for (const some of onlyBegins ? [[]] : commandsOf(changed, () => 0, writerBytesOf))
+      flights.push(this.#proposeSleep(encodeSleep(state, previous(), some), some, true));
     const bytesOf = (group: GroupNumber): number =>
       state.timers.bytesOf(group) + STAY_BYTES * state.records.stays(group).length;
-    for (const some of commandsOf(lasting, bytesOf)) {
+    for (const some of commandsOf(lasting, bytesOf, writerBytesOf)) {
       // If such a group stays awake, its newest record is a dead one.
       for (const group of some) this.#noteChanged(group);
       const times = {
@@ -267,8 +273,9 @@ export class GroupSleep {
   /** Proposes all commands at once, while the records are the newest ones. */
   async #proposeWake(records: readonly SleepRecord[]): Promise<void> {
     const bytesOf = ({ lastingStart, end }: SleepRecord): number => end - lastingStart;
+    const writerBytesOf = ({ nameEnd, lastingStart }: SleepRecord): number => lastingStart - nameEnd;
     const kinds = [records.filter(isLasting), records.filter((record) => !isLasting(record))];
-    const commands = kinds.flatMap((some) => commandsOf(some, bytesOf));
+    const commands = kinds.flatMap((some) => commandsOf(some, bytesOf, writerBytesOf));
     await Promise.all(commands.map((some) => this.#commitWake(some, null)));
     this.groupsWoke.notify();
   }
@@ -312,17 +319,25 @@ export class GroupSleep {
 }
 
 /** Splits groups or records into the portions of commands. */
-function commandsOf<T>(items: readonly T[], bytesOf: (item: T) => number): T[][] {
+function commandsOf<T>(
+  items: readonly T[],
+  bytesOf: (item: T) => number,
+  writerBytesOf: (item: T) => number,
+): T[][] {
   const commands: T[][] = [];
   let bytes = 0;
+  let writerBytes = 0;
   for (const item of items) {
     const last = commands.at(-1);
-    if (last !== undefined && last.length < COMMAND_GROUPS_MAX && bytes < COMMAND_BYTES) last.push(item);
+    const fits = bytes < COMMAND_BYTES && writerBytes < COMMAND_WRITER_BYTES;
+    if (last !== undefined && last.length < COMMAND_GROUPS_MAX && fits) last.push(item);
     else {
       commands.push([item]);
       bytes = 0;
+      writerBytes = 0;
     }
     bytes += bytesOf(item);
+    writerBytes += writerBytesOf(item);
   }
   return commands;
 }

@@ -45,6 +45,21 @@ async function withSettled(groups: string) {
   return { setup, reader };
 }
 
+it('groups with many writers sleep and wake in commands of about 1 MiB', async () => {
+  const setup = await withGroups('', { isNamedProducer: () => true });
+  const { clock, partition, shard } = setup;
+  const runs = Array.from({ length: 300 }, (_, at) => ({ group: `g${at}`, sequence: 1, values: [':x'] }));
+  const append = (id: number) => partition.append(batch(runs, { id, epoch: 1 }), deadline(setup));
+  for (let id = 1; id <= 256; id++) {
+    void append(id);
+    clock.turn();
+    shard.commit();
+  }
+  await sleep(setup);
+  expect(await answered(setup, append(7))).toMatchObject({ status: runs.map(() => RUN_DUPLICATE) });
+  expect(Math.max(...shard.log.map(({ data }) => data.length))).toBeLessThan(1_100_000);
+});
+
 describe.each([
   ['sleeps', sleep],
   ['has its sleep command in flight', proposeSleep],
