@@ -92,6 +92,8 @@ export class NodeStore implements LogStore {
   #hasStarted = false;
   /** What the shards had yet to write at the last check of the free space. */
   #reservedBytes = 0;
+  /** The memory that unread entries have got since the start. */
+  #loadedBytes = 0;
 
   constructor(parts: NodeStoreParts) {
     this.#parts = parts;
@@ -427,13 +429,29 @@ export class NodeStore implements LogStore {
         stored.isPressed = true;
         continue;
       }
-      if (stored.hasUnread) continue;
+      if (stored.hasUnread) {
+        // A replica that has applied nothing while the others filled a whole journal has failed.
+        if (this.#journalBytesSeen > totalBytes) this.#loadUnread(stored);
+        continue;
+      }
       // An image will cover committed entries, and a full disk needs its last space for that.
       if (this.status() === 'stop' && stored.segments.next <= stored.recoveredCommit) continue;
       const bytes = stored.waiting.reduce((sum, { data }) => sum + data.length, 0);
       if (bytes * 2 < totalBytes && this.#space.claim(bytes, 2 * fileBytes))
         this.#journal.copyForward(shard, stored.waiting, () => void this.#releaseJournal());
     }
+  }
+
+  /** Makes unread entries ready to be copied, if they fit into the memory of a segment backlog. */
+  #loadUnread(stored: StoredShard): void {
+    const bytes = this.#loadedBytes + stored.bytesIfLoaded;
+    const loading = bytes <= this.#parts.config.segmentBacklogBytesMax ? stored.loadUnread() : null;
+    if (loading === null) return;
+    this.#loadedBytes = bytes;
+    loading.catch((error: Error) => {
+      // The files of a removed shard may be gone.
+      if (this.#shards.get(stored.shard) === stored) this.#parts.fault(error);
+    });
   }
 
   /** Runs disk work. Reports a failure as a fault, and then never resolves. */

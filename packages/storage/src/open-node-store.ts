@@ -390,7 +390,7 @@ class StoreOpening {
       const { opened: segments, unsound, damage, entries, lostTo } = log;
       recovery.warnings.push(...damage);
       recovery.unsound.push(...unsound.map((segment) => ({ shard, segment })));
-      const stored = new StoredShard(shard, replica, segments, found.entries, found.unread.size());
+      const stored = new StoredShard(shard, replica, segments, found.entries, found.unread);
       recovery.shards.set(shard, stored);
       // Entries from the segments replaced a damaged image, so a new image is needed.
       stored.isPressed = lostTo !== null || entries.length > found.entries.length;
@@ -408,7 +408,7 @@ class StoreOpening {
   /** Yields entries no faster than the segments write them, because they wait there in memory. */
   async *#handOut(unread: UnreadEntries, segments: ShardSegments): AsyncGenerator<readonly Entry[]> {
     try {
-      for await (const piece of unread.pieces()) {
+      for await (const piece of unread.handOut()) {
         const earlierWrites = segments.settled();
         yield piece;
         await earlierWrites;
@@ -416,8 +416,6 @@ class StoreOpening {
     } catch (error) {
       this.#fault(error as Error);
       throw error;
-    } finally {
-      unread.dropFrom(0);
     }
   }
 

@@ -1,6 +1,7 @@
 /** One shard in a {@link NodeStore}: which parts of its log lie where. */
 import type { EntryDescription, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
+import { ENTRY_OBJECT_BYTES, type UnreadEntries } from './journal/unread-entries.ts';
 import { invariant } from './runtime/invariant.ts';
 import type { ShardSegments } from './segments/shard-segments.ts';
 
@@ -22,6 +23,7 @@ export class StoredShard {
   #waiting: Entry[];
   /** How many committed entries after the segments are only in the journal's files. */
   #unread: number;
+  readonly #unreadEntries: UnreadEntries | undefined;
   /**
    * Bytes of entries written since this shard was opened, and how many of them the last image
    * covers.
@@ -45,12 +47,14 @@ export class StoredShard {
     replica: ReplicaId,
     segments: ShardSegments,
     waiting: readonly Entry[],
-    unread: { readonly count: number; readonly bytes: number } = { count: 0, bytes: 0 },
+    unreadEntries?: UnreadEntries,
   ) {
     this.shard = shard;
     this.replica = replica;
     this.#segments = segments;
     this.#waiting = [...waiting];
+    this.#unreadEntries = unreadEntries;
+    const unread = unreadEntries?.size() ?? { count: 0, bytes: 0 };
     this.#unread = unread.count;
     this.#bytes = unread.bytes;
     for (const { data } of waiting) this.#bytes += data.length;
@@ -66,9 +70,24 @@ export class StoredShard {
     return (this.segments.next - 1 + this.#unread + this.#waiting.length) as Index;
   }
 
-  /** True until the shard has applied RecoveredShard.unread. */
+  /** True until the shard has applied RecoveredShard.unread, or {@link loadUnread} has ended. */
   get hasUnread(): boolean {
     return this.#unread > 0;
+  }
+
+  /** The memory of the entries after {@link loadUnread}. */
+  get bytesIfLoaded(): number {
+    return this.uncoveredBytes + this.#unread * ENTRY_OBJECT_BYTES;
+  }
+
+  /** Lets the unread entries wait in memory. None may be applied yet. Null: they are being read. */
+  loadUnread(): Promise<void> | null {
+    const loading = this.#unreadEntries?.load();
+    if (!loading) return null;
+    return loading.then((entries) => {
+      this.#waiting = entries.concat(this.#waiting);
+      this.#unread = 0;
+    });
   }
 
   /** Entries that are only in the journal. */

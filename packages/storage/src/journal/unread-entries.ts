@@ -28,6 +28,8 @@ export class UnreadEntries {
   #places = new Uint32Array(0);
   #first = 0;
   #count = 0;
+  /** Who reads the files: nobody, {@link handOut}, or {@link load}, whose result this is. */
+  #reader: 'none' | 'replica' | Promise<Entry[]> = 'none';
 
   constructor(files: FileSystem, directory: string) {
     this.#files = files;
@@ -68,15 +70,34 @@ export class UnreadEntries {
     if (this.#count === 0) this.#places = new Uint32Array(0);
   }
 
+  /** Yields all entries to their replica, and forgets them if it takes all. */
+  async *handOut(): AsyncGenerator<readonly Entry[]> {
+    const reader = this.#reader;
+    this.#reader = 'replica';
+    try {
+      yield* typeof reader === 'string' ? this.#pieces() : [await reader];
+      this.dropFrom(0);
+    } finally {
+      this.#reader = 'none';
+    }
+  }
+
+  /** Reads all entries, so that {@link handOut} needs no files. Null: they are being read. */
+  load(): Promise<Entry[]> | null {
+    if (this.#reader !== 'none') return null;
+    this.#reader = this.read(0);
+    return this.#reader;
+  }
+
   /** The entries from `from` to `to`, as far as they are here. */
   async read(from: number, to?: number): Promise<Entry[]> {
     const entries: Entry[] = [];
-    for await (const piece of this.pieces(from, to)) entries.push(...piece);
+    for await (const piece of this.#pieces(from, to)) entries.push(...piece);
     return entries;
   }
 
   /** Like {@link read}, in pieces. Throws a StorageError if a record has changed on disk. */
-  async *pieces(from = 0, to: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
+  async *#pieces(from = 0, to: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
     const end = Math.min(this.#count, to + 1 - this.#first);
     for (let row = Math.max(0, from - this.#first); row < end; ) {
       const start = row;

@@ -69,6 +69,59 @@ test('a start that applies nothing leaves all entries for the next one', async (
   expect((await applyAll(await reopen(directory))).flat()).toEqual(LOG.slice(15, 37));
 });
 
+/** Another shard fills the journal many times, while the first one applies nothing. */
+async function outlast(
+  directory: string,
+  attempt: (pieces: AsyncIterator<unknown>) => Promise<unknown> = async () => {},
+  segmentBacklogBytesMax = 1_000_000,
+) {
+  const opened = await openWhole(directory, {
+    config: { ...config, journalBytesMax: 60_000, segmentBacklogBytesMax },
+  });
+  const { store, recovered } = opened;
+  const unread = recovered[0]?.unread;
+  if (unread === undefined) throw new Error('the start has read all entries');
+  await attempt(unread[Symbol.asyncIterator]());
+  store.committed(OTHER, entries(1, 3), describeEntry);
+  for (const entry of entries(4, 43, 8_000)) {
+    await write(store, [entry], { shard: OTHER });
+    store.committed(OTHER, [entry], describeEntry);
+    if (entry.index % 4 === 3) await store.checkpoint(OTHER, REPLICA, meta(entry.index), chunksOf('state'));
+  }
+  return { ...opened, hasShrunk: store.statistics().journalFileBytes < 40 * 8_000 };
+}
+
+test('the journal shrinks beside a replica that does not open, and it can open later', async () => {
+  const opened = await outlast(await stored());
+  onTestFinished(() => opened.store.close());
+  expect(opened.hasShrunk).toBe(true);
+  expect((await applyAll(opened)).flat()).toEqual(LOG.slice(15, 37));
+  expect(await readAll(opened.store, 1)).toEqual(indexes(LOG));
+});
+
+test('the journal shrinks beside a replica that fails at its first entry, and keeps its log', async () => {
+  const directory = await stored();
+  const { store, hasShrunk } = await outlast(directory, (pieces) =>
+    pieces.next().then(() => pieces.return?.()),
+  );
+  await store.close();
+  expect(hasShrunk).toBe(true);
+  const opened = await reopen(directory);
+  expect([...(await applyAll(opened)), opened.recovered[0]?.entries].flat()).toEqual(LOG.slice(15));
+});
+
+test('the journal keeps the files that a replica is reading', async () => {
+  const { store, hasShrunk } = await outlast(await stored(), (pieces) => pieces.next());
+  await store.close();
+  expect(hasShrunk).toBe(false);
+});
+
+test('the journal keeps the files whose entries are too large for memory', async () => {
+  const { store, hasShrunk } = await outlast(await stored(), undefined, 12_000);
+  await store.close();
+  expect(hasShrunk).toBe(false);
+});
+
 test('the entries of one large frame come in pieces', async () => {
   const large = entries(41, 46, 600_000, 2);
   const directory = await stored(async (store) => {
