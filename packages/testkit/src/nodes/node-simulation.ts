@@ -1,6 +1,7 @@
 import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
 import { type ListNodesResponse, RefusalError } from '@seriatim/protocol';
+import type { StorageConfig } from '@seriatim/storage';
 import { Random } from '../simulation/random.ts';
 import { CountingClients } from './counting-clients.ts';
 import { peerAddressOf } from './node-addresses.ts';
@@ -24,10 +25,10 @@ export class NodeSimulation {
   /** A second disk may be lost only after the first loss is repaired. */
   #hasLostDisk = false;
 
-  constructor(seed: number, machines?: number) {
+  constructor(seed: number, machines?: number, storage: Partial<StorageConfig> = {}) {
     this.#random = new Random(`nodes ${seed}`);
     this.#machines = machines ?? this.#random.pick([0, 2, 3]);
-    this.world = new SimulatedCluster(this.#random.fork('world'));
+    this.world = new SimulatedCluster(this.#random.fork('world'), { storage });
     for (const node of FOUNDERS) this.start(node);
     this.clients = new CountingClients(this.world, this.#random.fork('clients'));
   }
