@@ -75,8 +75,8 @@ export const readRequestCodec: Codec<ReadRequest> = {
     const reader = new ByteReader(bytes);
     const version = readVersion(reader);
     const fields = requestFields.read(reader);
-    if (version === VERSION) return { ...fields, routeEpoch: 0 };
-    return { ...fields, routeEpoch: reader.varint(), ...readSearch(reader) };
+    const routeEpoch = version === VERSION ? 0 : reader.varint();
+    return { ...fields, routeEpoch, ...(routeEpoch === 0 ? null : readSearch(reader)) };
   },
 };
 

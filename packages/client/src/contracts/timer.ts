@@ -10,7 +10,8 @@ import type { Duration } from './arguments.ts';
  *
  * - A timer fires when the clocks of a majority of the nodes have reached its due time. If the
  *   clock of a one-node cluster jumps, timers wait 60 s before they follow it.
- * - While the disk is full, no timer fires, and setting or cancelling one gets DISK_FULL.
+ * - On a nearly full disk, setting or cancelling a timer gets DISK_FULL. With still less space, no
+ *   timer fires.
  * - In a parked, paused or postponed group, the timer's message waits behind the earlier ones.
  * - Neither retention nor a discard removes a pending timer. The age of a timer's message counts
  *   from when the timer fired.

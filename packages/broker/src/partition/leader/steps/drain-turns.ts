@@ -2,8 +2,9 @@ import type { LeaderContext } from '../term/leader-context.ts';
 
 /** Steps can write this much to a nearly full disk before their partition needs the turn. */
 const FREE_BYTES = 4 * 1024 * 1024;
-/** A partition loses the turn if its steps emit nothing for this long. */
+/** A partition loses the turn if its steps need this long to emit {@link PROGRESS_BYTES}. */
 const IDLE_MILLISECONDS = 10_000;
+const PROGRESS_BYTES = 64 * 1024;
 
 export type DrainTurnsOptions = Pick<
   LeaderContext,
@@ -47,8 +48,10 @@ export class DrainTurns {
       if (this.#drains.size > 0) this.#release();
       return;
     }
-    const bytes = (this.#drains.get(subscription)?.bytes ?? 0) + entryBytes;
-    this.#drains.set(subscription, { bytes, activeAt: clock.now() });
+    const before = this.#drains.get(subscription) ?? { bytes: 0, activeAt: 0 };
+    const bytes = before.bytes + entryBytes;
+    const hasProgressed = (before.bytes % PROGRESS_BYTES) + entryBytes >= PROGRESS_BYTES;
+    this.#drains.set(subscription, { bytes, activeAt: hasProgressed ? clock.now() : before.activeAt });
     if (bytes >= FREE_BYTES && !this.mustWait(subscription)) drainers.set(subscription, this);
   }
 

@@ -43,3 +43,15 @@ it('a partition keeps its turn while its emits wait for space', async () => {
   await pass(second.setup, 50);
   expect(second.one.open.length).toBe(0);
 });
+
+it('a partition that emits only a little loses its turn', async () => {
+  const { first, second } = await draining();
+  first.setup.diskHasRoom = true;
+  await produce(first.setup, 'g1');
+  first.setup.diskHasRoom = false;
+  await pass(first.setup, 6_000);
+  first.one.step('', ['x']);
+  await pass(first.setup, 6_000);
+  await pass(second.setup, 50);
+  expect(second.one.open.length).toBe(1);
+});
