@@ -10,8 +10,10 @@ export class StreamIds {
     http2.connect = new Proxy(http2.connect, {
       apply: (connect, self, args) => {
         const session: ClientHttp2Session = Reflect.apply(connect, self, args);
+        // grpc-js removes all listeners of a session that has connected, so `close` is not heard.
+        for (const old of this.#sessions) if (old.destroyed) this.#sessions.delete(old);
         this.#sessions.add(session);
-        return session.once('close', () => this.#sessions.delete(session));
+        return session;
       },
     });
   }
