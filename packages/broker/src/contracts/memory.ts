@@ -59,8 +59,8 @@ export const MORE_MEMORY = 'give the node more memory (memoryBytesMax)';
 
 const REMEDIES: Readonly<Record<TableUse, string>> = {
   timers: 'cancel timers, wait until some have fired',
-  ids: "shorten that topic's id window, let its subscriptions with steps catch up",
-  replies: "shorten that topic's id window",
+  ids: "shorten that topic's idWindow, let any subscriptions with steps catch up",
+  replies: "shorten that topic's idWindow",
   groups: "wait until idle groups sleep, let that topic's subscriptions catch up",
 };
 
@@ -73,8 +73,8 @@ export function explainMemory(
   const used = `uses ${size(usedBytes)} of its ${size(bytesMax)} of memory`;
   if (blamed === undefined) {
     return {
-      cause: `${used}, mostly for partitions, subscriptions, streams and requests`,
-      remedy: `use fewer of them, or ${MORE_MEMORY}`,
+      cause: `${used}, little of it for timers, ids, replies or groups`,
+      remedy: `${MORE_MEMORY}, or use fewer partitions, subscriptions, streams and requests`,
     };
   }
   const name = nameOf(blamed.topic);

@@ -10,7 +10,7 @@ export function memoryFindings({ memory, node }: NodeReport, state: MetaState): 
   const { cause, remedy } = explainMemory(memory, (topic) => state.topicById(topic)?.name);
   const effect = reaches(memory.pressure, 'short')
     ? 'It refuses what would take more.'
-    : 'It has shrunk its caches, and is close to refusing sends.';
+    : 'It has shrunk its caches, slows down large batches, and may refuse sends at times.';
   const [blamed] = memory.heavy;
   const topic = (blamed && state.topicById(blamed.topic)?.name) ?? '';
   return [{ ...finding(26, `Node ${node} ${cause}. ${effect}`, `You can ${remedy}.`), topic }];

@@ -6,7 +6,7 @@ import type { OpenPartition } from '../../partition/index.ts';
 /** A use is heavy from this part of the largest use on. */
 const HEAVY_PART_OF_LARGEST = 1 / 4;
 /** Tables that together take less than this part of the reserve are not the cause. */
-const BLAMED_PART_OF_RESERVE = 1 / 2;
+const BLAMED_PART_OF_RESERVE = 1 / 4;
 const HEAVY_USES_MAX = 256;
 
 /** Adds up the tables of each topic on this node, with one step for each topic and replica. */

@@ -8,7 +8,7 @@ import { SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3];
-/** So small that tables of 0.8 MB are heavy. */
+/** So small that tables of 0.4 MB are heavy. */
 const BYTES_MAX = 8_000_000;
 const PARTS = { calm: 0.1, tight: 0.7, short: 0.85, critical: 0.95 };
 const many = (length, make) => Array.from({ length }, (_, at) => make(at));
