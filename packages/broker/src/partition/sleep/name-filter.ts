@@ -16,6 +16,12 @@ const HASHES = 2 ** (32 - HASH_SHIFT);
  * are many, so their filter is dense. Each new group goes into the other one, so that one is quick.
  */
 const LOADS = { asleep: { max: 0.9, min: 0.78 }, awake: { max: 0.7, min: 0.3 } } as const;
+/**
+ * Dropped entries count again when their colour returns, so a rebuild removes only about half of
+ * them. A bucket with more than twice its share of the names, and this many more, has mostly such
+ * entries. It gets only a little free space: with more, it would grow for ever.
+ */
+const STALE = { entriesMin: 8, growth: 1.15 } as const;
 const FREE = 0;
 const NO_ENTRIES = new Int32Array(1);
 const NO_POSITIONS: readonly number[] = [];
@@ -132,6 +138,9 @@ class SharedFilter {
   readonly #dropped = new Uint8Array(2 * PLACES);
   /** Counts the entries that were ever added. A result in `#matches` holds until the next one. */
   #added = 0;
+  /** For each place, the names that it has added in its present colour, and their sum. */
+  readonly #names = new Int32Array(PLACES);
+  #allNames = 0;
   readonly #matches = new WeakMap<
     readonly IndexKey[],
     { readonly added: number; readonly positions: ReadonlyMap<number, readonly number[]> }
@@ -159,6 +168,8 @@ class SharedFilter {
     const tag = (this.#tags[place] as number) ^ COLOUR;
     this.#tags[place] = tag;
     this.#dropped[tag] = 0;
+    this.#allNames -= this.#names[place] as number;
+    this.#names[place] = 0;
   }
 
   dropOtherColour(place: number): void {
@@ -178,7 +189,10 @@ class SharedFilter {
       this.#counts[bucket] = (this.#counts[bucket] as number) + 1;
       this.#added++;
     }
-    return before !== entry;
+    if (before === entry) return false;
+    this.#names[place] = (this.#names[place] as number) + 1;
+    this.#allNames++;
+    return true;
   }
 
   /**
@@ -227,7 +241,9 @@ class SharedFilter {
     for (const entry of old) {
       if (entry !== FREE && this.#dropped[entry & (2 * PLACES - 1)] === 0) old[count++] = entry;
     }
-    const entries = new Int32Array(Math.ceil((count + 4 + this.coming / NAME_BUCKETS) / this.#load.min));
+    const isStale = count > (2 * this.#allNames) / NAME_BUCKETS + STALE.entriesMin;
+    const load = isStale ? this.#load.max / STALE.growth : this.#load.min;
+    const entries = new Int32Array(Math.ceil((count + 4 + this.coming / NAME_BUCKETS) / load));
     for (const entry of old.subarray(0, count)) entries[slotFor(entries, entry)] = entry;
     this.#buckets[bucket] = entries;
     this.#counts[bucket] = count;

@@ -89,6 +89,26 @@ describe('a filter of names', () => {
     expect(other.candidates(gone)).toHaveLength(1_000);
   });
 
+  it.each(['awake', 'asleep'] as const)('does not grow while names come and go: %s', async (kind) => {
+    const filter = new NameFilters().open(TOPIC, kind);
+    const all: IndexKey[] = [];
+    for (let round = 0; round < 500; round++) {
+      const present = Array.from({ length: 2_000 }, (_, at) => {
+        const bits = Math.imul(round * 2_000 + at, 0x9e3779b1);
+        const key = Math.imul(bits ^ (bits >>> 15), 0x85ebca6b);
+        return { bucket: Math.imul(key ^ (key >>> 13), 0xc2b2ae35) >>> 22, key };
+      });
+      all.push(...present);
+      addAll(filter, present);
+      await filter.renew(async () => {
+        addAll(filter, present);
+        return true;
+      });
+    }
+    expect(filter.candidates(all.slice(-2_000))).toHaveLength(2_000);
+    expect(filter.candidates(all).length).toBeLessThan(50_000);
+  });
+
   it('keeps the names of a replica that takes the place of a closed one', async () => {
     const filters = new NameFilters();
     const [other, closed] = [filters.open(TOPIC, 'asleep'), filters.open(TOPIC, 'asleep')];
