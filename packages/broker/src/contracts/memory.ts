@@ -73,7 +73,7 @@ export function explainMemory(
   const used = `uses ${size(usedBytes)} of its ${size(bytesMax)} of memory`;
   if (blamed === undefined) {
     return {
-      cause: `${used}, little of it for timers, ids, replies or groups`,
+      cause: used,
       remedy: `${MORE_MEMORY}, or use fewer partitions, subscriptions, streams and requests`,
     };
   }

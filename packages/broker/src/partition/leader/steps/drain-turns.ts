@@ -48,11 +48,14 @@ export class DrainTurns {
       if (this.#drains.size > 0) this.#release();
       return;
     }
-    const before = this.#drains.get(subscription) ?? { bytes: 0, activeAt: 0 };
-    const bytes = before.bytes + entryBytes;
-    const hasProgressed = (before.bytes % PROGRESS_BYTES) + entryBytes >= PROGRESS_BYTES;
-    this.#drains.set(subscription, { bytes, activeAt: hasProgressed ? clock.now() : before.activeAt });
-    if (bytes >= FREE_BYTES && !this.mustWait(subscription)) drainers.set(subscription, this);
+    const drain = this.#drains.get(subscription) ?? { bytes: 0, activeAt: 0 };
+    this.#drains.set(subscription, drain);
+    if ((drain.bytes % PROGRESS_BYTES) + entryBytes >= PROGRESS_BYTES) drain.activeAt = clock.now();
+    drain.bytes += entryBytes;
+    if (drain.bytes < FREE_BYTES || drainers.get(subscription) === this || this.mustWait(subscription))
+      return;
+    drain.activeAt = clock.now();
+    drainers.set(subscription, this);
   }
 
   /** Call it regularly while emits are unsent. A partition that waits for space keeps its turns. */
