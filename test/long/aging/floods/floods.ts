@@ -39,6 +39,8 @@ const twiceTheLimit = (itemBytes: number) => (limitBytes: number) => (2 * limitB
 export const FLOODS: Readonly<Record<string, Flood>> = {
   'large-timers': timerFlood(7, 16_000),
   'small-timers': timerFlood(250, 1),
+  // These are too few in each group to go to the scratch file.
+  'lone-timers': timerFlood(1, 256, 2_000),
   ids: {
     lanes: 4,
     async prepare(client) {
@@ -150,7 +152,7 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
   },
 };
 
-function timerFlood(perGroup: number, valueBytes: number): Flood {
+function timerFlood(perGroup: number, valueBytes: number, groups = 24): Flood {
   const timer = { after: '30d', value: Buffer.alloc(valueBytes, 't') };
   const timers = Object.fromEntries(times(perGroup, (at) => [longName(at, 128), timer]));
   return {
@@ -161,7 +163,7 @@ function timerFlood(perGroup: number, valueBytes: number): Flood {
         sendAll(
           client,
           producer,
-          newGroups(round, 24).map((message) => ({ ...message, timers })),
+          newGroups(round, groups).map((message) => ({ ...message, timers })),
           perGroup,
         );
     },
