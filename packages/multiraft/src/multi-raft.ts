@@ -199,6 +199,9 @@ export class MultiRaft implements ShardHost, RunnerHost {
       }
       this.wake(runner);
       return runner;
+    } catch (error) {
+      if (!this.#stopped) this.store.noteFault?.(spec.shard);
+      throw error;
     } finally {
       this.#opening.delete(spec.shard);
     }
@@ -312,6 +315,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     runner.close();
     this.#quiescence.forget(runner);
     void this.#settle(runner);
+    this.store.noteFault?.(runner.id);
     this.#options.onShardFault(runner.id, error instanceof Error ? error : new Error(String(error)));
   }
 

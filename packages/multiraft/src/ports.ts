@@ -159,6 +159,8 @@ export interface LogStore {
   ): Promise<void>;
   /** True when the journal holds so much of this shard above its image that a checkpoint is due. */
   checkpointDue(shard: ShardId): boolean;
+  /** The replica has stopped with a fault. The store must keep its log, and gets no checkpoint. */
+  noteFault?(shard: ShardId): void;
   /** True while the journal or the disk can't wait for the space that checkpoints set free. */
   isShortOfSpace(): boolean;
   /** The newest complete image, chunk by chunk; null: there is none. */

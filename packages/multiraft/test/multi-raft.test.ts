@@ -148,9 +148,12 @@ describe('MultiRaft', () => {
   it('closes a shard whose state machine breaks, and only that one', async () => {
     const cluster = await Cluster.started({ shards: 2 });
     const { node, shard } = cluster.leader();
+    const toldStore: ShardId[] = [];
+    node.host.store.noteFault = (faulty) => toldStore.push(faulty);
     shard.propose(Buffer.from('poison'), () => undefined);
     await cluster.run(300);
     expect(node.faults).toEqual(['1: a command of version 9']);
+    expect(toldStore).toEqual([SHARD]);
     expect(node.host.get(SHARD)).toBeUndefined();
     expect(await cluster.write('fine', 2 as ShardId)).toMatchObject({ type: 'applied' });
   });

@@ -9,6 +9,7 @@ import { IMAGES_DIRECTORY, JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY } from './data-
 import { namesIn, readWholeFile } from './files/file-operations.ts';
 import type { FileSystem } from './files/ports.ts';
 import { imageNameOf, readFooter, type StoredImage, soundChunks } from './images/image-file.ts';
+import { EXTRACT_SUFFIX, scanExtract } from './journal/extract-file.ts';
 import { decodeRecords, type JournalRecord } from './journal/journal-format.ts';
 import {
   journalFileName,
@@ -36,21 +37,25 @@ export async function* dumpJournal(files: FileSystem, directory: string): DumpLi
     ? `identity ${JSON.stringify(identity.identity)}`
     : `identity ${identity.type}`;
   const journals = join(directory, JOURNAL_DIRECTORY);
-  for (const number of await listJournalFiles(files, journals)) {
-    const scanned: ScannedFile | string = await scanJournalFile(files, journals, number, []);
-    const name = journalFileName(number);
-    if (typeof scanned === 'string') {
-      yield `file ${name}: DAMAGED: ${scanned}`;
-      continue;
-    }
-    yield `file ${name} journal ${scanned.head.journal} size ${scanned.size} used ${scanned.end} frames ${scanned.frames.length}${scanned.head.isReused ? ' reused' : ''}`;
-    for (const frame of scanned.frames) {
-      yield ` frame ${frame.number} at ${frame.position} bytes ${frame.body.length}`;
-      for (const record of decodeRecords(frame.body)) yield `  ${recordLine(record)}`;
-    }
-    if (scanned.damage !== null) yield ` DAMAGED: ${scanned.damage}`;
-    else if (scanned.tail === 'torn') yield ` torn frame at ${scanned.end}: was never confirmed`;
+  for (const name of await namesIn(files, journals)) {
+    if (name.endsWith(EXTRACT_SUFFIX)) yield* fileLines(name, await scanExtract(files, join(journals, name)));
   }
+  for (const number of await listJournalFiles(files, journals))
+    yield* fileLines(journalFileName(number), await scanJournalFile(files, journals, number, []));
+}
+
+function* fileLines(name: string, scanned: ScannedFile | string): Iterable<string> {
+  if (typeof scanned === 'string') {
+    yield `file ${name}: DAMAGED: ${scanned}`;
+    return;
+  }
+  yield `file ${name} journal ${scanned.head.journal} size ${scanned.size} used ${scanned.end} frames ${scanned.frames.length}${scanned.head.isReused ? ' reused' : ''}`;
+  for (const frame of scanned.frames) {
+    yield ` frame ${frame.number} at ${frame.position} bytes ${frame.body.length}`;
+    for (const record of decodeRecords(frame.body)) yield `  ${recordLine(record)}`;
+  }
+  if (scanned.damage !== null) yield ` DAMAGED: ${scanned.damage}`;
+  else if (scanned.tail === 'torn') yield ` torn frame at ${scanned.end}: was never confirmed`;
 }
 
 /** Segments of all shards, record by record. */

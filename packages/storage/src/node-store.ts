@@ -35,6 +35,8 @@ import { StoredShard } from './stored-shard.ts';
  * a start replay more entries.
  */
 const LOG_PER_IMAGE = 5;
+/** The feature level from which no program can start here that does not read extracts. */
+const EXTRACTS_LEVEL = 10;
 
 /** The parts of a {@link NodeStore}. `openNodeStore` puts them together. */
 export interface NodeStoreParts {
@@ -287,6 +289,11 @@ export class NodeStore implements LogStore {
     );
   }
 
+  noteFault(shard: ShardId): void {
+    const stored = this.#shards.get(shard);
+    if (stored !== undefined) stored.isFaulty = true;
+  }
+
   isShortOfSpace(): boolean {
     const limits = journalLimits(this.#parts.config, this.#space.freeBytes);
     // The spare files go well before the node refuses messages.
@@ -394,9 +401,17 @@ export class NodeStore implements LogStore {
     return this.#parts.images.newest(shard)?.meta.index ?? (0 as Index);
   }
 
-  /** Up to this index, a shard does not need the journal. A removed shard needs none of it. */
-  #coveredTo(shard: ShardId): Index {
-    return this.#shards.has(shard) ? this.#imageIndex(shard) : (Number.POSITIVE_INFINITY as Index);
+  /** True if extracts may take a shard's entries: see StoppedShards.has. */
+  #isStopped(shard: ShardId): boolean {
+    const stored = this.#shards.get(shard);
+    const { featureLevel = 0 } = this.identity.current;
+    if (stored === undefined || stored.readsJournal || featureLevel < EXTRACTS_LEVEL) return false;
+    return stored.isFaulty || (stored.hasUnread && this.#isOpeningOverdue);
+  }
+
+  /** A replica that has not opened while the others filled a whole journal has failed. */
+  get #isOpeningOverdue(): boolean {
+    return this.#journalBytesSeen > journalLimits(this.#parts.config, this.#space.freeBytes).totalBytes;
   }
 
   #removeBefore(shard: ShardId, index: Index): void {
@@ -411,7 +426,12 @@ export class NodeStore implements LogStore {
   }
 
   async #releaseJournal(): Promise<void> {
-    await this.#journal.release((shard) => this.#coveredTo(shard));
+    await this.#journal.release((shard) => this.#imageIndex(shard), {
+      has: (shard) => this.#isStopped(shard),
+      claimSpace: (bytes) =>
+        this.#space.claim(bytes, 2 * journalLimits(this.#parts.config, this.#space.freeBytes).fileBytes),
+      moved: (extract) => this.#shards.get(extract.shard)?.movedTo(extract),
+    });
     this.#reviewJournal();
   }
 
@@ -420,18 +440,21 @@ export class NodeStore implements LogStore {
     const { config } = this.#parts;
     const limits = journalLimits(config, this.#space.freeBytes);
     this.#journal.limitTo(limits);
+    for (const { shard } of this.#journal.extracts) {
+      const stored = this.#shards.get(shard);
+      if (stored !== undefined) stored.isPressed = true;
+    }
     const { fileBytes, totalBytes } = limits;
     if (!this.#hasStarted || this.#journal.fileBytes <= totalBytes) return;
-    for (const shard of this.#journal.holdsOldest((held) => this.#coveredTo(held))) {
+    for (const shard of this.#journal.holdsOldest((held) => this.#imageIndex(held))) {
       const stored = this.#shards.get(shard);
-      if (stored === undefined) continue;
+      if (stored === undefined || this.#isStopped(shard)) continue;
       if (stored.segments.next - 1 > this.#imageIndex(shard)) {
         stored.isPressed = true;
         continue;
       }
       if (stored.hasUnread) {
-        // A replica that has applied nothing while the others filled a whole journal has failed.
-        if (this.#journalBytesSeen > totalBytes) this.#loadUnread(stored);
+        if (this.#isOpeningOverdue) this.#loadUnread(stored);
         continue;
       }
       // An image will cover committed entries, and a full disk needs its last space for that.
@@ -442,7 +465,10 @@ export class NodeStore implements LogStore {
     }
   }
 
-  /** Makes unread entries ready to be copied, if they fit into the memory of a segment backlog. */
+  /**
+   * Below {@link EXTRACTS_LEVEL}: makes unread entries ready to be copied, if they fit into the
+   * memory of a segment backlog.
+   */
   #loadUnread(stored: StoredShard): void {
     const bytes = this.#loadedBytes + stored.bytesIfLoaded;
     const loading = bytes <= this.#parts.config.segmentBacklogBytesMax ? stored.loadUnread() : null;

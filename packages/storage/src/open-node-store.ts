@@ -484,6 +484,7 @@ class StoreOpening {
       pause: () => this.#journalPause(),
       shards,
       extents: replayed.files,
+      extracts: replayed.extracts,
       nextFrame: replayed.nextFrame,
       nextFile: replayed.nextFile,
       resets: recovery.resets,

@@ -1,6 +1,7 @@
 /** One shard in a {@link NodeStore}: which parts of its log lie where. */
 import type { EntryDescription, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
+import type { WrittenExtract } from './journal/extract-file.ts';
 import { ENTRY_OBJECT_BYTES, type UnreadEntries } from './journal/unread-entries.ts';
 import { invariant } from './runtime/invariant.ts';
 import type { ShardSegments } from './segments/shard-segments.ts';
@@ -39,6 +40,8 @@ export class StoredShard {
   isPressed = false;
   /** The image is damaged. A new one at the same index may replace it. */
   hasDamagedImage = false;
+  /** The replica has stopped with a fault, and has applied nothing since. */
+  isFaulty = false;
   /** Commit index that the start found. Entries up to it wait until the shard has applied them. */
   recoveredCommit = 0 as Index;
 
@@ -73,6 +76,16 @@ export class StoredShard {
   /** True until the shard has applied RecoveredShard.unread, or {@link loadUnread} has ended. */
   get hasUnread(): boolean {
     return this.#unread > 0;
+  }
+
+  /** True while the unread entries must stay at their places in the journal's files. */
+  get readsJournal(): boolean {
+    return this.hasUnread && this.#unreadEntries?.isBeingRead === true;
+  }
+
+  /** See UnreadEntries.moveTo. */
+  movedTo(extract: WrittenExtract): void {
+    this.#unreadEntries?.moveTo(extract);
   }
 
   /** The memory of the entries after {@link loadUnread}. */
@@ -174,6 +187,7 @@ export class StoredShard {
 
   /** Removes the entries that the segments have taken since their `next` was `before`. */
   committed(before: Index): void {
+    this.isFaulty = false;
     const taken = this.segments.next - before;
     const read = Math.min(taken, this.#unread);
     this.#unread -= read;

@@ -3,7 +3,11 @@
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
+import { namesIn } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
+import { type ExtractName, extractFileName, scanExtract } from './extract-file.ts';
+import { readExtractList } from './extract-list.ts';
+import type { Extract } from './extracts.ts';
 import { forgetFrom, type JournalFileExtent } from './journal-file.ts';
 import {
   decodeRecords,
@@ -11,7 +15,7 @@ import {
   FRAME_HEADER_BYTES,
   type JournalRecord,
 } from './journal-format.ts';
-import { type JournalFrame, listJournalFiles, scanJournalFile } from './journal-scan.ts';
+import { type JournalFrame, journalFilesAmong, type ScannedFile, scanJournalFile } from './journal-scan.ts';
 import { copyEntry, ENTRY_OBJECT_BYTES, UnreadEntries } from './unread-entries.ts';
 
 /** A shard as the journal knows it. */
@@ -40,6 +44,8 @@ export interface ReplayedJournal {
   readonly shards: Map<ShardId, ReplayedShard>;
   /** The files that stay. */
   readonly files: readonly JournalFileExtent[];
+  /** The extracts that count. Null: the directory has neither extracts nor their list. */
+  readonly extracts: readonly Extract[] | null;
   /** Number of the last readable frame, or 0 if there is none. An empty frame counts too. */
   readonly lastFrame: number;
   /** Number of the next frame. */
@@ -69,10 +75,19 @@ export async function replayJournal(
   fileBytes = 0,
   copiedBytesMax: number = Number.POSITIVE_INFINITY,
 ): Promise<ReplayedJournal | LostJournal> {
-  const numbers = await listJournalFiles(files, directory);
+  const names = await namesIn(files, directory);
+  const numbers = journalFilesAmong(names);
+  const extracts = await readExtractList(files, directory, names, numbers[0] ?? 0);
+  if (typeof extracts === 'string') return { type: 'lost', reason: `${directory}: ${extracts}` };
   const replay = new Replay(keep, copiedBytesMax, () => new UnreadEntries(files, directory));
   // New memory for each file would cost more than reading it. Kept entries are copies.
-  const memory = Buffer.allocUnsafeSlow(numbers.length > 1 ? fileBytes : 0);
+  const memory = Buffer.allocUnsafeSlow(numbers.length + (extracts?.length ?? 0) > 1 ? fileBytes : 0);
+  for (const extract of extracts ?? []) {
+    const path = join(directory, extractFileName(extract));
+    const scanned = await scanExtract(files, path, memory);
+    const damage = typeof scanned === 'string' ? scanned : replay.extract(journal, extract, scanned);
+    if (damage !== null) return { type: 'lost', reason: `${path}: ${damage}` };
+  }
   for (const [i, number] of numbers.entries()) {
     const lost = (reason: string): LostJournal => ({
       type: 'lost',
@@ -101,19 +116,21 @@ export async function replayJournal(
   // A file is truncated only after the first frame of the next one was durable.
   if (replay.lastIsShortened)
     return { type: 'lost', reason: `${directory}: the file after the last readable one is missing` };
-  return replay.result();
+  return { ...replay.result(), extracts: extracts && replay.extracts };
 }
 
 class Replay {
   /** Numbers that the first frame of the next file may have; empty: any. */
   mayFollow: readonly number[] = [];
   readonly leftover: number[] = [];
+  readonly extracts: Extract[] = [];
   lastIsShortened = false;
   lastFrame = 0;
   readonly #keep: (shard: ShardId, index: Index) => boolean;
   readonly #shards = new Map<ShardId, ReplayedShard>();
   /** Shards whose last index is known. */
   readonly #lastKnown = new Set<ShardId>();
+  /** The extracts, and then the journal files. */
   readonly #files: JournalFileExtent[] = [];
   #lastFile = 0;
   readonly #newUnread: () => UnreadEntries;
@@ -128,6 +145,21 @@ class Replay {
     this.#keep = keep;
     this.#spareBytes = copiedBytesMax;
     this.#newUnread = newUnread;
+  }
+
+  /** Applies an extract, before all journal files. Returns a text if it does not fit. */
+  extract(journal: number, name: ExtractName, { head, frames, size }: ScannedFile): string | null {
+    if (head.journal !== journal || head.file !== name.file) return 'belongs to another journal';
+    const extract: Extract = { ...name, bytes: size, highest: new Map() };
+    this.extracts.push(extract);
+    this.#files.push(extract);
+    this.#lastFile = name.file;
+    const contradiction = this.frames(frames);
+    this.#shards.get(name.shard)?.unread.useExtract(name);
+    // Its frame has no place among those of the journal.
+    this.lastFrame = 0;
+    this.mayFollow = [];
+    return contradiction;
   }
 
   begin(file: number, bytes: number, isShortened: boolean): void {
@@ -197,7 +229,7 @@ class Replay {
     }
   }
 
-  result(): ReplayedJournal {
+  result(): Omit<ReplayedJournal, 'extracts'> {
     for (const shard of this.#shards.values()) {
       if (this.#spareBytes < 0) shard.entries = [];
       else shard.unread.dropFrom(0);
@@ -205,7 +237,7 @@ class Replay {
     return {
       type: 'sound',
       shards: this.#shards,
-      files: this.#files,
+      files: this.#files.slice(this.extracts.length),
       lastFrame: this.lastFrame,
       // The last frame might be empty, and only show that the frame before it is complete. It was
       // not synced and may still vanish, so its number is used again.

@@ -4,8 +4,8 @@
  * missing. Then the journal is lost, and with it this node's vote.
  */
 import { join } from 'node:path/posix';
-import { namesIn, readWholeFile } from '../files/file-operations.ts';
-import type { FileSystem } from '../files/ports.ts';
+import { namesIn, reading, readWholeFile } from '../files/file-operations.ts';
+import { type FileSystem, StorageError } from '../files/ports.ts';
 import {
   aligned,
   decodeHead,
@@ -52,7 +52,11 @@ export function journalFileName(file: number): string {
 
 /** Numbers of the journal files in a directory, rising; none when it does not exist. */
 export async function listJournalFiles(files: FileSystem, directory: string): Promise<readonly number[]> {
-  const names = await namesIn(files, directory);
+  return journalFilesAmong(await namesIn(files, directory));
+}
+
+/** Like {@link listJournalFiles}, for the names in a directory. */
+export function journalFilesAmong(names: readonly string[]): readonly number[] {
   return names
     .filter((name) => name.endsWith(FILE_SUFFIX))
     .map((name) => Number(name.slice(0, -FILE_SUFFIX.length)))
@@ -75,6 +79,27 @@ export async function scanJournalFile(
   const head = decodeHead(bytes);
   if (typeof head === 'string') return head;
   return scanFrames(bytes, head, next);
+}
+
+/** Reads a file that is not the newest. Throws a StorageError unless it has all its frames. */
+export async function scanFinishedFile(
+  files: FileSystem,
+  directory: string,
+  file: number,
+): Promise<ScannedFile> {
+  const damaged = (reason: string): StorageError =>
+    new StorageError('io', `${join(directory, journalFileName(file))}: ${reason}`);
+  const scanned = await scanJournalFile(files, directory, file, []);
+  if (typeof scanned === 'string') throw damaged(scanned);
+  if (scanned.damage !== null) throw damaged(scanned.damage);
+  // A damaged last frame looks like a torn one. Only the next file shows that it was complete.
+  const path = join(directory, journalFileName(file + 1));
+  const start = await reading(files, path, (opened) => opened.read(0, 2 * FRAME_ALIGNMENT));
+  const head = decodeHead(start);
+  const next = typeof head === 'string' ? null : frameHeaderAt(start, FRAME_ALIGNMENT, head.salt);
+  if (next === null || !scanned.frames.some(({ number }) => number >= next.number - 1))
+    throw damaged('its end, or the start of the next file, is damaged');
+  return scanned;
 }
 
 /** Splits a file into frames. */

@@ -5,6 +5,7 @@ import type { Entry, Index } from '@seriatim/raft';
 import { unlinkIfThere } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
+import { type Extract, Extracts, type StoppedShards } from './extracts.ts';
 import {
   closeJournalFile,
   createJournalFile,
@@ -43,6 +44,7 @@ export interface JournalOptions {
   readonly pause?: (() => Promise<void> | null) | undefined;
   readonly shards: ReadonlyMap<ShardId, JournalShardState>;
   readonly extents: readonly JournalFileExtent[];
+  readonly extracts?: readonly Extract[] | null;
   readonly nextFrame: number;
   readonly nextFile: number;
   readonly resets: readonly MissedReset[];
@@ -75,6 +77,7 @@ export class Journal {
   readonly #ledger: JournalLedger;
   readonly #extents: JournalFileExtent[];
   readonly #spares: SpareFiles;
+  readonly #extracts: Extracts;
   #limits: JournalLimits;
   #current: WritableJournalFile | null = null;
   #coming: Promise<WritableJournalFile> | null = null;
@@ -97,6 +100,7 @@ export class Journal {
     this.#limits = journalLimits(options.config, Number.POSITIVE_INFINITY);
     this.#spares = new SpareFiles(options.files, options.directory);
     this.#extents = options.extents.map((extent) => ({ ...extent }));
+    this.#extracts = new Extracts(options.files, options.directory, options.extracts ?? []);
     this.#nextFrame = options.nextFrame;
     this.#nextFile = options.nextFile;
     this.#ledger = new JournalLedger(options.shards);
@@ -114,6 +118,8 @@ export class Journal {
   async start(): Promise<void> {
     this.#state = 'flushing';
     await this.#guard(() => this.#syncLast());
+    // A crash may have left extracts that don't count.
+    if (this.#options.extracts) await this.#saveExtracts(() => 0 as Index);
     await this.#flush(true);
   }
 
@@ -137,6 +143,11 @@ export class Journal {
   /** Bytes of all files in use. The newest file takes more space on disk. */
   get fileBytes(): number {
     return this.#extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** They don't count for the limits. */
+  get extracts(): readonly Extract[] {
+    return this.#extracts.all;
   }
 
   /**
@@ -185,23 +196,40 @@ export class Journal {
   /**
    * Releases the oldest files that no shard needs: all their entries are at or below `coveredTo`.
    * Each becomes a spare file, or is removed. Resolves with the number of released files.
+   * A journal above its limit also releases the files that only `stopped` shards need.
    */
-  release(coveredTo: (shard: ShardId) => Index): Promise<number> {
+  release(coveredTo: (shard: ShardId) => Index, stopped?: StoppedShards): Promise<number> {
     // One at a time, so that a crash leaves no gap between the files.
-    this.#releasing = this.#releasing.then(() => this.#release(coveredTo));
+    this.#releasing = this.#releasing.then(() => this.#release(coveredTo, stopped));
     return this.#releasing;
   }
 
-  async #release(coveredTo: (shard: ShardId) => Index): Promise<number> {
+  async #release(coveredTo: (shard: ShardId) => Index, stopped?: StoppedShards): Promise<number> {
     let released = 0;
-    while (this.#extents.length > 1 && this.holdsOldest(coveredTo).length === 0 && !this.#isOver()) {
-      const oldest = this.#extents.shift();
-      if (oldest === undefined) break;
+    while (this.#extents.length > 1 && !this.#isOver()) {
+      const oldest = this.#extents[0] as JournalFileExtent;
+      const holders = this.holdsOldest(coveredTo);
+      const isExtracted = stopped !== undefined && this.#mayExtract(oldest, holders, stopped);
+      if (isExtracted) await this.#guard(() => this.#extracts.takeFrom(oldest, holders, stopped));
+      const isFree = (isExtracted ? this.holdsOldest(coveredTo) : holders).length === 0;
+      if (isFree) this.#extents.shift();
+      if (isExtracted || (isFree && this.extracts.length > 0)) await this.#saveExtracts(coveredTo);
+      if (!isFree) break;
       await this.#guard(() => this.#spares.add(oldest, this.#spareBytesMax()));
       released++;
     }
     if (released > 0) await this.#guard(() => this.#options.files.syncDirectory(this.#options.directory));
+    if (this.#extracts.hasUnneeded(coveredTo)) await this.#saveExtracts(coveredTo);
     return released;
+  }
+
+  #mayExtract({ bytes }: JournalFileExtent, holders: readonly ShardId[], stopped: StoppedShards): boolean {
+    if (holders.length === 0 || this.fileBytes <= this.#limits.totalBytes) return false;
+    return holders.every((shard) => stopped.has(shard)) && stopped.claimSpace(bytes);
+  }
+
+  #saveExtracts(coveredTo: (shard: ShardId) => Index): Promise<void> {
+    return this.#guard(() => this.#extracts.save(this.#extents[0]?.file ?? this.#nextFile, coveredTo));
   }
 
   #spareBytesMax(): number {
@@ -221,6 +249,8 @@ export class Journal {
     this.#cancelProof?.();
     const failed = this.#state === 'failed';
     this.#state = failed ? 'failed' : 'closed';
+    // No extract may change after the directory is unlocked.
+    await this.#releasing;
     const coming = await this.#coming?.catch(() => null);
     for (const file of [this.#current, coming]) {
       if (file) await (failed ? closeJournalFile(file).catch(() => {}) : closeJournalFile(file));
@@ -300,6 +330,7 @@ export class Journal {
     // Only now may the earlier files go, because this one has the state of every shard.
     if (switching) this.#extents.push(file.extent);
     noteExtents(this.#extents, file.extent, touched);
+    this.#extracts.forget(touched);
     const pause = this.#options.pause?.();
     if (pause) await pause;
     if (switching) await this.#trimBefore(before);

@@ -4,6 +4,7 @@ import type { Entry, Index } from '@seriatim/raft';
 import { reading } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import { invariant } from '../runtime/invariant.ts';
+import { type ExtractName, extractFileName, type WrittenExtract } from './extract-file.ts';
 import { decodeRecords, ENTRY_HEADER_BYTES, type JournalRecord } from './journal-format.ts';
 import { journalFileName } from './journal-scan.ts';
 
@@ -28,6 +29,8 @@ export class UnreadEntries {
   #places = new Uint32Array(0);
   #first = 0;
   #count = 0;
+  /** The newest extract of the shard. The entries of earlier files are in extracts too. */
+  #extract: ExtractName | null = null;
   /** Who reads the files: nobody, {@link handOut}, or {@link load}, whose result this is. */
   #reader: 'none' | 'replica' | Promise<Entry[]> = 'none';
 
@@ -43,6 +46,25 @@ export class UnreadEntries {
 
   get last(): Index | undefined {
     return this.#count === 0 ? undefined : ((this.#first + this.#count - 1) as Index);
+  }
+
+  get isBeingRead(): boolean {
+    return this.#reader !== 'none';
+  }
+
+  /** Notes that the places in a file, and in all earlier ones, are those in their extracts. */
+  useExtract({ file, shard }: ExtractName): void {
+    this.#extract = { file, shard };
+  }
+
+  /** Changes the places of the entries that have moved to an extract. Nobody may read them now. */
+  moveTo(extract: WrittenExtract): void {
+    this.useExtract(extract);
+    for (const [index, position] of extract.positions) {
+      const row = index - this.#first;
+      if (row >= 0 && row < this.#count && this.#get(row, FILE) === extract.file)
+        this.#places[row * FIELDS + POSITION] = position;
+    }
   }
 
   /** How many there are, and the bytes of their data. */
@@ -104,9 +126,16 @@ export class UnreadEntries {
       const number = this.#get(row, FILE);
       for (let bytes = 0; row < end && bytes < PIECE_BYTES && this.#get(row, FILE) === number; row++)
         bytes += this.#get(row, LENGTH) + ENTRY_OBJECT_BYTES;
-      const path = join(this.#directory, journalFileName(number));
+      const path = join(this.#directory, this.#nameOf(number));
       yield await reading(this.#files, path, (opened) => this.#readRows(opened, path, start, row));
     }
+  }
+
+  #nameOf(file: number): string {
+    const newest = this.#extract;
+    return newest !== null && file <= newest.file
+      ? extractFileName({ ...newest, file })
+      : journalFileName(file);
   }
 
   #get(row: number, field: number): number {
