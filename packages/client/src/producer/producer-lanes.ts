@@ -107,9 +107,9 @@ export class ProducerLanes {
     for (const topic of this.active) if (!topic.hasQueuedLanes) this.active.delete(topic);
   }
 
-  /** A topic that becomes active again is last, so a busy one must not stay ahead of it. */
+  /** Puts a topic last. Otherwise its backlog would take every request that the limits allow. */
   endTurn(topic: TopicLanes): void {
-    if (this.topics.size >= QUIET_TOPICS_MAX && this.active.delete(topic)) this.active.add(topic);
+    if (this.active.size > 1 && this.active.delete(topic)) this.active.add(topic);
   }
 
   /** Lets the lanes of a call go on after it was held. */

@@ -120,3 +120,17 @@ test('a few busy groups take turns with a partition of many groups', async () =>
   ]);
   expect(partitions.slice(0, 9).filter((one) => one === '3').length).toBeGreaterThanOrEqual(4);
 });
+
+test('a later topic does not wait for the whole backlog of the first one', async () => {
+  const limits = { requestsPerNodeMax: 1, requestBytesTarget: 1_024 };
+  const { clock, broker, producer, message } = await withLatency(1, limits);
+  broker.createTopic('later', 1);
+  await clock.until(producer.send('later', message(0, 10)));
+  const stored: string[] = [];
+  const topics = [...new Array(50).fill('t'), 'later'];
+  const sends = topics.map((topic, at) =>
+    producer.send(topic, message(at % 10, 1_024)).then(() => stored.push(topic)),
+  );
+  await clock.until(Promise.all(sends));
+  expect(stored.indexOf('later')).toBeLessThan(3);
+});
