@@ -2,24 +2,29 @@ import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { type HeldIds, type HeldIdsOptions, heldIds, withSteps } from '../../state/ids/held-ids.ts';
 import { firstUnsettled } from '../../state/subscription-progress.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 
-/** With the ids that no subscription holds any more, a partition has at most this many `idsMax`. */
+/** With the ids that no subscription holds any more, a count may reach this many times its limit. */
 const RELEASED_FACTOR = 2;
+/** A seal checks only the applied ids of its group. It has space for this many further ones. */
+const PENDING_EXCESS_MAX = 4_096;
+
+type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canKeepNamed'>;
 
 /**
  * Decides whether a further id fits, and words the refusal.
  *
  * When a subscription is deleted or catches up, the ids that it held stay for up to two windows:
- * one of their steps may have run just now. They don't count for the partition's limit meanwhile,
- * so sends work again at once. They do count for their group, whose ids must fit into a seal.
+ * one of their steps may have run just now. They don't count for the limits meanwhile, so sends
+ * work again at once. A group above its limit can't move, because its ids must fit into a seal.
  */
 export class IdLimits {
   readonly groupIdsMax: number;
-  readonly #options: HeldIdsOptions;
+  readonly #options: IdLimitsOptions;
   /** A full partition asks for each run, so an estimate serves until the state changes. */
   #estimate: { readonly index: number; readonly steps: number; readonly held: HeldIds } | null = null;
 
-  constructor(options: HeldIdsOptions) {
+  constructor(options: IdLimitsOptions) {
     this.#options = options;
     this.groupIdsMax = options.config.groupIdsMax;
   }
@@ -33,6 +38,16 @@ export class IdLimits {
     const released = state.ids.prolongedSize - count;
     if (size - released < idsMax && size < RELEASED_FACTOR * idsMax) return null;
     return this.#message('partition', idsMax, 'add partitions', holders[0]?.subscription);
+  }
+
+  /** True if a full group takes a further id, because many of its ids only wait for their end. */
+  mayExceed(group: GroupNumber, pending: number): boolean {
+    const { canKeepNamed: hasLevel10, state } = this.#options;
+    // A leader of an earlier release would seal the group, however many ids it has.
+    if (!hasLevel10() || pending >= PENDING_EXCESS_MAX) return false;
+    const count = state.ids.countOf(group) + pending;
+    if (count >= RELEASED_FACTOR * this.groupIdsMax) return false;
+    return count - state.ids.prolongedOf(group) < this.groupIdsMax && this.#held().releasedGroups.has(group);
   }
 
   /** The message for a group that is full. */

@@ -193,7 +193,9 @@ export class RunChecker {
     if (refusal !== null) return this.refuse('TOO_MANY_IDS', refusal);
     const isFull =
       size >= groupIdsMax && ids.countOf(this.group) + this.#pendingIds.countOf(this.group) >= groupIdsMax;
-    return isFull ? this.refuse('TOO_MANY_IDS', this.#limits.groupRefusal(this.group)) : VERDICT_TAKE;
+    if (!isFull || this.#limits.mayExceed(this.group, this.#pendingIds.countOf(this.group)))
+      return VERDICT_TAKE;
+    return this.refuse('TOO_MANY_IDS', this.#limits.groupRefusal(this.group));
   }
 
   /**

@@ -6,7 +6,8 @@ import type { LeaderContext } from '../term/leader-context.ts';
 
 /**
  * The first groups of a move whose ids fit one seal. It leaves out the groups that must wait until
- * the ids of earlier moves have expired. Throws OVERLOADED if all groups must wait.
+ * ids have expired: those of earlier moves, or their own above the limit (see IdLimits).
+ * Throws OVERLOADED if all groups must wait.
  *
  * A partition keeps a copy of each id that moves away, for as long as the new partition has it. So
  * the limit for these copies also bounds the ids that arrive anywhere. It holds before the seal,
@@ -16,7 +17,7 @@ export function sealableGroups(
   { config, state }: Pick<LeaderContext, 'config' | 'state'>,
   routes: readonly GroupRoute[],
 ): readonly GroupRoute[] {
-  const { formerIdsMax, sealIdsMax } = config;
+  const { formerIdsMax, groupIdsMax, sealIdsMax } = config;
   const isFull = state.ids.movedSize >= formerIdsMax && formerIds(state) >= formerIdsMax;
   const sealable: GroupRoute[] = [];
   let total = 0;
@@ -24,13 +25,15 @@ export function sealableGroups(
     const isSealed = state.former.has(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
     const stays = groupNumbers(state, group).filter((stay) => state.former.has(stay) === isSealed);
     const count = stays.reduce((sum, stay) => sum + state.ids.countOf(stay), 0);
-    if (isFull && count > 0 && !isSealed) continue;
+    if (!isSealed && count > (isFull ? 0 : groupIdsMax)) continue;
     total += count;
     if (sealable.length > 0 && total > sealIdsMax) break;
     sealable.push({ group, routeEpoch });
   }
   if (sealable.length > 0 || routes.length === 0) return sealable;
-  const message = `the partition keeps ${formerIdsMax} ids of groups that have moved away, which is its limit; groups with ids move when the window of those is over and their steps are done`;
+  const message = isFull
+    ? `the partition keeps ${formerIdsMax} ids of groups that have moved away, which is its limit; groups with ids move when the window of those is over and their steps are done`
+    : `a group with more than ${groupIdsMax} ids can't move; it moves when enough of them have expired`;
   throw new RefusalError('OVERLOADED', message);
 }
 

@@ -1,5 +1,5 @@
 import type { IdHolder } from '../../../contracts/partition.ts';
-import { keyOfGroup } from '../group-key.ts';
+import { type GroupNumber, keyOfGroup } from '../group-key.ts';
 import type { PartitionContext } from '../partition-context.ts';
 import { firstUnsettled, type SubscriptionProgress } from '../subscription-progress.ts';
 
@@ -13,15 +13,17 @@ export interface HeldIds {
   readonly count: number;
   /** The one that holds most comes first. */
   readonly holders: readonly IdHolder[];
+  /** The groups that have prolonged ids in the sample, and no held one. */
+  readonly releasedGroups: ReadonlySet<GroupNumber>;
 }
 
 /** Estimates the held ids from a sample, so its time does not depend on their number. */
 export function heldIds(options: HeldIdsOptions): HeldIds {
   const { config, state } = options;
   const samples = state.ids.sampleProlonged(SAMPLES);
-  if (samples.length === 0) return { count: 0, holders: [] };
+  if (samples.length === 0) return { count: 0, holders: [], releasedGroups: new Set() };
   const scaled = (count: number): number => Math.round((count * state.ids.prolongedSize) / samples.length);
-  const byAny = new Set<object>();
+  const byAny = new Set<{ readonly group: GroupNumber }>();
   const holders = withSteps(options).flatMap((progress): IdHolder[] => {
     const held = samples.filter(
       ({ group, offset }) =>
@@ -34,7 +36,9 @@ export function heldIds(options: HeldIdsOptions): HeldIds {
     const ratio = Math.max(count / config.idsMax, inOneGroup / config.groupIdsMax);
     return [{ subscription: progress.id, count, ratio }];
   });
-  return { count: scaled(byAny.size), holders: holders.sort((a, b) => b.count - a.count) };
+  const releasedGroups = new Set(samples.map(({ group }) => group));
+  for (const { group } of byAny) releasedGroups.delete(group);
+  return { count: scaled(byAny.size), holders: holders.sort((a, b) => b.count - a.count), releasedGroups };
 }
 
 /** The subscriptions that have steps, or whose definition has not reached this node. */

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { batchWithIds, idTopic, WINDOW } from '../ids/sending.ts';
 
 /** A partition with two ids of group `a`, whose steps don't run. */
-async function holding(config: { idsMax: number } | { groupIdsMax: number }) {
-  const topic = await idTopic({ config });
+async function holding(config: { idsMax: number } | { groupIdsMax: number }, level = 10) {
+  const topic = await idTopic({ config, featureLevel: () => level });
   const { clock, definitions, partition } = topic.at();
   definitions.change(1, { name: 'statistics' });
   for (const id of 'xy') await topic.send({ id });
@@ -21,22 +21,49 @@ it.each([{ idsMax: 2 }, { groupIdsMax: 2 }])('names the subscription that holds 
   expect(partition.idHolders()).toEqual([{ subscription: 1, count: 2, ratio: 1 }]);
 });
 
-it('takes ids as soon as the holder is deleted, and forgets none early', async () => {
-  const { counts, definitions, partition, pass, send } = await holding({ idsMax: 2 });
-  await pass(WINDOW + 2_000);
-  expect(await send({ id: 'z' })).toBe('TOO_MANY_IDS');
-  definitions.remove(1);
-  const answers = [];
-  for (const id of 'zxvw') answers.push(await send({ id }));
-  expect(answers).toEqual(['stored 2/3', 'repeat 0/1', 'stored 3/4', 'TOO_MANY_IDS']);
-  expect(partition.idHolders()).toEqual([]);
-  await pass(2 * WINDOW + 4_000);
-  expect(counts()).toEqual([0]);
-});
+it.each([{ idsMax: 2 }, { groupIdsMax: 2 }])(
+  'takes ids as soon as the holder is deleted, and forgets none early: %o',
+  async (limit) => {
+    const { counts, definitions, partition, pass, send } = await holding(limit);
+    await pass(WINDOW + 2_000);
+    expect(await send({ id: 'z' })).toBe('TOO_MANY_IDS');
+    definitions.remove(1);
+    const answers = [];
+    for (const id of 'zxvw') answers.push(await send({ id }));
+    expect(answers).toEqual(['stored 2/3', 'repeat 0/1', 'stored 3/4', 'TOO_MANY_IDS']);
+    expect(partition.idHolders()).toEqual([]);
+    await pass(2 * WINDOW + 4_000);
+    expect(counts()).toEqual([0]);
+  },
+);
 
 it('takes a further id for each held one whose step has run', async () => {
   const { handle, pass, send } = await holding({ idsMax: 2 });
   await pass(WINDOW + 2_000);
   await handle();
   expect([await send({ id: 'z' }), await send({ id: 'v' })]).toEqual(['stored 2/3', 'TOO_MANY_IDS']);
+});
+
+it('a group above its limit takes sends, and moves only when its ids fit into a seal', async () => {
+  const { definitions, pass, seal, send } = await holding({ groupIdsMax: 2 });
+  await pass(WINDOW + 2_000);
+  definitions.remove(1);
+  await send([{ id: 'z' }, { group: 'b', id: 'z' }]);
+  expect(await seal('a', 'b')).toEqual(['b']);
+  await expect(seal('a')).rejects.toThrow("more than 2 ids can't move");
+  expect(await send({ id: 'v' })).toBe('stored 4/4');
+  await pass(WINDOW + 2_000);
+  expect(await seal('a')).toEqual(['a']);
+});
+
+it.each([
+  [9, 'TOO_MANY_IDS'],
+  [10, 'stored 2/3'],
+])('at level %i, a full group answers %s when the last held step has run', async (level, answer) => {
+  const { handle, pass, send } = await holding({ groupIdsMax: 2 }, level);
+  await pass(WINDOW + 2_000);
+  await handle();
+  expect(await send({ id: 'z' })).toBe('TOO_MANY_IDS');
+  await handle();
+  expect(await send({ id: 'z' })).toBe(answer);
 });
