@@ -227,6 +227,8 @@ export class Api {
             start,
             deadline,
             admit,
+            // Only dead letters have no caller.
+            caller === null ? 'step' : 'producer',
             mayForward ? caller?.origin : undefined,
             attempt,
           );

@@ -31,7 +31,10 @@ export interface MemoryReport {
   readonly heavy: readonly TopicUse[];
 }
 
-/** A step belongs to a message that is accepted already, so it is refused later than a producer. */
+/**
+ * A step belongs to a message that is accepted already, so it is refused later than a producer.
+ * A dead letter counts as a step.
+ */
 export type Adder = 'producer' | 'step';
 
 /** The memory of a topic, on the node with the least to spare. */

@@ -17,6 +17,7 @@ import {
   RUN_STORED,
   type TopicView,
 } from '../../contracts/cluster.ts';
+import type { Adder } from '../../contracts/memory.ts';
 import { attemptId, sendId, stampOf } from '../../meta/fence-table.ts';
 import { hasVotersOfMeta } from '../../meta/membership.ts';
 import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
@@ -66,6 +67,7 @@ interface Sending {
   readonly answer: ProduceAnswer;
   readonly deadline: number;
   readonly attempt: Attempt | undefined;
+  readonly adder: Adder;
 }
 
 /** Serves OrderedProduce and Produce. */
@@ -92,6 +94,7 @@ export class ProduceHandler {
     arrivedAt: number,
     deadline: number,
     admit: AdmitProduce,
+    adder: Adder,
     origin?: Origin,
     attempt?: Attempt,
   ): Promise<Buffer> {
@@ -142,7 +145,7 @@ export class ProduceHandler {
       else routed.push(run);
     }
     if (unrouted.length > 0) this.#requireDisk(unrouted.length);
-    const sending = { walked, runs, retries, answer, deadline, attempt };
+    const sending = { walked, runs, retries, answer, deadline, attempt, adder };
     const known = this.#appendRuns(sending, routed, topic);
     if (unrouted.length > 0) await this.#assignAndAppend(sending, unrouted, topic);
     await known;
@@ -239,7 +242,7 @@ export class ProduceHandler {
   }
 
   async #assignAndAppend(sending: Sending, unrouted: readonly number[], topic: TopicView): Promise<void> {
-    const { walked, runs, answer, deadline } = sending;
+    const { walked, runs, answer, deadline, adder } = sending;
     const names = unrouted.map((run) => {
       const message = runs.order[runs.start[run] ?? 0] ?? 0;
       return walked.buffer.subarray(walked.groupStarts[message] ?? 0, walked.groupEnds[message] ?? 0);
@@ -247,7 +250,7 @@ export class ProduceHandler {
     let failure: unknown = null;
     let ahead = null as Promise<void> | null;
     try {
-      await assignRoutes(this.#context, { topic: topic.id, names, adder: 'producer', deadline }, (route) => {
+      await assignRoutes(this.#context, { topic: topic.id, names, adder, deadline }, (route) => {
         if (this.#fenceOf(sending.attempt) !== null) return;
         ahead = this.#appendAhead(sending, unrouted, topic, route);
       });
