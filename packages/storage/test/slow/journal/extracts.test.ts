@@ -2,15 +2,15 @@
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
 import { expect, test } from 'vitest';
-import { dumpJournal } from '../../src/dump.ts';
-import { scanJournalFile } from '../../src/journal/journal-scan.ts';
-import type { NodeStore } from '../../src/node-store.ts';
-import type { OpenedNodeStore } from '../../src/open-node-store.ts';
-import * as library from '../mistakes/library.ts';
-import { DIRECTORY, Machine } from '../mistakes/machine.ts';
-import { CrashPoint, crashingFiles } from '../support/crash.ts';
-import { describeEntry, entries, entry, REPLICA, SHARD, smallConfig, write } from '../support/fixture.ts';
-import { chunksOf, meta } from '../support/reading.ts';
+import { dumpJournal } from '../../../src/dump.ts';
+import { scanJournalFile } from '../../../src/journal/journal-scan.ts';
+import type { NodeStore } from '../../../src/node-store.ts';
+import type { OpenedNodeStore } from '../../../src/open-node-store.ts';
+import * as library from '../../mistakes/library.ts';
+import { DIRECTORY, Machine } from '../../mistakes/machine.ts';
+import { CrashPoint, crashingFiles } from '../../support/crash.ts';
+import { describeEntry, entries, entry, REPLICA, SHARD, smallConfig, write } from '../../support/fixture.ts';
+import { chunksOf, meta } from '../../support/reading.ts';
 
 const OTHER = 8 as ShardId;
 const SECOND = 9 as ShardId;
