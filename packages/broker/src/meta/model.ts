@@ -84,6 +84,8 @@ export const IDS_LEVEL = 9;
 export const AWAIT_ROUTE_LEVEL = 9;
 /** The meta shard fences attempts that were given up, and changes name their attempts. */
 export const FENCES_LEVEL = 10;
+/** No leader seals a group that has more ids than its limit. */
+export const EXCESS_IDS_LEVEL = 10;
 /** Producers without a name don't displace the named ones of a group. */
 export const KEEP_NAMED_LEVEL = 10;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */

@@ -1,4 +1,5 @@
 import {
+  EXCESS_IDS_LEVEL,
   HANDLER_TIMERS_LEVEL,
   IDS_LEVEL,
   KEEP_NAMED_LEVEL,
@@ -17,6 +18,7 @@ type LevelSwitches = Pick<
   | 'canCarrySends'
   | 'keepsHandlerTimers'
   | 'knowsIds'
+  | 'canExceedGroupIds'
   | 'canKeepNamed'
 >;
 
@@ -29,6 +31,7 @@ export function levelSwitches(featureLevel: () => number): LevelSwitches {
     canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,
     keepsHandlerTimers: () => featureLevel() >= HANDLER_TIMERS_LEVEL,
     knowsIds: () => featureLevel() >= IDS_LEVEL,
+    canExceedGroupIds: () => featureLevel() >= EXCESS_IDS_LEVEL,
     canKeepNamed: () => featureLevel() >= KEEP_NAMED_LEVEL,
   };
 }

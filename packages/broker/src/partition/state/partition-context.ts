@@ -85,6 +85,8 @@ export interface NodeServices {
   readonly keepsHandlerTimers: () => boolean;
   /** True when all nodes know ids, and the route epochs in the answer to an append. */
   readonly knowsIds: () => boolean;
+  /** True when all nodes delay the move of a group that has more than `groupIdsMax` ids. */
+  readonly canExceedGroupIds: () => boolean;
   /** True when all nodes know the fence KEEP_NAMED. */
   readonly canKeepNamed: () => boolean;
   /** True if this node knows a name for the producer. */

@@ -28,6 +28,7 @@ export interface AppenderOptions
   extends Pick<
     LeaderContext,
     | 'acrossTerms'
+    | 'canExceedGroupIds'
     | 'canKeepNamed'
     | 'clock'
     | 'config'

@@ -81,7 +81,7 @@ export class EntryPlanner {
   constructor(
     state: PartitionState,
     timers: PendingTimers,
-    options: Pick<LeaderContext, 'canKeepNamed' | 'config' | 'definitions' | 'knowsIds' | 'memory'>,
+    options: Pick<LeaderContext, 'canExceedGroupIds' | 'config' | 'definitions' | 'knowsIds' | 'memory'>,
   ) {
     this.#timers = timers;
     this.#memory = options.memory;

@@ -9,7 +9,7 @@ const RELEASED_FACTOR = 2;
 /** A seal checks only the applied ids of its group. It has space for this many further ones. */
 const PENDING_EXCESS_MAX = 4_096;
 
-type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canKeepNamed'>;
+type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>;
 
 /**
  * Decides whether a further id fits, and words the refusal.
@@ -42,9 +42,9 @@ export class IdLimits {
 
   /** True if a full group takes a further id, because many of its ids only wait for their end. */
   mayExceed(group: GroupNumber, pending: number): boolean {
-    const { canKeepNamed: hasLevel10, state } = this.#options;
+    const { canExceedGroupIds, state } = this.#options;
     // A leader of an earlier release would seal the group, however many ids it has.
-    if (!hasLevel10() || pending >= PENDING_EXCESS_MAX) return false;
+    if (!canExceedGroupIds() || pending >= PENDING_EXCESS_MAX) return false;
     const count = state.ids.countOf(group) + pending;
     if (count >= RELEASED_FACTOR * this.groupIdsMax) return false;
     return count - state.ids.prolongedOf(group) < this.groupIdsMax && this.#held().releasedGroups.has(group);
