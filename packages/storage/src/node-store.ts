@@ -448,7 +448,9 @@ export class NodeStore implements LogStore {
     if (!this.#hasStarted || this.#journal.fileBytes <= totalBytes) return;
     for (const shard of this.#journal.holdsOldest((held) => this.#imageIndex(held))) {
       const stored = this.#shards.get(shard);
-      if (stored === undefined || this.#isStopped(shard)) continue;
+      if (stored === undefined) continue;
+      // A full disk may lack the space for an extract, and still have enough for a small copy.
+      if (this.#isStopped(shard) && (stored.hasUnread || this.status() !== 'stop')) continue;
       if (stored.segments.next - 1 > this.#imageIndex(shard)) {
         stored.isPressed = true;
         continue;

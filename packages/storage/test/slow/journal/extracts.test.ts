@@ -6,6 +6,7 @@ import { dumpJournal } from '../../../src/dump.ts';
 import { scanJournalFile } from '../../../src/journal/journal-scan.ts';
 import type { NodeStore } from '../../../src/node-store.ts';
 import type { OpenedNodeStore } from '../../../src/open-node-store.ts';
+import { JOURNAL_FILE_BYTES_MIN } from '../../../src/runtime/config.ts';
 import * as library from '../../mistakes/library.ts';
 import { DIRECTORY, Machine } from '../../mistakes/machine.ts';
 import { CrashPoint, crashingFiles } from '../../support/crash.ts';
@@ -116,6 +117,23 @@ test('a replica keeps its files while it reads them, and not after it has failed
   await machine.run(3_000);
   expect(store.statistics().journalFileBytes).toBeLessThan(BYTES_MAX);
   await expectWhole(machine, await restart(machine));
+});
+
+test('a disk that is too full for an extract copies the few entries of a faulty replica', async () => {
+  const machine = new Machine(library);
+  const files = Object.assign(machine.files, { freeBytes: async () => 2 * JOURNAL_FILE_BYTES_MIN + 2_000 });
+  const full = { ...config, freeBytesRefuse: 1e6, freeBytesStop: 1e6 };
+  const { store } = await machine.open({ config: full, files });
+  await machine.wait(store.identity.joinCluster('cluster'));
+  await machine.wait(store.identity.update({ featureLevel: 10 }));
+  await machine.wait(write(store, entries(1, 2), { term: 1 }));
+  await machine.wait(write(store, [], { shard: OTHER, term: 1 }));
+  store.noteFault(SHARD);
+  await machine.wait(fill(store));
+  await machine.run(3_000);
+  expect(await paths(machine)).toEqual([]);
+  expect(store.statistics().journalFileBytes).toBeLessThan(BYTES_MAX);
+  expect(await logOf(await restart(machine))).toEqual(texts(entries(1, 2)));
 });
 
 test('a node that may go back to an earlier release writes no extract', async () => {
