@@ -19,6 +19,9 @@ import { AbsentError, requireGroupName, requirePartition } from '../look-up.ts';
 import { withStuckSendOfStays } from './stuck-send.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
+const FULL_DISK_ADVICE =
+  'On a nearly full disk, backlogs take turns. Start the workers of all subscriptions with steps. If no backlog shrinks, add disk space (runbook 2).';
+
 export const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
 const WAITS_FOR_OUTBOX = {
   state: GROUP_STATE_MOVING,
@@ -97,7 +100,8 @@ export async function withSteps(
     group === ''
       ? `Delivery in this partition waits, because it can't store steps or read its outbox${code && ` (${code})`}.`
       : `The outbox is full, so delivery in this partition waits until group ${JSON.stringify(group)} of topic "${topic}" accepts its messages${code && ` (${code})`}.`;
-  const next = explanation.state === GROUP_STATE_READY ? waits : `${explanation.next} ${waits}`;
+  const advice = code === 'DISK_FULL' ? `${waits} ${FULL_DISK_ADVICE}` : waits;
+  const next = explanation.state === GROUP_STATE_READY ? advice : `${explanation.next} ${advice}`;
   return { ...explanation, steps, next };
 }
 

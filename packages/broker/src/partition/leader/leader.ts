@@ -7,6 +7,7 @@ import type {
   WriterPosition,
 } from '../../contracts/cluster.ts';
 import { delayTime } from '../../contracts/node-time.ts';
+import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import { Appender } from './append/appender.ts';
 import { appendRefusal } from './append/pending-batch.ts';
@@ -27,6 +28,7 @@ import { UnusedRoutes } from './routes/unused-routes.ts';
 import { GroupSleep } from './sleep/group-sleep.ts';
 import { IdleGroups } from './sleep/idle-groups.ts';
 import { ScheduledWakes } from './sleep/scheduled-wakes.ts';
+import { runsFirstAttempt } from './steps/first-attempts.ts';
 import { Outboxes } from './steps/outboxes.ts';
 import { StepCleaner } from './steps/step-cleaner.ts';
 import { StepEntries } from './steps/step-entries.ts';
@@ -85,7 +87,11 @@ export class Leader {
     const ports = boundPorts(options);
     this.#entries = new StepEntries({ readAllowance: options.readAllowance, source: ports.source, term });
     const base = { ...options, ...ports, keepsHandlerTimers, entries: this.#entries };
-    const outboxes = new Outboxes(base);
+    const isHandling = (id: number): boolean => {
+      const dispatcher = this.subscriptions.dispatchers.get(id as SubscriptionId);
+      return dispatcher !== undefined && runsFirstAttempt(dispatcher);
+    };
+    const outboxes = new Outboxes({ ...base, isHandling });
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     // `append` stops producers earlier.
     const appender = new Appender({

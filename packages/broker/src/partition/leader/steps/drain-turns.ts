@@ -1,72 +1,142 @@
+import type { ShardId } from '@seriatim/multiraft';
+import { Trigger } from '../../../runtime/tasks/trigger.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
-/** Steps can write this much to a nearly full disk before their partition needs the turn. */
-const FREE_BYTES = 4 * 1024 * 1024;
-/** A partition loses the turn if its steps need this long to emit {@link PROGRESS_BYTES}. */
+/** Partitions drain side by side while those in front need less than this together. */
+const SHARED_BYTES = 16 * 1024 * 1024;
+/** Steps never wait for the sake of fewer bytes than this. */
+const SMALL_BYTES = 1024 * 1024;
+/** Nobody waits for a partition in which no handler has worked for this long. */
 const IDLE_MILLISECONDS = 10_000;
-const PROGRESS_BYTES = 64 * 1024;
+const RETRY_MILLISECONDS = 250;
 
-export type DrainTurnsOptions = Pick<
-  LeaderContext,
-  'clock' | 'diskHasRoom' | 'diskTakesBacklog' | 'drainers' | 'state' | 'term'
->;
+type Shared = 'clock' | 'definitions' | 'diskHasRoom' | 'diskTakesBacklog' | 'drainers' | 'state' | 'term';
+
+export interface DrainTurnsOptions extends Pick<LeaderContext, Shared> {
+  readonly shardId: ShardId;
+  /** True while a handler of the subscription makes a first attempt in this partition. */
+  readonly isHandling: (subscription: number) => boolean;
+}
+
+/** What a subscription's steps have written here since the disk became too full for producers. */
+interface Drain {
+  /** The subscription's `done` when the count began. */
+  readonly start: number;
+  bytes: number;
+  /** When it last committed a step, or had to wait. */
+  activeAt: number;
+}
 
 /**
- * While the disk is too full for producers, a node drains a subscription's partitions one at a
- * time. Together, their emits could use up the space before retention can remove any segment.
+ * Orders the backlogs of a node while its disk is too full for producers. Steps write behind their
+ * partition's backlog, so their space comes back only when all subscriptions have finished there.
+ * The partition with the least left to write goes first, and its subscriptions advance together.
  */
 export class DrainTurns {
   readonly #options: DrainTurnsOptions;
-  /** What each subscription has emitted here since an emit last found space for producers. */
-  readonly #drains = new Map<number, { bytes: number; activeAt: number }>();
+  readonly #drains = new Map<number, Drain>();
+  readonly #retry: Trigger;
 
-  constructor(options: DrainTurnsOptions) {
+  /** `onRetry` is called a little after {@link mustWait} was true. */
+  constructor(options: DrainTurnsOptions, onRetry: () => void) {
     this.#options = options;
+    this.#retry = new Trigger(options.term, onRetry);
     options.term.onEnd(() => this.#release());
   }
 
-  /** True while the subscription's steps must wait for another partition. */
+  /** True while the subscription's steps must wait for another partition or subscription. */
   mustWait(subscription: number): boolean {
-    const { diskHasRoom, drainers } = this.#options;
-    if ((this.#drains.get(subscription)?.bytes ?? 0) < FREE_BYTES || diskHasRoom()) return false;
-    const drainer = drainers.get(subscription);
-    return drainer !== this && drainer?.isDraining(subscription) === true;
-  }
-
-  isDraining(subscription: number): boolean {
-    const { clock, state } = this.#options;
+    const { clock, diskHasRoom, state } = this.#options;
     const drain = this.#drains.get(subscription);
-    const progress = state.subscriptions.get(subscription);
-    if (drain === undefined || progress === undefined) return false;
-    return clock.now() - drain.activeAt < IDLE_MILLISECONDS && progress.done < state.nextOffset;
+    if (drain === undefined || diskHasRoom()) return false;
+    if (this.#bytesFrom(subscription, state.nextOffset) < SMALL_BYTES) return false;
+    const isAhead = this.#bytesFrom(subscription, this.#slowest()?.done ?? 0) >= SMALL_BYTES;
+    if (!isAhead && this.#hasTurn()) return false;
+    drain.activeAt = clock.now();
+    this.#retry.after(RETRY_MILLISECONDS);
+    return true;
   }
 
-  /** Call it for each entry with emits. It takes the turn if that is needed and free. */
-  emitted(subscription: number, entryBytes: number): void {
-    const { clock, diskHasRoom, drainers } = this.#options;
+  /** True if the subscription that retention waits for works, however slowly, or could work. */
+  isDraining(): boolean {
+    const { clock, isHandling } = this.#options;
+    const slowest = this.#slowest();
+    if (slowest === undefined) return false;
+    const activeAt = this.#drains.get(slowest.id)?.activeAt ?? Number.NEGATIVE_INFINITY;
+    return clock.now() - activeAt < IDLE_MILLISECONDS || isHandling(slowest.id);
+  }
+
+  /** Call it for each steps command, after it is applied. */
+  stepped(subscription: number, entryBytes: number): void {
+    const { clock, diskHasRoom, drainers, shardId, state } = this.#options;
     if (diskHasRoom()) {
       if (this.#drains.size > 0) this.#release();
       return;
     }
-    const drain = this.#drains.get(subscription) ?? { bytes: 0, activeAt: 0 };
-    this.#drains.set(subscription, drain);
-    if ((drain.bytes % PROGRESS_BYTES) + entryBytes >= PROGRESS_BYTES) drain.activeAt = clock.now();
-    drain.bytes += entryBytes;
-    if (drain.bytes < FREE_BYTES || drainers.get(subscription) === this || this.mustWait(subscription))
-      return;
-    drain.activeAt = clock.now();
-    drainers.set(subscription, this);
+    const done = state.subscriptions.get(subscription)?.done ?? 0;
+    const drain = this.#drains.get(subscription);
+    // A reset or a rewind lowers `done`.
+    if (drain === undefined || done < drain.start) {
+      this.#drains.set(subscription, { start: done, bytes: 0, activeAt: clock.now() });
+      drainers.set(shardId, this);
+    } else {
+      drain.bytes += entryBytes;
+      drain.activeAt = clock.now();
+    }
   }
 
-  /** Call it regularly while emits are unsent. A partition that waits for space keeps its turns. */
+  /** Call it regularly while emits are unsent. A partition that waits for space keeps its place. */
   tick(): void {
     const { clock, diskTakesBacklog } = this.#options;
     if (!diskTakesBacklog()) for (const drain of this.#drains.values()) drain.activeAt = clock.now();
   }
 
+  #hasTurn(): boolean {
+    const { drainers, shardId } = this.#options;
+    const own = this.#bytesLeft();
+    let bytes = 0;
+    for (const [shard, other] of drainers) {
+      if (!(other instanceof DrainTurns)) continue;
+      const left = other.#bytesLeft();
+      const isInFront = (left - own || shard - shardId) < 0;
+      if (!isInFront || left < SMALL_BYTES || !other.isDraining()) continue;
+      bytes += left;
+      for (const drain of other.#drains.values()) bytes += drain.bytes;
+      if (bytes >= SHARED_BYTES) return false;
+    }
+    return true;
+  }
+
+  /** About what the steps of the partition's whole backlog have yet to write. */
+  #bytesLeft(): number {
+    let bytes = 0;
+    for (const id of this.#drains.keys()) bytes += this.#bytesFrom(id, this.#options.state.nextOffset);
+    return bytes;
+  }
+
+  /** How far the subscription is from having `count` messages done, in bytes of its average step. */
+  #bytesFrom(subscription: number, count: number): number {
+    const drain = this.#drains.get(subscription);
+    const done = this.#options.state.subscriptions.get(subscription)?.done ?? 0;
+    if (drain === undefined || done <= drain.start) return 0;
+    return (Math.abs(count - done) * drain.bytes) / (done - drain.start);
+  }
+
+  /** Only subscriptions with steps count, because the others can catch up without space. */
+  #slowest(): SubscriptionProgress | undefined {
+    const { definitions, state } = this.#options;
+    let slowest: SubscriptionProgress | undefined;
+    for (const progress of state.subscriptions.all()) {
+      if (definitions.subscriptionById(progress.id)?.steps !== true) continue;
+      if (slowest === undefined || progress.done < slowest.done) slowest = progress;
+    }
+    return slowest;
+  }
+
   #release(): void {
-    const { drainers } = this.#options;
-    for (const id of this.#drains.keys()) if (drainers.get(id) === this) drainers.delete(id);
+    const { drainers, shardId } = this.#options;
+    if (drainers.get(shardId) === this) drainers.delete(shardId);
     this.#drains.clear();
   }
 }

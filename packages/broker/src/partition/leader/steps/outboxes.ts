@@ -1,6 +1,7 @@
 import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type {
+  CheckedStep,
   ForwardedPosition,
   GroupOutbox,
   OutboxFigures,
@@ -20,6 +21,8 @@ import type { StepEntries } from './step-entries.ts';
 
 /** While the disk takes no emits, steps wait at this size of their outbox. */
 const FULL_DISK_UNSENT_BYTES_MAX = 1024 * 1024;
+/** A smaller step counts out of turn, which is cheaper than running its handler again. */
+const LARGE_STEP_BYTES = 64 * 1024;
 
 type Disk = 'claimCopy' | 'diskHasReserve' | 'diskTakesBacklog';
 type Shared =
@@ -39,7 +42,7 @@ export interface OutboxesOptions extends Pick<LeaderContext, Shared>, DrainTurns
 
 /** Runs a forwarder for each outbox of a partition. */
 export class Outboxes {
-  /** Notified regularly while sends are open, because an outbox might have space again. */
+  /** Notified regularly while sends are open or steps wait their turn: the wait might be over. */
   readonly ticked: Listeners = new Listeners();
   /** Notified when a group gets its first stuck send, and when it loses its last one. */
   readonly stuckChanged: Listeners<[subscription: number, key: GroupKey]> = new Listeners();
@@ -56,7 +59,7 @@ export class Outboxes {
 
   constructor(options: OutboxesOptions) {
     this.#options = options;
-    this.#turns = new DrainTurns(options);
+    this.#turns = new DrainTurns(options, () => this.ticked.notify());
     this.ticked.add(() => this.#turns.tick());
   }
 
@@ -67,7 +70,7 @@ export class Outboxes {
       stepped: ({ index, data }, { subscription, source, sends }) => {
         entries.add(index, data);
         if (sends > 0) (this.#forwarders.get(subscription) ?? this.#open(subscription)).added(source);
-        if (sends > 0) this.#turns.emitted(subscription, data.length);
+        this.#turns.stepped(subscription, data.length);
       },
       sendsCarried: (entry, command) =>
         this.#forwarders.get(command.subscription)?.outbox.followCarry(entry, command),
@@ -79,6 +82,17 @@ export class Outboxes {
   /** True while the subscription must deliver nothing, because its outbox or the disk is full. */
   isBlocked(subscription: number): boolean {
     return this.#forwarders.get(subscription)?.isFull === true || !this.#hasSpace(subscription);
+  }
+
+  /**
+   * False if a step must run again later. The messages that consumers already have could otherwise
+   * emit more than the disk holds.
+   */
+  takesStep(subscription: number, { sends, stored }: CheckedStep): boolean {
+    const { diskHasRoom, diskTakesBacklog } = this.#options;
+    if (diskHasRoom()) return true;
+    const bytes = sends.reduce((sum, send) => sum + send.bytes.length, stored?.length ?? 0);
+    return bytes === 0 || (bytes < LARGE_STEP_BYTES && diskTakesBacklog()) || this.#hasSpace(subscription);
   }
 
   /** Emits that can't be stored must not take the space that other steps and retention need. */

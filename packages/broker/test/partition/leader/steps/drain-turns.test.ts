@@ -2,18 +2,24 @@ import { expect, it } from 'vitest';
 import { pass, produce } from '../dispatch/subscribed.ts';
 import { withSteps } from './stepper.ts';
 
-/** Two partitions of a node with a nearly full disk. Each has emitted 5 MB, and has more to do. */
+/** Two partitions of a node with a nearly full disk. They have yet to emit 18 and 28 MB. */
 async function draining() {
   const disk = { takesBacklog: true };
   const node = { drainers: new Map(), diskTakesBacklog: () => disk.takesBacklog };
-  const [first, second] = [await withSteps({}, node), await withSteps({}, node)];
-  for (const { call, one, setup } of [first, second]) {
-    one.creditMessages = 5;
-    await produce(setup, 'a1 b1 c1 d1 e1 f1');
+  const [first, second] = [await withSteps({}, { ...node, shard: 8 }), await withSteps({}, node)];
+  for (const [at, { call, one, setup }] of [first, second].entries()) {
+    one.creditMessages = 2;
+    await produce(setup, 'a1 b1');
+    await produce(
+      setup,
+      Array(180 + 100 * at)
+        .fill('f1')
+        .join(' '),
+    );
     setup.diskHasRoom = false;
-    for (let count = 0; count < 5; count++) {
+    for (let count = 0; count < 2; count++) {
       expect((await call('groupOutbox', 1, 'f')).blockedBy).toBeNull();
-      one.step('', Array(10).fill('x'.repeat(100_000)));
+      one.step('', ['x'.repeat(100_000)]);
       await pass(setup, 10);
     }
     one.grant(1);
@@ -23,9 +29,26 @@ async function draining() {
   return { disk, first, second };
 }
 
+async function finish({ one, setup }): Promise<void> {
+  for (one.grant(200); one.open.length > 0; await pass(setup, 10)) while (one.open.length > 0) one.step('');
+}
+
+async function idle({ one, setup }): Promise<void> {
+  one.release(one.open[0]);
+  for (let count = 0; count < 12; count++) await pass(setup, 1_000);
+}
+
+async function retry({ one, setup }): Promise<void> {
+  one.nack(one.open[0], 1);
+  one.grant(1);
+  for (let count = 0; count < 12; count++) await pass(setup, 1_000);
+  expect(one.open).toMatchObject([{ attempts: 2 }]);
+}
+
 it.each([
-  ['the first has no backlog', ({ first }) => first.one.step('')],
-  ['the first emits nothing more', ({ first }) => pass(first.setup, 10_000)],
+  ['the first has no backlog', ({ first }) => finish(first)],
+  ['no handler works in the first', ({ first }) => idle(first)],
+  ['the first only repeats what has failed', ({ first }) => retry(first)],
   ['the first is closed', ({ first }) => first.setup.partition.close()],
   ['the disk has space', ({ second }) => Object.assign(second.setup, { diskHasRoom: true })],
 ])('a second partition with large emits waits until %s', async (_name, end) => {
@@ -38,20 +61,37 @@ it.each([
 it('a partition keeps its turn while its emits wait for space', async () => {
   const { disk, first, second } = await draining();
   disk.takesBacklog = false;
-  for (let count = 0; count < 12; count++) await pass(first.setup, 1_000);
+  await idle(first);
   disk.takesBacklog = true;
   await pass(second.setup, 50);
   expect(second.one.open.length).toBe(0);
 });
 
-it('a partition that emits only a little loses its turn', async () => {
+it('a partition keeps its turn while a slow handler works', async () => {
   const { first, second } = await draining();
-  first.setup.diskHasRoom = true;
-  await produce(first.setup, 'g1');
-  first.setup.diskHasRoom = false;
-  await pass(first.setup, 6_000);
-  first.one.step('', ['x']);
-  await pass(first.setup, 6_000);
+  await pass(first.setup, 12_000);
   await pass(second.setup, 50);
+  expect(second.one.open.length).toBe(0);
+});
+
+it('a partition that has waited long gets its full turn', async () => {
+  const { first, second } = await draining();
+  second.one.creditMessages = 0;
+  for (let count = 0; count < 12; count++) await pass(second.setup, 1_000);
+  first.setup.diskHasRoom = true;
+  await produce(first.setup, Array(200).fill('f2').join(' '));
+  first.setup.diskHasRoom = false;
+  expect((await first.call('groupOutbox', 1, 'f')).blockedBy).toMatchObject({ code: 'DISK_FULL' });
+});
+
+it('a partition with an empty outbox notices its turn before the next retention check', async () => {
+  const { first, second } = await draining();
+  for (let count = 0; count < 5; count++) {
+    for (const run of second.runs.splice(0)) run.done(run.sends.at(-1).position);
+    await pass(second.setup, 50);
+  }
+  expect(second.setup.partition.state.steps.outboxes.size).toBe(0);
+  await first.setup.partition.close();
+  await pass(second.setup, 250);
   expect(second.one.open.length).toBe(1);
 });
