@@ -51,6 +51,8 @@ export interface EmitSender {
   confirm(): Promise<void>;
   /** `result` is the position up to which the target has all sends, or an error. */
   answer(run: EmitRun, result: number | ErrorCode): void;
+  /** Answers timer changes that the target certainly lacks and refuses. It would take emits. */
+  refuseTimers(run: EmitRun, code: ErrorCode): void;
 }
 
 /** The way of emits out of their partition, to the leaders of their target groups. */

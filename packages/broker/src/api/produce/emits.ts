@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { ByteReader, crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import { bytesField, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
+import { bytesField, type ErrorCode, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender, EmitWriter } from '../../contracts/steps.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
@@ -12,6 +12,8 @@ import { readyTopic, withoutRoute } from '../look-up.ts';
 import { assignRoutes } from './assign-routes.ts';
 
 const ATTEMPT_MILLISECONDS = 5_000;
+/** A leader gives one run these codes only after it has compared the run with the group's mark. */
+const TIMER_REFUSALS: readonly ErrorCode[] = ['TOO_MANY_TIMERS', 'OVERLOADED', 'NOT_READY'];
 
 interface RoutedRun {
   readonly run: EmitRun;
@@ -102,7 +104,12 @@ async function append(
       code === 'SEQUENCE_CONFLICT' ? mark : code,
     ]),
   );
-  for (const [at, run] of runs.entries()) sender.answer(run, errors.get(at) ?? lastOf(run));
+  for (const [at, run] of runs.entries()) {
+    const result = errors.get(at) ?? lastOf(run);
+    if (run.isTimers && typeof result === 'string' && TIMER_REFUSALS.includes(result))
+      sender.refuseTimers(run, result);
+    else sender.answer(run, result);
+  }
 }
 
 function buildBatch(shard: ShardId, source: string, routed: readonly RoutedRun[]): AppendBatch {

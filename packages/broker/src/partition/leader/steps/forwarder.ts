@@ -11,6 +11,7 @@ import { encodeForwarded, encodeStuck } from '../../state/steps/step-command.ts'
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, forCaller, succeeds } from '../term/refusals.ts';
 import { LoadedOutbox, type LoadedOutboxOptions } from './loaded-outbox.ts';
+import { passingEmits, sendPast } from './passing-emits.ts';
 import { SendCarrier } from './send-carrier.ts';
 import type { QueuedSend, SendTotals, TargetQueue } from './target-queues.ts';
 
@@ -49,8 +50,8 @@ export interface ForwarderOptions
  * Sends one subscription's committed outbox to its targets, during one term. A new leader sends all
  * of the outbox again, and the marks of the targets refuse what these already have.
  *
- * A target queue is in one place at a time: `#ready`, `#held`, `#unread`, a read, `#inFlight` or
- * `#failed`.
+ * A target queue is in one place at a time: `#ready`, `#held`, `#unread`, a read, `#inFlight`,
+ * `#pass` or `#failed`.
  */
 export class Forwarder implements EmitSender {
   readonly outbox: LoadedOutbox;
@@ -120,13 +121,8 @@ export class Forwarder implements EmitSender {
   answer(run: EmitRun, result: number | ErrorCode): void {
     const { clock, term } = this.#options;
     const { queues } = this.outbox;
-    const queue = this.#inFlight.get(run);
-    invariant(queue !== undefined, 'a run of emits is answered once');
-    this.#inFlight.delete(run);
+    const queue = this.#answered(run, result);
     if (term.ended) return;
-    const sent = run.sends.length;
-    // Halve a run with too many timers. If one send fails too, try all: a cancel may make room.
-    queue.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
     if (typeof result === 'string') {
       this.#fail(queue, result);
       return;
@@ -140,6 +136,18 @@ export class Forwarder implements EmitSender {
     else this.#sendSoon(queue);
     // No further answer can come that the ready queues could share their batches with.
     if (this.#inFlight.size === 0 && this.#ready.length > 0) term.soon(() => this.#send());
+  }
+
+  refuseTimers(run: EmitRun, code: ErrorCode): void {
+    const { canCarrySends, term } = this.#options;
+    const queue = this.#answered(run, code);
+    if (term.ended) return;
+    const [head] = queue.sends;
+    // An operator may have discarded the refused send meanwhile.
+    const isHead = head !== undefined && head.position === run.sends[0]?.position;
+    const emits = isHead && canCarrySends() ? passingEmits(this.outbox, head) : null;
+    this.#fail(queue, code, isHead && emits !== null ? head.key : null);
+    if (emits !== null && emits.length > 0) term.spawn(() => this.#pass(queue, emits));
   }
 
   /** The sends that no target is known to have. */
@@ -198,6 +206,33 @@ export class Forwarder implements EmitSender {
     return next === undefined ? loaded : [...loaded, this.#newest.source];
   }
 
+  #answered(run: EmitRun, result: number | ErrorCode): TargetQueue {
+    const queue = this.#inFlight.get(run);
+    invariant(queue !== undefined, 'a run of emits is answered once');
+    this.#inFlight.delete(run);
+    const sent = run.sends.length;
+    // Halve a run with too many timers. If one send fails too, try all: a cancel may free a place.
+    queue.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
+    return queue;
+  }
+
+  /** Sends one run of emits past refused timer changes, and then tries those again. */
+  async #pass(queue: TargetQueue, waiting: readonly QueuedSend[]): Promise<void> {
+    const { emits, term } = this.#options;
+    const { carrier, outbox } = this;
+    this.#failed.delete(queue);
+    const sends: QueuedSend[] = [];
+    let bytes = 0;
+    for (const send of waiting) {
+      sends.push(send);
+      bytes += send.length + SEND_HEADER_BYTES;
+      if (bytes >= BATCH_BYTES) break;
+    }
+    const code = await sendPast({ carrier, emits, outbox, term }, queue, sends);
+    if (code === null) this.#sendSoon(queue);
+    else this.#fail(queue, code);
+  }
+
   #reachesLimit({ sends, bytes }: SendTotals): boolean {
     const { outboxBytesMax, outboxSendsMax } = this.#options.config;
     return sends >= outboxSendsMax || bytes >= outboxBytesMax;
@@ -216,7 +251,12 @@ export class Forwarder implements EmitSender {
         break;
       }
       this.readFailure = null;
-      this.#inheritStuck(outbox.load(entry, data));
+      const sends = outbox.load(entry, data);
+      this.#inheritStuck(sends);
+      // An emit does not wait for the pause after another group's refusal.
+      for (const { key, queue } of sends)
+        if (queue.refused !== null && queue.refused !== key && this.#failed.delete(queue))
+          this.#ready.push(queue);
     }
     this.#send();
   }
@@ -246,6 +286,7 @@ export class Forwarder implements EmitSender {
       const end = head.isTimers ? UNLIMITED : this.outbox.windowEnd(topic);
       if (head.position >= end) {
         queue.code ||= 'OVERLOADED';
+        this.outbox.queues.setRefused(queue, null);
         if (!this.#held.has(topic)) this.#held.set(topic, { end, queues: [] });
         this.#held.get(topic)?.queues.push(queue);
         continue;
@@ -292,7 +333,7 @@ export class Forwarder implements EmitSender {
     this.#nextSend.after(GATHER_MILLISECONDS);
   }
 
-  #fail(queue: TargetQueue, code: ErrorCode): void {
+  #fail(queue: TargetQueue, code: ErrorCode, refused: GroupKey | null = null): void {
     const { clock, config } = this.#options;
     const { bytes } = this.outbox.queues.open;
     const now = clock.now();
@@ -302,6 +343,7 @@ export class Forwarder implements EmitSender {
     this.#failed.add(queue);
     queue.code = code;
     queue.retryAt = pause < TICK_MILLISECONDS ? now : now + pause;
+    this.outbox.queues.setRefused(queue, refused);
     if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
     // After a discard, a stuck queue has another first send.
     this.#raiseStuckTo(queue);

@@ -152,8 +152,10 @@ export class LoadedOutbox {
     invariant(list.length === sends.length, 'a leader carries only sends that it has loaded');
     for (const entry of replaced) this.#forget(entry);
     for (const send of list) {
+      const { bytes, source } = copies.get(send.position) as PlacedSend;
+      send.source = source;
       send.index = index;
-      send.start = (copies.get(send.position) as PlacedSend).bytes.byteOffset - data.byteOffset;
+      send.start = bytes.byteOffset - data.byteOffset;
     }
     const open = list.filter(({ isOpen }) => isOpen).length;
     const added = this.replicated.filter((entry) => entry.index === index);
@@ -162,7 +164,7 @@ export class LoadedOutbox {
       ...added.map((entry) => this.#remember({ ...entry, list, open }, data)),
       ...this.entries.filter((entry) => entry.last > last),
     ];
-    this.queues.discard(old.filter(({ isOpen, position }) => isOpen && !copies.has(position)));
+    this.queues.close(old.filter(({ isOpen, position }) => isOpen && !copies.has(position)));
   }
 
   /**

@@ -3,6 +3,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { RUN_TIMERS } from '../../../peer/timer-codec.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { encodeCarry, type PlacedSend } from '../../state/steps/carry-command.ts';
+import { isPassing, passingSource } from '../../state/steps/forward-marks.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, forCaller } from '../term/refusals.ts';
 import type { LoadedEntry, LoadedOutbox } from './loaded-outbox.ts';
@@ -20,13 +21,15 @@ export interface SendCarrierOptions extends Pick<LeaderContext, 'claimCopy' | 't
 
 /**
  * Replaces entries of an outbox with a copy of their open sends, at the end of the log. A copy
- * keeps the source and the position of its send, because an earlier attempt may have arrived. Use
- * it only from feature level 9 on.
+ * keeps the source and the position of its send, because an earlier attempt may have arrived. Only
+ * {@link letPass} changes a source. Use the carrier only from feature level 9 on.
  */
 export class SendCarrier {
   readonly #options: SendCarrierOptions;
   /** Ends when the last task has ended. Tasks take turns, because each changes the entries. */
   #idle: Promise<unknown> = Promise.resolve();
+  /** The sends of all calls of {@link letPass} that wait for their turn. They share their copies. */
+  #toPass = new Set<QueuedSend>();
 
   constructor(options: SendCarrierOptions) {
     this.#options = options;
@@ -43,6 +46,20 @@ export class SendCarrier {
   /** Frees the log before an index, so that retention can remove it. */
   carryBefore(end: number): Promise<void> {
     return this.#carry(({ index }) => index < end);
+  }
+
+  /**
+   * Gives emits their passing source. No leader may ever have sent them with their first source,
+   * and the caller must not send them meanwhile. An emit whose copy fails keeps its source.
+   */
+  async letPass(emits: readonly QueuedSend[]): Promise<void> {
+    for (const send of emits) if (!isPassing(send.source)) this.#toPass.add(send);
+    await this.#inTurn(async () => {
+      const passing = this.#toPass;
+      this.#toPass = new Set();
+      if (passing.size > 0)
+        await this.#replaceAll(({ list }) => list.some((send) => passing.has(send)), passing);
+    });
   }
 
   /** See Outboxes.discard. */
@@ -75,29 +92,40 @@ export class SendCarrier {
     throw bytes;
   }
 
-  /** A range that fails does not stop the others. A later call tries it again. */
   #carry(isWanted: (entry: LoadedEntry) => boolean): Promise<void> {
+    return this.#inTurn(() => this.#replaceAll(isWanted, NO_SENDS));
+  }
+
+  /** A range that fails does not stop the others. A later call tries it again. */
+  #replaceAll(isWanted: (entry: LoadedEntry) => boolean, passing: ReadonlySet<QueuedSend>): Promise<void> {
     const { outbox, term } = this.#options;
     const carry = async (): Promise<void> => {
       for (const range of rangesOf(outbox.entries, isWanted))
-        await term.wait(this.#replace(range, NO_SENDS)).catch(asRefusal);
+        await term.wait(this.#replace(range, NO_SENDS, passing)).catch(asRefusal);
     };
     // Retention calls this too. The end of this portion must not reach its task.
-    return this.#inTurn(() => term.run(carry));
+    return term.run(carry);
   }
 
   /** Returns how many open sends it has left out. The outcome can come after the term. */
-  async #replace(range: readonly LoadedEntry[], leftOut: ReadonlySet<QueuedSend>): Promise<number> {
+  async #replace(
+    range: readonly LoadedEntry[],
+    leftOut: ReadonlySet<QueuedSend>,
+    passing: ReadonlySet<QueuedSend> = NO_SENDS,
+  ): Promise<number> {
     const { claimCopy, outbox, subscription, term } = this.#options;
     const open = range.flatMap(({ list }) => list.filter(({ isOpen }) => isOpen));
     const copies: [QueuedSend, Uint8Array][] = [];
     for (const send of open)
       if (!leftOut.has(send)) copies.push([send, outbox.bytesOf(send) ?? (await outbox.read(send))]);
     // A send that was confirmed during the reads may have left the outbox.
-    const sends = copies.flatMap(
-      ([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
-        isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
-    );
+    const sends = copies.flatMap(([send, bytes]): PlacedSend[] => {
+      const { isOpen, key, position, isTimers, queue } = send;
+      const source = passing.has(send) ? passingSource(send.source) : send.source;
+      return isOpen
+        ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }]
+        : [];
+    });
     const copiedBytes = sends.reduce((sum, { bytes }) => sum + bytes.length + SEND_BYTES, 0);
     if (sends.length > 0 && !claimCopy(copiedBytes))
       throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of the other unsent messages');

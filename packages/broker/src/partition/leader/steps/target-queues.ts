@@ -6,7 +6,8 @@ import type { GroupKey } from '../../state/group-key.ts';
 export interface QueuedSend {
   /** The group whose step made it. */
   readonly key: GroupKey;
-  readonly source: string;
+  /** Only SendCarrier.letPass changes it, and only for an emit. */
+  source: string;
   readonly position: number;
   readonly isTimers: boolean;
   readonly length: number;
@@ -35,9 +36,13 @@ export interface TargetQueue {
   readonly topic: TopicId;
   readonly group: string;
   sends: QueuedSend[];
-  bytes: number;
   /** Only {@link TargetQueues.setPace} changes it. */
   pace: QueuePace;
+  /**
+   * The group whose refused timer changes come first; null: none. The pace then holds only for its
+   * sends, and the others flow past. Only {@link TargetQueues.setRefused} changes it.
+   */
+  refused: GroupKey | null;
   /** When the queue began, or its target last confirmed a send. */
   progressAt: number;
   /** The error of the last attempt. */
@@ -103,8 +108,8 @@ export class TargetQueues {
       topic,
       group,
       sends: [],
-      bytes: 0,
       pace: 'flowing',
+      refused: null,
       progressAt: now,
       code: '',
       retryAt: now,
@@ -128,7 +133,7 @@ export class TargetQueues {
   }
 
   /** Closes open sends, wherever they are in their queues. */
-  discard(sends: readonly QueuedSend[]): void {
+  close(sends: readonly QueuedSend[]): void {
     const gone = new Set(sends);
     for (const queue of new Set(sends.map((send) => send.queue)))
       queue.sends = queue.sends.filter((send) => !gone.has(send));
@@ -144,14 +149,26 @@ export class TargetQueues {
   }
 
   setPace(queue: TargetQueue, pace: QueuePace): void {
-    const flows = Number(pace === 'flowing') - Number(queue.pace === 'flowing');
-    const sticks = Number(pace === 'stuck') - Number(queue.pace === 'stuck');
+    this.#change(queue, pace, pace === 'flowing' ? null : queue.refused);
+  }
+
+  setRefused(queue: TargetQueue, refused: GroupKey | null): void {
+    this.#change(queue, queue.pace, refused);
+  }
+
+  #change(queue: TargetQueue, pace: QueuePace, refused: GroupKey | null): void {
+    if (pace === queue.pace && refused === queue.refused) return;
+    const before = { pace: queue.pace, refused: queue.refused };
     queue.pace = pace;
+    queue.refused = refused;
     if (pace === 'stuck') this.#notStuck.delete(queue);
     else this.#notStuck.add(queue);
-    this.flowing.sends += flows * queue.sends.length;
-    this.flowing.bytes += flows * queue.bytes;
-    if (sticks !== 0) for (const { key } of queue.sends) this.#countStuck(key, queue, sticks);
+    for (const send of queue.sends) {
+      const [from, to] = [paceOf(send.key, before), paceOf(send.key, queue)];
+      if (from === to) continue;
+      this.#countPace(send, from, -1);
+      this.#countPace(send, to, 1);
+    }
   }
 
   hasOpen(key: GroupKey): boolean {
@@ -175,17 +192,21 @@ export class TargetQueues {
     this.#options.onClosed(send);
   }
 
-  #count({ key, source, isTimers, length, queue }: QueuedSend, change: 1 | -1): void {
-    queue.bytes += change * length;
+  #count(send: QueuedSend, change: 1 | -1): void {
+    const { key, source, isTimers, length, queue } = send;
     this.open.sends += change;
     this.open.bytes += change * length;
-    if (queue.pace === 'flowing') {
+    addTo(this.#counts, key, change);
+    if (isTimers) this.#timers.add(key, source, change);
+    this.#countPace(send, paceOf(key, queue), change);
+  }
+
+  #countPace({ key, length, queue }: QueuedSend, pace: QueuePace, change: 1 | -1): void {
+    if (pace === 'flowing') {
       this.flowing.sends += change;
       this.flowing.bytes += change * length;
     }
-    addTo(this.#counts, key, change);
-    if (isTimers) this.#timers.add(key, source, change);
-    if (queue.pace === 'stuck') this.#countStuck(key, queue, change);
+    if (pace === 'stuck') this.#countStuck(key, queue, change);
   }
 
   #countStuck(key: GroupKey, queue: TargetQueue, change: number): void {
@@ -193,6 +214,10 @@ export class TargetQueues {
     this.#stuck.add(key, queue, change);
     if (wasStuck !== this.stuck.has(key)) this.#options.onStuckChanged(key);
   }
+}
+
+function paceOf(key: GroupKey, { pace, refused }: Pick<TargetQueue, 'pace' | 'refused'>): QueuePace {
+  return refused === null || refused === key ? pace : 'flowing';
 }
 
 /** Counts items for each group. It keeps no zero, and no group without items. */

@@ -14,6 +14,14 @@ const SOURCES_MAX = 4_096;
 export const sourceName = (shard: number, subscription: number, tokenEpoch: number, time: number): string =>
   `${shard}/${subscription}/${tokenEpoch}/${time}`;
 
+const PASSING = '/passing';
+
+/** True for the source of emits that may go ahead of refused timer changes. */
+export const isPassing = (source: string): boolean => source.endsWith(PASSING);
+
+/** Such emits need a mark of their own, or the target would take the timer changes for a repeat. */
+export const passingSource = (source: string): string => `${source}${PASSING}`;
+
 export function outboxOf(source: string): { readonly shard: number; readonly subscription: number } {
   const [shard = 0, subscription = 0] = source.split('/').map(Number);
   return { shard, subscription };

@@ -41,7 +41,13 @@ export class Stepper extends FakeConsumer {
 export async function withSteps(config = {}, others = {}, settings = {}) {
   const runs = [];
   const write = (batch, sender) =>
-    runs.push(...batch.runs.map((run) => ({ ...run, done: (result) => sender.answer(run, result) })));
+    runs.push(
+      ...batch.runs.map((run) => ({
+        ...run,
+        done: (result) => sender.answer(run, result),
+        refuse: (code) => sender.refuseTimers(run, code),
+      })),
+    );
   const setup = await setUp(config, {}, settings, { emits: { write }, ...others });
   setup.shard.leadConfirmed();
   setup.definitions.set(definition(1, { steps: true, retainUnread: true }));
