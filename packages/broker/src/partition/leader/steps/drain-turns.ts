@@ -115,7 +115,7 @@ export class DrainTurns {
     return bytes;
   }
 
-  /** How far the subscription is from having `count` messages done, in bytes of its average step. */
+  /** How far the subscription is from having `count` messages done, in bytes of its steps. */
   #bytesFrom(subscription: number, count: number): number {
     const drain = this.#drains.get(subscription);
     const done = this.#options.state.subscriptions.get(subscription)?.done ?? 0;

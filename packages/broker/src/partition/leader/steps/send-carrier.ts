@@ -28,7 +28,7 @@ export class SendCarrier {
   readonly #options: SendCarrierOptions;
   /** Ends when the last task has ended. Tasks take turns, because each changes the entries. */
   #idle: Promise<unknown> = Promise.resolve();
-  /** The sends of all calls of {@link letPass} that wait for their turn. They share their copies. */
+  /** The sends of all waiting calls of {@link letPass}. They share their copies. */
   #toPass = new Set<QueuedSend>();
 
   constructor(options: SendCarrierOptions) {

@@ -9,7 +9,7 @@ const worker = (id: number, { ratio = 1, seconds = 1, from = 0 } = {}) => ({ id,
 type Backlog = [size: number, ...workers: ReturnType<typeof worker>[]];
 const eight = (make: (at: number) => Backlog): Backlog[] => Array.from({ length: 8 }, (_, at) => make(at));
 
-/** Returns a function that lets time pass with some space, and counts the backlogs that are left. */
+/** Returns a function that lets time pass with some space, and counts the backlogs left. */
 function node(backlogs: Backlog[]): (space: number) => number {
   const disk = { now: 0, used: 0, space: 0 };
   const shared = {
