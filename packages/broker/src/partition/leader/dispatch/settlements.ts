@@ -55,7 +55,10 @@ export interface Settlement {
 export type SettlementResult = ErrorCode | null | 'later';
 
 export interface SettlementsOptions
-  extends Pick<DispatchContext, 'clock' | 'limits' | 'pool' | 'settings' | 'state' | 'tokenEpoch'> {
+  extends Pick<
+    DispatchContext,
+    'applied' | 'clock' | 'limits' | 'outboxes' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+  > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
@@ -238,7 +241,8 @@ export class Settlements {
     // False if another consumer has committed the previous step, with another result.
     const knowsState = checksum === progress.effects.checksumOf(key);
     if (!progress.takesEffects) progress.flushAll();
-    const mayCount = timers !== null && beginsAtHead && knowsState && progress.takesEffects;
+    const fits = progress.takesEffects && this.#options.outboxes.takesStep(this.#options.applied.id, step);
+    const mayCount = timers !== null && beginsAtHead && knowsState && fits;
     const changes = mayCount ? timers.order.changesOf(lease, step, last) : 'again';
     if (timers === null || typeof changes === 'string') {
       if (changes === 'split') splitTask(lease, last);

@@ -95,3 +95,17 @@ it('a partition with an empty outbox notices its turn before the next retention 
   await pass(second.setup, 250);
   expect(second.one.open.length).toBe(1);
 });
+
+it('a delivered message runs again if the disk has no space for its emits', async () => {
+  const { one, setup } = await withSteps();
+  await produce(setup, 'a1 b1');
+  setup.diskHasRoom = false;
+  for (let count = 0; count < 2; count++) {
+    one.step('', Array(11).fill('x'.repeat(100_000)));
+    await pass(setup, 50);
+  }
+  expect([setup.partition.state.steps.outboxes.get(1).sends, one.open]).toEqual([11, []]);
+  setup.diskHasRoom = true;
+  await pass(setup, 50);
+  expect(one.open).toMatchObject([{ content: 'b:1', attempts: 1 }]);
+});
