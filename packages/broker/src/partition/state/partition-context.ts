@@ -103,8 +103,8 @@ export interface NodeServices {
   readonly diskHasRoom: () => boolean;
   /** The same for emits, dead letters and fired timers. They go on longer: groups wait for them. */
   readonly diskTakesBacklog: () => boolean;
-  /** The partition of this node that took the turn last, by subscription. See DrainTurns. */
-  readonly drainers: Map<number, { isDraining(subscription: number): boolean }>;
+  /** The partitions of this node that drain on a nearly full disk, by shard. See DrainTurns. */
+  readonly drainers: Map<number, { isDraining(): boolean }>;
   /** True if a subscription writes its dead letters as this producer. */
   readonly sendsDeadLetters: (producerId: number) => boolean;
   /**

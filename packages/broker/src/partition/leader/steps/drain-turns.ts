@@ -9,6 +9,8 @@ const SHARED_BYTES = 16 * 1024 * 1024;
 const SMALL_BYTES = 1024 * 1024;
 /** Nobody waits for a partition in which no handler has worked for this long. */
 const IDLE_MILLISECONDS = 10_000;
+/** Nor for a backlog that has not shrunk for this long: its handlers hang, or it is parked. */
+const STALLED_MILLISECONDS = 300_000;
 const RETRY_MILLISECONDS = 250;
 
 type Shared = 'clock' | 'definitions' | 'diskHasRoom' | 'diskTakesBacklog' | 'drainers' | 'state' | 'term';
@@ -26,6 +28,10 @@ interface Drain {
   bytes: number;
   /** When it last committed a step, or had to wait. */
   activeAt: number;
+  /** The fewest messages that it has had left since its backlog last grew by much. */
+  least: number;
+  /** When `least` last changed, or it had to wait. */
+  progressAt: number;
 }
 
 /**
@@ -47,24 +53,25 @@ export class DrainTurns {
 
   /** True while the subscription's steps must wait for another partition or subscription. */
   mustWait(subscription: number): boolean {
-    const { clock, diskHasRoom, state } = this.#options;
+    const { diskHasRoom, state } = this.#options;
     const drain = this.#drains.get(subscription);
     if (drain === undefined || diskHasRoom()) return false;
     if (this.#bytesFrom(subscription, state.nextOffset) < SMALL_BYTES) return false;
     const isAhead = this.#bytesFrom(subscription, this.#slowest()?.done ?? 0) >= SMALL_BYTES;
     if (!isAhead && this.#hasTurn()) return false;
-    drain.activeAt = clock.now();
+    this.#keepPlace(drain);
     this.#retry.after(RETRY_MILLISECONDS);
     return true;
   }
 
-  /** True if the subscription that retention waits for works, however slowly, or could work. */
+  /** True if the subscription that retention waits for reduces its backlog, or has to wait. */
   isDraining(): boolean {
     const { clock, isHandling } = this.#options;
     const slowest = this.#slowest();
     if (slowest === undefined) return false;
-    const activeAt = this.#drains.get(slowest.id)?.activeAt ?? Number.NEGATIVE_INFINITY;
-    return clock.now() - activeAt < IDLE_MILLISECONDS || isHandling(slowest.id);
+    const drain = this.#drains.get(slowest.id);
+    if (drain === undefined || clock.now() - drain.progressAt >= STALLED_MILLISECONDS) return false;
+    return clock.now() - drain.activeAt < IDLE_MILLISECONDS || isHandling(slowest.id);
   }
 
   /** Call it for each steps command, after it is applied. */
@@ -76,20 +83,31 @@ export class DrainTurns {
     }
     const done = state.subscriptions.get(subscription)?.done ?? 0;
     const drain = this.#drains.get(subscription);
+    const left = state.nextOffset - done;
+    const now = clock.now();
     // A reset or a rewind lowers `done`.
     if (drain === undefined || done < drain.start) {
-      this.#drains.set(subscription, { start: done, bytes: 0, activeAt: clock.now() });
+      this.#drains.set(subscription, { start: done, bytes: 0, activeAt: now, least: left, progressAt: now });
       drainers.set(shardId, this);
-    } else {
-      drain.bytes += entryBytes;
-      drain.activeAt = clock.now();
+      return;
+    }
+    drain.bytes += entryBytes;
+    drain.activeAt = now;
+    // Steps that only keep up with new timers and emits are no progress.
+    if (left < drain.least || this.#bytesFrom(subscription, state.nextOffset - drain.least) >= SMALL_BYTES) {
+      drain.least = left;
+      drain.progressAt = now;
     }
   }
 
   /** Call it regularly while emits are unsent. A partition that waits for space keeps its place. */
   tick(): void {
-    const { clock, diskTakesBacklog } = this.#options;
-    if (!diskTakesBacklog()) for (const drain of this.#drains.values()) drain.activeAt = clock.now();
+    if (!this.#options.diskTakesBacklog()) for (const drain of this.#drains.values()) this.#keepPlace(drain);
+  }
+
+  #keepPlace(drain: Drain): void {
+    drain.activeAt = this.#options.clock.now();
+    drain.progressAt = drain.activeAt;
   }
 
   #hasTurn(): boolean {

@@ -83,3 +83,36 @@ it('a backlog that does not fit comes last, and goes on when it gets space', () 
   const drain = node([60, 10].map((size) => [size, worker(1, { ratio: 10 })]));
   expect([drain(SPACE), drain(700)]).toEqual([1, 0]);
 });
+
+it.each([
+  ['its handler hangs', false],
+  ['its steps handle only new timers', true],
+])('a backlog loses its turn after five minutes if %s', (_name, hasTimers) => {
+  let seconds = 0;
+  const shared = {
+    clock: { now: () => seconds * 1_000 },
+    definitions: { subscriptionById: () => ({ steps: true }) },
+    diskHasRoom: () => false,
+    drainers: new Map(),
+    isHandling: () => !hasTimers,
+    term: { after: () => {}, onEnd: () => {} },
+  };
+  const [first, second] = [1_000, 2_000].map((nextOffset, shardId) => {
+    const progress = { id: 1, done: 0 };
+    const state = { nextOffset, subscriptions: { all: () => [progress], get: () => progress } };
+    const turns = new DrainTurns({ ...shared, shardId, state }, () => {});
+    const step = (): void => {
+      progress.done++;
+      turns.stepped(1, 100_000);
+    };
+    step();
+    step();
+    return { state, step, turns };
+  });
+  for (; seconds < 600 && second.turns.mustWait(1); seconds += 5) {
+    if (!hasTimers) continue;
+    first.state.nextOffset++;
+    first.step();
+  }
+  expect(seconds).toBe(300);
+});
