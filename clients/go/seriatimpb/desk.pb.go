@@ -212,9 +212,11 @@ type Overview struct {
 	Causes  []*Cause      `protobuf:"bytes,7,rep,name=causes,proto3" json:"causes,omitempty"`
 	Repairs []*RepairInfo `protobuf:"bytes,8,rep,name=repairs,proto3" json:"repairs,omitempty"`
 	// What is over but worth knowing, such as the stalls of a node; at most 200.
-	Notes         []*Finding `protobuf:"bytes,9,rep,name=notes,proto3" json:"notes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Notes []*Finding `protobuf:"bytes,9,rep,name=notes,proto3" json:"notes,omitempty"`
+	// As `causes`, for the retrying groups. `first_ms` and `last_ms` are times of last failures.
+	RetryingCauses []*Cause `protobuf:"bytes,10,rep,name=retrying_causes,json=retryingCauses,proto3" json:"retrying_causes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Overview) Reset() {
@@ -310,6 +312,13 @@ func (x *Overview) GetNotes() []*Finding {
 	return nil
 }
 
+func (x *Overview) GetRetryingCauses() []*Cause {
+	if x != nil {
+		return x.RetryingCauses
+	}
+	return nil
+}
+
 type Finding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// True: messages are refused now, or can't be read.
@@ -320,7 +329,9 @@ type Finding struct {
 	// Number of the runbook in docs/operating/runbooks.md.
 	Runbook uint32 `protobuf:"varint,4,opt,name=runbook,proto3" json:"runbook,omitempty"`
 	// Empty: it concerns the whole cluster.
-	Topic         string `protobuf:"bytes,5,opt,name=topic,proto3" json:"topic,omitempty"`
+	Topic string `protobuf:"bytes,5,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Empty: it concerns no single subscription.
+	Subscription  string `protobuf:"bytes,6,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -386,6 +397,13 @@ func (x *Finding) GetRunbook() uint32 {
 func (x *Finding) GetTopic() string {
 	if x != nil {
 		return x.Topic
+	}
+	return ""
+}
+
+func (x *Finding) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
 	}
 	return ""
 }
@@ -614,7 +632,12 @@ type SubscriptionSummary struct {
 	// before feature level 8 report such a rate as 0, and do not set this field.
 	RatesUnknown bool `protobuf:"varint,12,opt,name=rates_unknown,json=ratesUnknown,proto3" json:"rates_unknown,omitempty"`
 	// As in PartitionLag.
-	GroupsBlocked uint64 `protobuf:"varint,13,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
+	GroupsBlocked  uint64 `protobuf:"varint,13,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
+	GroupsRetrying uint64 `protobuf:"varint,14,opt,name=groups_retrying,json=groupsRetrying,proto3" json:"groups_retrying,omitempty"`
+	// Groups that the next consumer could get now. It is a lower bound.
+	GroupsReady uint64 `protobuf:"varint,15,opt,name=groups_ready,json=groupsReady,proto3" json:"groups_ready,omitempty"`
+	// Groups that a consumer has.
+	GroupsRunning uint64 `protobuf:"varint,16,opt,name=groups_running,json=groupsRunning,proto3" json:"groups_running,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -736,6 +759,27 @@ func (x *SubscriptionSummary) GetRatesUnknown() bool {
 func (x *SubscriptionSummary) GetGroupsBlocked() uint64 {
 	if x != nil {
 		return x.GroupsBlocked
+	}
+	return 0
+}
+
+func (x *SubscriptionSummary) GetGroupsRetrying() uint64 {
+	if x != nil {
+		return x.GroupsRetrying
+	}
+	return 0
+}
+
+func (x *SubscriptionSummary) GetGroupsReady() uint64 {
+	if x != nil {
+		return x.GroupsReady
+	}
+	return 0
+}
+
+func (x *SubscriptionSummary) GetGroupsRunning() uint64 {
+	if x != nil {
+		return x.GroupsRunning
 	}
 	return 0
 }
@@ -870,6 +914,8 @@ type StartRepairRequest struct {
 	// Who asks and why, each up to 256 bytes. The broker stores them with each group's action.
 	Who string `protobuf:"bytes,8,opt,name=who,proto3" json:"who,omitempty"`
 	Why string `protobuf:"bytes,9,opt,name=why,proto3" json:"why,omitempty"`
+	// Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
+	Retrying bool `protobuf:"varint,10,opt,name=retrying,proto3" json:"retrying,omitempty"`
 	// Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -967,6 +1013,13 @@ func (x *StartRepairRequest) GetWhy() string {
 		return x.Why
 	}
 	return ""
+}
+
+func (x *StartRepairRequest) GetRetrying() bool {
+	if x != nil {
+		return x.Retrying
+	}
+	return false
 }
 
 func (x *StartRepairRequest) GetReplacement() *Message {
@@ -1238,8 +1291,10 @@ type RepairInfo struct {
 	Who             string `protobuf:"bytes,15,opt,name=who,proto3" json:"who,omitempty"`
 	Why             string `protobuf:"bytes,16,opt,name=why,proto3" json:"why,omitempty"`
 	StartedMs       uint64 `protobuf:"varint,17,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in StartRepairRequest.
+	Retrying      bool `protobuf:"varint,18,opt,name=retrying,proto3" json:"retrying,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RepairInfo) Reset() {
@@ -1389,6 +1444,13 @@ func (x *RepairInfo) GetStartedMs() uint64 {
 		return x.StartedMs
 	}
 	return 0
+}
+
+func (x *RepairInfo) GetRetrying() bool {
+	if x != nil {
+		return x.Retrying
+	}
+	return false
 }
 
 type FindOffsetRequest struct {
@@ -2274,7 +2336,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\boverview\x18\x01 \x01(\v2\x15.seriatim.v1.OverviewR\boverview\"\x16\n" +
 	"\x14WatchOverviewRequest\"J\n" +
 	"\x15WatchOverviewResponse\x121\n" +
-	"\boverview\x18\x01 \x01(\v2\x15.seriatim.v1.OverviewR\boverview\"\x9f\x03\n" +
+	"\boverview\x18\x01 \x01(\v2\x15.seriatim.v1.OverviewR\boverview\"\xdc\x03\n" +
 	"\bOverview\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\x120\n" +
@@ -2284,13 +2346,16 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\rsubscriptions\x18\x06 \x03(\v2 .seriatim.v1.SubscriptionSummaryR\rsubscriptions\x12*\n" +
 	"\x06causes\x18\a \x03(\v2\x12.seriatim.v1.CauseR\x06causes\x121\n" +
 	"\arepairs\x18\b \x03(\v2\x17.seriatim.v1.RepairInfoR\arepairs\x12*\n" +
-	"\x05notes\x18\t \x03(\v2\x14.seriatim.v1.FindingR\x05notes\"\x87\x01\n" +
+	"\x05notes\x18\t \x03(\v2\x14.seriatim.v1.FindingR\x05notes\x12;\n" +
+	"\x0fretrying_causes\x18\n" +
+	" \x03(\v2\x12.seriatim.v1.CauseR\x0eretryingCauses\"\xab\x01\n" +
 	"\aFinding\x12\x1a\n" +
 	"\bcritical\x18\x01 \x01(\bR\bcritical\x12\x18\n" +
 	"\aproblem\x18\x02 \x01(\tR\aproblem\x12\x16\n" +
 	"\x06advice\x18\x03 \x01(\tR\x06advice\x12\x18\n" +
 	"\arunbook\x18\x04 \x01(\rR\arunbook\x12\x14\n" +
-	"\x05topic\x18\x05 \x01(\tR\x05topic\"\x9c\x02\n" +
+	"\x05topic\x18\x05 \x01(\tR\x05topic\x12\"\n" +
+	"\fsubscription\x18\x06 \x01(\tR\fsubscription\"\x9c\x02\n" +
 	"\vNodeSummary\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x18\n" +
@@ -2311,7 +2376,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x11silent_partitions\x18\x03 \x01(\rR\x10silentPartitions\x12\x1a\n" +
 	"\bmessages\x18\x04 \x01(\x04R\bmessages\x12\x16\n" +
 	"\x06groups\x18\x05 \x01(\x04R\x06groups\x12'\n" +
-	"\x0fsleeping_groups\x18\x06 \x01(\x04R\x0esleepingGroups\"\xcb\x03\n" +
+	"\x0fsleeping_groups\x18\x06 \x01(\x04R\x0esleepingGroups\"\xbe\x04\n" +
 	"\x13SubscriptionSummary\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -2326,7 +2391,10 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	" \x01(\x04R\x0fstoredPerSecond\x12,\n" +
 	"\x12settled_per_second\x18\v \x01(\x04R\x10settledPerSecond\x12#\n" +
 	"\rrates_unknown\x18\f \x01(\bR\fratesUnknown\x12%\n" +
-	"\x0egroups_blocked\x18\r \x01(\x04R\rgroupsBlocked\"\xe7\x01\n" +
+	"\x0egroups_blocked\x18\r \x01(\x04R\rgroupsBlocked\x12'\n" +
+	"\x0fgroups_retrying\x18\x0e \x01(\x04R\x0egroupsRetrying\x12!\n" +
+	"\fgroups_ready\x18\x0f \x01(\x04R\vgroupsReady\x12%\n" +
+	"\x0egroups_running\x18\x10 \x01(\x04R\rgroupsRunning\"\xe7\x01\n" +
 	"\x05Cause\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x0e\n" +
@@ -2336,7 +2404,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\x04R\awaiting\x12\x19\n" +
 	"\bfirst_ms\x18\a \x01(\x04R\afirstMs\x12\x17\n" +
 	"\alast_ms\x18\b \x01(\x04R\x06lastMs\x12\x1a\n" +
-	"\bexamples\x18\t \x03(\tR\bexamples\"\xcf\x02\n" +
+	"\bexamples\x18\t \x03(\tR\bexamples\"\xeb\x02\n" +
 	"\x12StartRepairRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2349,7 +2417,9 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\n" +
 	"groups_max\x18\a \x01(\rR\tgroupsMax\x12\x10\n" +
 	"\x03who\x18\b \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\t \x01(\tR\x03why\x126\n" +
+	"\x03why\x18\t \x01(\tR\x03why\x12\x1a\n" +
+	"\bretrying\x18\n" +
+	" \x01(\bR\bretrying\x126\n" +
 	"\vreplacement\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\vreplacement\"F\n" +
 	"\x13StartRepairResponse\x12/\n" +
 	"\x06repair\x18\x01 \x01(\v2\x17.seriatim.v1.RepairInfoR\x06repair\"v\n" +
@@ -2362,7 +2432,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x15ControlRepairResponse\"\x14\n" +
 	"\x12ListRepairsRequest\"H\n" +
 	"\x13ListRepairsResponse\x121\n" +
-	"\arepairs\x18\x01 \x03(\v2\x17.seriatim.v1.RepairInfoR\arepairs\"\xd5\x03\n" +
+	"\arepairs\x18\x01 \x03(\v2\x17.seriatim.v1.RepairInfoR\arepairs\"\xf1\x03\n" +
 	"\n" +
 	"RepairInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -2385,7 +2455,8 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x03who\x18\x0f \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x10 \x01(\tR\x03why\x12\x1d\n" +
 	"\n" +
-	"started_ms\x18\x11 \x01(\x04R\tstartedMs\"`\n" +
+	"started_ms\x18\x11 \x01(\x04R\tstartedMs\x12\x1a\n" +
+	"\bretrying\x18\x12 \x01(\bR\bretrying\"`\n" +
 	"\x11FindOffsetRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x17\n" +
@@ -2522,42 +2593,43 @@ var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	9,  // 6: seriatim.v1.Overview.causes:type_name -> seriatim.v1.Cause
 	16, // 7: seriatim.v1.Overview.repairs:type_name -> seriatim.v1.RepairInfo
 	5,  // 8: seriatim.v1.Overview.notes:type_name -> seriatim.v1.Finding
-	29, // 9: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	30, // 10: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
-	16, // 11: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
-	16, // 12: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
-	29, // 13: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
-	21, // 14: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
-	24, // 15: seriatim.v1.ListStepsResponse.records:type_name -> seriatim.v1.StepRecord
-	25, // 16: seriatim.v1.StepRecord.state:type_name -> seriatim.v1.Excerpt
-	25, // 17: seriatim.v1.StepRecord.new_value:type_name -> seriatim.v1.Excerpt
-	26, // 18: seriatim.v1.StepRecord.emits:type_name -> seriatim.v1.RecordedEmit
-	27, // 19: seriatim.v1.StepRecord.timers:type_name -> seriatim.v1.RecordedTimer
-	28, // 20: seriatim.v1.StepRecord.replies:type_name -> seriatim.v1.RecordedReply
-	25, // 21: seriatim.v1.RecordedEmit.value:type_name -> seriatim.v1.Excerpt
-	25, // 22: seriatim.v1.RecordedTimer.value:type_name -> seriatim.v1.Excerpt
-	25, // 23: seriatim.v1.RecordedReply.value:type_name -> seriatim.v1.Excerpt
-	0,  // 24: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
-	2,  // 25: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
-	10, // 26: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
-	12, // 27: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
-	14, // 28: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
-	17, // 29: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
-	19, // 30: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
-	22, // 31: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
-	1,  // 32: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
-	3,  // 33: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
-	11, // 34: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
-	13, // 35: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
-	15, // 36: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
-	18, // 37: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
-	20, // 38: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
-	23, // 39: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
-	32, // [32:40] is the sub-list for method output_type
-	24, // [24:32] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	9,  // 9: seriatim.v1.Overview.retrying_causes:type_name -> seriatim.v1.Cause
+	29, // 10: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	30, // 11: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
+	16, // 12: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
+	16, // 13: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
+	29, // 14: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
+	21, // 15: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
+	24, // 16: seriatim.v1.ListStepsResponse.records:type_name -> seriatim.v1.StepRecord
+	25, // 17: seriatim.v1.StepRecord.state:type_name -> seriatim.v1.Excerpt
+	25, // 18: seriatim.v1.StepRecord.new_value:type_name -> seriatim.v1.Excerpt
+	26, // 19: seriatim.v1.StepRecord.emits:type_name -> seriatim.v1.RecordedEmit
+	27, // 20: seriatim.v1.StepRecord.timers:type_name -> seriatim.v1.RecordedTimer
+	28, // 21: seriatim.v1.StepRecord.replies:type_name -> seriatim.v1.RecordedReply
+	25, // 22: seriatim.v1.RecordedEmit.value:type_name -> seriatim.v1.Excerpt
+	25, // 23: seriatim.v1.RecordedTimer.value:type_name -> seriatim.v1.Excerpt
+	25, // 24: seriatim.v1.RecordedReply.value:type_name -> seriatim.v1.Excerpt
+	0,  // 25: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
+	2,  // 26: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
+	10, // 27: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
+	12, // 28: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
+	14, // 29: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
+	17, // 30: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
+	19, // 31: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
+	22, // 32: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
+	1,  // 33: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
+	3,  // 34: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
+	11, // 35: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
+	13, // 36: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
+	15, // 37: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
+	18, // 38: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
+	20, // 39: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
+	23, // 40: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
+	33, // [33:41] is the sub-list for method output_type
+	25, // [25:33] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_desk_proto_init() }

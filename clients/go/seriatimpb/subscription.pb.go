@@ -49,6 +49,9 @@ const (
 	// only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
 	// the valid message into a dead letter.
 	SettlementKind_SETTLEMENT_KIND_PARK SettlementKind = 7
+	// As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
+	// with `keeps_failures`; otherwise send POSTPONE.
+	SettlementKind_SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES SettlementKind = 8
 )
 
 // Enum value maps for SettlementKind.
@@ -62,16 +65,18 @@ var (
 		5: "SETTLEMENT_KIND_RELEASE",
 		6: "SETTLEMENT_KIND_POSTPONE",
 		7: "SETTLEMENT_KIND_PARK",
+		8: "SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES",
 	}
 	SettlementKind_value = map[string]int32{
-		"SETTLEMENT_KIND_ACK":      0,
-		"SETTLEMENT_KIND_NACK":     1,
-		"SETTLEMENT_KIND_REJECT":   2,
-		"SETTLEMENT_KIND_EXTEND":   3,
-		"SETTLEMENT_KIND_BEGIN":    4,
-		"SETTLEMENT_KIND_RELEASE":  5,
-		"SETTLEMENT_KIND_POSTPONE": 6,
-		"SETTLEMENT_KIND_PARK":     7,
+		"SETTLEMENT_KIND_ACK":                       0,
+		"SETTLEMENT_KIND_NACK":                      1,
+		"SETTLEMENT_KIND_REJECT":                    2,
+		"SETTLEMENT_KIND_EXTEND":                    3,
+		"SETTLEMENT_KIND_BEGIN":                     4,
+		"SETTLEMENT_KIND_RELEASE":                   5,
+		"SETTLEMENT_KIND_POSTPONE":                  6,
+		"SETTLEMENT_KIND_PARK":                      7,
+		"SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES": 8,
 	}
 )
 
@@ -434,6 +439,8 @@ const (
 	WaitKind_WAIT_KIND_POSTPONED WaitKind = 3
 	// One of its steps has committed a send that the target does not store.
 	WaitKind_WAIT_KIND_BLOCKED WaitKind = 4
+	// Its head has failed, and gets another attempt without an operator. Listed only on request.
+	WaitKind_WAIT_KIND_RETRYING WaitKind = 5
 )
 
 // Enum value maps for WaitKind.
@@ -444,6 +451,7 @@ var (
 		2: "WAIT_KIND_PAUSED",
 		3: "WAIT_KIND_POSTPONED",
 		4: "WAIT_KIND_BLOCKED",
+		5: "WAIT_KIND_RETRYING",
 	}
 	WaitKind_value = map[string]int32{
 		"WAIT_KIND_UNSPECIFIED": 0,
@@ -451,6 +459,7 @@ var (
 		"WAIT_KIND_PAUSED":      2,
 		"WAIT_KIND_POSTPONED":   3,
 		"WAIT_KIND_BLOCKED":     4,
+		"WAIT_KIND_RETRYING":    5,
 	}
 )
 
@@ -1341,7 +1350,9 @@ type ConsumeEvent struct {
 	// because it also waits for the stream's other partitions. 0: no news.
 	DecidedRows uint64 `protobuf:"varint,16,opt,name=decided_rows,json=decidedRows,proto3" json:"decided_rows,omitempty"`
 	// ATTACHED: the node knows SETTLEMENT_KIND_PARK.
-	Parks         bool `protobuf:"varint,17,opt,name=parks,proto3" json:"parks,omitempty"`
+	Parks bool `protobuf:"varint,17,opt,name=parks,proto3" json:"parks,omitempty"`
+	// With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES.
+	KeepsFailures bool `protobuf:"varint,18,opt,name=keeps_failures,json=keepsFailures,proto3" json:"keeps_failures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1495,6 +1506,13 @@ func (x *ConsumeEvent) GetParks() bool {
 	return false
 }
 
+func (x *ConsumeEvent) GetKeepsFailures() bool {
+	if x != nil {
+		return x.KeepsFailures
+	}
+	return false
+}
+
 type CreateSubscriptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1532,6 +1550,10 @@ type CreateSubscriptionRequest struct {
 	// setting, that happens only while a group has about 768 fired and pending timers. Needs feature
 	// level 9.
 	TimersInOrder bool `protobuf:"varint,15,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
+	// The policy applies when a message has failed for this many milliseconds, and no longer after
+	// `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
+	// spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+	RetryForMs    uint64 `protobuf:"varint,16,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1669,6 +1691,13 @@ func (x *CreateSubscriptionRequest) GetTimersInOrder() bool {
 		return x.TimersInOrder
 	}
 	return false
+}
+
+func (x *CreateSubscriptionRequest) GetRetryForMs() uint64 {
+	if x != nil {
+		return x.RetryForMs
+	}
+	return 0
 }
 
 type CreateSubscriptionResponse struct {
@@ -1868,6 +1897,7 @@ type SubscriptionInfo struct {
 	Steps         bool     `protobuf:"varint,17,opt,name=steps,proto3" json:"steps,omitempty"`
 	EmitsTo       []string `protobuf:"bytes,18,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
 	TimersInOrder bool     `protobuf:"varint,19,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
+	RetryForMs    uint64   `protobuf:"varint,20,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2033,6 +2063,13 @@ func (x *SubscriptionInfo) GetTimersInOrder() bool {
 		return x.TimersInOrder
 	}
 	return false
+}
+
+func (x *SubscriptionInfo) GetRetryForMs() uint64 {
+	if x != nil {
+		return x.RetryForMs
+	}
+	return 0
 }
 
 type ListSubscriptionsRequest struct {
@@ -2282,8 +2319,10 @@ type PartitionLag struct {
 	Unsent uint64 `protobuf:"varint,13,opt,name=unsent,proto3" json:"unsent,omitempty"`
 	// Groups that get no lease, because one of their sends is stuck.
 	GroupsBlocked uint64 `protobuf:"varint,14,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Groups whose head has failed, and gets another attempt without an operator.
+	GroupsRetrying uint64 `protobuf:"varint,15,opt,name=groups_retrying,json=groupsRetrying,proto3" json:"groups_retrying,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PartitionLag) Reset() {
@@ -2410,6 +2449,13 @@ func (x *PartitionLag) GetUnsent() uint64 {
 func (x *PartitionLag) GetGroupsBlocked() uint64 {
 	if x != nil {
 		return x.GroupsBlocked
+	}
+	return 0
+}
+
+func (x *PartitionLag) GetGroupsRetrying() uint64 {
+	if x != nil {
+		return x.GroupsRetrying
 	}
 	return 0
 }
@@ -3294,9 +3340,12 @@ type ExplainGroupResponse struct {
 	HeadSequence uint64 `protobuf:"varint,22,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
 	// Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
 	// answering node or the partition's leader has a release before feature level 9.
-	Memory        *GroupMemory `protobuf:"bytes,23,opt,name=memory,proto3" json:"memory,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Memory *GroupMemory `protobuf:"bytes,23,opt,name=memory,proto3" json:"memory,omitempty"`
+	// With `retry_for_ms`: when the head first failed, milliseconds since 1970-01-01 UTC; otherwise
+	// 0.
+	FailingSinceMs uint64 `protobuf:"varint,24,opt,name=failing_since_ms,json=failingSinceMs,proto3" json:"failing_since_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ExplainGroupResponse) Reset() {
@@ -3488,6 +3537,13 @@ func (x *ExplainGroupResponse) GetMemory() *GroupMemory {
 		return x.Memory
 	}
 	return nil
+}
+
+func (x *ExplainGroupResponse) GetFailingSinceMs() uint64 {
+	if x != nil {
+		return x.FailingSinceMs
+	}
+	return 0
 }
 
 // Whether a group may sleep or end, apart from its age. It covers all subscriptions of the topic.
@@ -3813,7 +3869,9 @@ type ListWaitingGroupsRequest struct {
 	Prefix string `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
-	Limit         uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
+	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Without a `kind`: also list the retrying groups.
+	WithRetrying  bool `protobuf:"varint,7,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3888,6 +3946,13 @@ func (x *ListWaitingGroupsRequest) GetLimit() uint32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *ListWaitingGroupsRequest) GetWithRetrying() bool {
+	if x != nil {
+		return x.WithRetrying
+	}
+	return false
 }
 
 type ListWaitingGroupsResponse struct {
@@ -4198,6 +4263,8 @@ type ResolveGroupRequest struct {
 	// below feature level 9. For the empty group, parked ones with that head come first, so a repeat
 	// of the call can hit another partition.
 	AnyWaiting bool `protobuf:"varint,8,opt,name=any_waiting,json=anyWaiting,proto3" json:"any_waiting,omitempty"`
+	// The group may also be retrying. Needs feature level 10.
+	WithRetrying bool `protobuf:"varint,9,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4286,6 +4353,13 @@ func (x *ResolveGroupRequest) GetWhy() string {
 func (x *ResolveGroupRequest) GetAnyWaiting() bool {
 	if x != nil {
 		return x.AnyWaiting
+	}
+	return false
+}
+
+func (x *ResolveGroupRequest) GetWithRetrying() bool {
+	if x != nil {
+		return x.WithRetrying
 	}
 	return false
 }
@@ -5839,7 +5913,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
-	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\"\xc7\x04\n" +
+	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\"\xee\x04\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -5863,7 +5937,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"fillsTasks\x12!\n" +
 	"\fstep_problem\x18\x0f \x01(\tR\vstepProblem\x12!\n" +
 	"\fdecided_rows\x18\x10 \x01(\x04R\vdecidedRows\x12\x14\n" +
-	"\x05parks\x18\x11 \x01(\bR\x05parks\"\xb3\x04\n" +
+	"\x05parks\x18\x11 \x01(\bR\x05parks\x12%\n" +
+	"\x0ekeeps_failures\x18\x12 \x01(\bR\rkeepsFailures\"\xd5\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -5881,7 +5956,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x0ebackoff_max_ms\x18\f \x01(\rR\fbackoffMaxMs\x12\x14\n" +
 	"\x05steps\x18\r \x01(\bR\x05steps\x12\x19\n" +
 	"\bemits_to\x18\x0e \x03(\tR\aemitsTo\x12&\n" +
-	"\x0ftimers_in_order\x18\x0f \x01(\bR\rtimersInOrder\"s\n" +
+	"\x0ftimers_in_order\x18\x0f \x01(\bR\rtimersInOrder\x12 \n" +
+	"\fretry_for_ms\x18\x10 \x01(\x04R\n" +
+	"retryForMs\"s\n" +
 	"\x1aCreateSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xa4\x01\n" +
@@ -5891,7 +5968,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x04 \x01(\tR\x03why\"^\n" +
 	"\x19AlterSubscriptionResponse\x12A\n" +
-	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\x88\x05\n" +
+	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xaa\x05\n" +
 	"\x10SubscriptionInfo\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -5915,7 +5992,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05ready\x18\x10 \x01(\bR\x05ready\x12\x14\n" +
 	"\x05steps\x18\x11 \x01(\bR\x05steps\x12\x19\n" +
 	"\bemits_to\x18\x12 \x03(\tR\aemitsTo\x12&\n" +
-	"\x0ftimers_in_order\x18\x13 \x01(\bR\rtimersInOrder\"0\n" +
+	"\x0ftimers_in_order\x18\x13 \x01(\bR\rtimersInOrder\x12 \n" +
+	"\fretry_for_ms\x18\x14 \x01(\x04R\n" +
+	"retryForMs\"0\n" +
 	"\x18ListSubscriptionsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\"`\n" +
 	"\x19ListSubscriptionsResponse\x12C\n" +
@@ -5931,7 +6010,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x19.seriatim.v1.PartitionLagR\n" +
 	"partitions\x12-\n" +
-	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xce\x03\n" +
+	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xf7\x03\n" +
 	"\fPartitionLag\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1c\n" +
 	"\tunsettled\x18\x02 \x01(\x04R\tunsettled\x12\x14\n" +
@@ -5948,7 +6027,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04code\x18\v \x01(\tR\x04code\x12%\n" +
 	"\x0econsumer_names\x18\f \x03(\tR\rconsumerNames\x12\x16\n" +
 	"\x06unsent\x18\r \x01(\x04R\x06unsent\x12%\n" +
-	"\x0egroups_blocked\x18\x0e \x01(\x04R\rgroupsBlocked\"\x8b\x01\n" +
+	"\x0egroups_blocked\x18\x0e \x01(\x04R\rgroupsBlocked\x12'\n" +
+	"\x0fgroups_retrying\x18\x0f \x01(\x04R\x0egroupsRetrying\"\x8b\x01\n" +
 	"\bGroupLag\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1c\n" +
@@ -6010,7 +6090,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x13ExplainGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\x03 \x01(\tR\x05group\"\xb5\x06\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"\xdf\x06\n" +
 	"\x14ExplainGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1f\n" +
@@ -6038,7 +6118,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x0etimers_unknown\x18\x14 \x01(\bR\rtimersUnknown\x12-\n" +
 	"\x05steps\x18\x15 \x01(\v2\x17.seriatim.v1.GroupStepsR\x05steps\x12#\n" +
 	"\rhead_sequence\x18\x16 \x01(\x04R\fheadSequence\x120\n" +
-	"\x06memory\x18\x17 \x01(\v2\x18.seriatim.v1.GroupMemoryR\x06memory\"8\n" +
+	"\x06memory\x18\x17 \x01(\v2\x18.seriatim.v1.GroupMemoryR\x06memory\x12(\n" +
+	"\x10failing_since_ms\x18\x18 \x01(\x04R\x0efailingSinceMs\"8\n" +
 	"\vGroupMemory\x12\x17\n" +
 	"\akept_by\x18\x01 \x01(\tR\x06keptBy\x12\x10\n" +
 	"\x03why\x18\x02 \x01(\tR\x03why\"\x9d\x01\n" +
@@ -6063,14 +6144,15 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\x04R\awaiting\x12\x1a\n" +
 	"\bfailures\x18\a \x01(\rR\bfailures\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x19\n" +
-	"\bsince_ms\x18\t \x01(\x04R\asinceMs\"\xb3\x01\n" +
+	"\bsince_ms\x18\t \x01(\x04R\asinceMs\"\xd8\x01\n" +
 	"\x18ListWaitingGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12)\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x15.seriatim.v1.WaitKindR\x04kind\x12\x16\n" +
 	"\x06prefix\x18\x04 \x01(\tR\x06prefix\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\tR\x05after\x12\x14\n" +
-	"\x05limit\x18\x06 \x01(\rR\x05limit\"N\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\x12#\n" +
+	"\rwith_retrying\x18\a \x01(\bR\fwithRetrying\"N\n" +
 	"\x19ListWaitingGroupsResponse\x121\n" +
 	"\x06groups\x18\x01 \x03(\v2\x19.seriatim.v1.WaitingGroupR\x06groups\"\xd2\x02\n" +
 	"\fWaitingGroup\x12\x14\n" +
@@ -6093,7 +6175,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x03who\x18\x04 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x05 \x01(\tR\x03why\"4\n" +
 	"\x14DiscardSendsResponse\x12\x1c\n" +
-	"\tdiscarded\x18\x01 \x01(\x04R\tdiscarded\"\xb5\x02\n" +
+	"\tdiscarded\x18\x01 \x01(\x04R\tdiscarded\"\xda\x02\n" +
 	"\x13ResolveGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -6105,7 +6187,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\a \x01(\tR\x03why\x12\x1f\n" +
 	"\vany_waiting\x18\b \x01(\bR\n" +
-	"anyWaiting\x126\n" +
+	"anyWaiting\x12#\n" +
+	"\rwith_retrying\x18\t \x01(\bR\fwithRetrying\x126\n" +
 	"\vreplacement\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\vreplacement\"l\n" +
 	"\x14ResolveGroupResponse\x12)\n" +
 	"\x10settled_messages\x18\x01 \x01(\x04R\x0fsettledMessages\x12)\n" +
@@ -6211,7 +6294,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rhead_sequence\x18\x05 \x01(\x04R\fheadSequence\x12\x10\n" +
 	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\a \x01(\tR\x03why\"\x12\n" +
-	"\x10SetStateResponse*\xeb\x01\n" +
+	"\x10SetStateResponse*\x9a\x02\n" +
 	"\x0eSettlementKind\x12\x17\n" +
 	"\x13SETTLEMENT_KIND_ACK\x10\x00\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_NACK\x10\x01\x12\x1a\n" +
@@ -6220,7 +6303,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x15SETTLEMENT_KIND_BEGIN\x10\x04\x12\x1b\n" +
 	"\x17SETTLEMENT_KIND_RELEASE\x10\x05\x12\x1c\n" +
 	"\x18SETTLEMENT_KIND_POSTPONE\x10\x06\x12\x18\n" +
-	"\x14SETTLEMENT_KIND_PARK\x10\a*`\n" +
+	"\x14SETTLEMENT_KIND_PARK\x10\a\x12-\n" +
+	")SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES\x10\b*`\n" +
 	"\fTimerKeeping\x12\x1a\n" +
 	"\x16TIMER_KEEPING_CONSUMER\x10\x00\x12\x18\n" +
 	"\x14TIMER_KEEPING_BROKER\x10\x01\x12\x1a\n" +
@@ -6253,13 +6337,14 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12GROUP_STATE_PAUSED\x10\x05\x12\x1e\n" +
 	"\x1aGROUP_STATE_DEAD_LETTERING\x10\x06\x12\"\n" +
 	"\x1eGROUP_STATE_WAITING_FOR_HOLDER\x10\a\x12\x16\n" +
-	"\x12GROUP_STATE_MOVING\x10\b*\x81\x01\n" +
+	"\x12GROUP_STATE_MOVING\x10\b*\x99\x01\n" +
 	"\bWaitKind\x12\x19\n" +
 	"\x15WAIT_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10WAIT_KIND_PARKED\x10\x01\x12\x14\n" +
 	"\x10WAIT_KIND_PAUSED\x10\x02\x12\x17\n" +
 	"\x13WAIT_KIND_POSTPONED\x10\x03\x12\x15\n" +
-	"\x11WAIT_KIND_BLOCKED\x10\x04*\xa6\x01\n" +
+	"\x11WAIT_KIND_BLOCKED\x10\x04\x12\x16\n" +
+	"\x12WAIT_KIND_RETRYING\x10\x05*\xa6\x01\n" +
 	"\x0fGroupResolution\x12 \n" +
 	"\x1cGROUP_RESOLUTION_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16GROUP_RESOLUTION_RETRY\x10\x01\x12\x19\n" +

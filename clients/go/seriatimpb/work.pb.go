@@ -543,9 +543,11 @@ type Task struct {
 	CanPark bool `protobuf:"varint,11,opt,name=can_park,json=canPark,proto3" json:"can_park,omitempty"`
 	// Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
 	// the replies out: nobody can wait for one, and an older node would end the stream.
-	CanReply      bool `protobuf:"varint,12,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CanReply bool `protobuf:"varint,12,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
+	// The node knows `TaskResult.keeps_failures`.
+	CanKeepFailures bool `protobuf:"varint,13,opt,name=can_keep_failures,json=canKeepFailures,proto3" json:"can_keep_failures,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -662,6 +664,13 @@ func (x *Task) GetCanReply() bool {
 	return false
 }
 
+func (x *Task) GetCanKeepFailures() bool {
+	if x != nil {
+		return x.CanKeepFailures
+	}
+	return false
+}
+
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
 // system should refuse a write if it has seen a higher token for the group. Do this check in the
 // same transaction as the write.
@@ -751,7 +760,10 @@ type TaskResult struct {
 	// Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
 	// so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
 	// `steps`. ExplainGroup gives the reason.
-	Effects       *Effects `protobuf:"bytes,6,opt,name=effects,proto3" json:"effects,omitempty"`
+	Effects *Effects `protobuf:"bytes,6,opt,name=effects,proto3" json:"effects,omitempty"`
+	// POSTPONED: the message's failures stay as they are. Send it only for a task with
+	// `can_keep_failures`.
+	KeepsFailures bool `protobuf:"varint,7,opt,name=keeps_failures,json=keepsFailures,proto3" json:"keeps_failures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -828,6 +840,13 @@ func (x *TaskResult) GetEffects() *Effects {
 	return nil
 }
 
+func (x *TaskResult) GetKeepsFailures() bool {
+	if x != nil {
+		return x.KeepsFailures
+	}
+	return false
+}
+
 var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
@@ -862,7 +881,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\";\n" +
 	"\n" +
 	"WorkStatus\x12-\n" +
-	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\"\xf2\x02\n" +
+	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\"\x9e\x03\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -876,7 +895,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05state\x18\n" +
 	" \x01(\fR\x05state\x12\x19\n" +
 	"\bcan_park\x18\v \x01(\bR\acanPark\x12\x1b\n" +
-	"\tcan_reply\x18\f \x01(\bR\bcanReply\"\x7f\n" +
+	"\tcan_reply\x18\f \x01(\bR\bcanReply\x12*\n" +
+	"\x11can_keep_failures\x18\r \x01(\bR\x0fcanKeepFailures\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -884,7 +904,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vroute_epoch\x18\x02 \x01(\x04R\n" +
 	"routeEpoch\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\acounter\x18\x04 \x01(\x04R\acounter\"\xe2\x01\n" +
+	"\acounter\x18\x04 \x01(\x04R\acounter\"\x89\x02\n" +
 	"\n" +
 	"TaskResult\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x122\n" +
@@ -893,7 +913,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\rdone_messages\x18\x04 \x01(\rR\fdoneMessages\x12\x1f\n" +
 	"\vpostpone_ms\x18\x05 \x01(\rR\n" +
 	"postponeMs\x12.\n" +
-	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects*\xc9\x01\n" +
+	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects\x12%\n" +
+	"\x0ekeeps_failures\x18\a \x01(\bR\rkeepsFailures*\xc9\x01\n" +
 	"\vTaskOutcome\x12\x1c\n" +
 	"\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n" +

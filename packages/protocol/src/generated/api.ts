@@ -958,6 +958,11 @@ export const SETTLEMENT_KIND_POSTPONE = 6;
  * valid message into a dead letter.
  */
 export const SETTLEMENT_KIND_PARK = 7;
+/**
+ * As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event with
+ * `keeps_failures`; otherwise send POSTPONE.
+ */
+export const SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES = 8;
 
 // TimerKeeping
 
@@ -1062,6 +1067,8 @@ export const WAIT_KIND_PAUSED = 2;
 export const WAIT_KIND_POSTPONED = 3;
 /** One of its steps has committed a send that the target does not store. */
 export const WAIT_KIND_BLOCKED = 4;
+/** Its head has failed, and gets another attempt without an operator. Listed only on request. */
+export const WAIT_KIND_RETRYING = 5;
 
 // GroupResolution
 
@@ -2442,6 +2449,8 @@ export interface ConsumeEvent {
   readonly decidedRows: number;
   /** ATTACHED: the node knows SETTLEMENT_KIND_PARK. */
   readonly parks: boolean;
+  /** With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES. */
+  readonly keepsFailures: boolean;
 }
 
 export interface CreateSubscriptionRequest {
@@ -2490,6 +2499,12 @@ export interface CreateSubscriptionRequest {
    * level 9.
    */
   readonly timersInOrder?: boolean;
+  /**
+   * The policy applies when a message has failed for this many milliseconds, and no longer after
+   * `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
+   * spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+   */
+  readonly retryForMs: number;
 }
 
 export interface CreateSubscriptionResponse {
@@ -2544,6 +2559,7 @@ export interface SubscriptionInfo {
   readonly steps: boolean;
   readonly emitsTo: readonly string[];
   readonly timersInOrder: boolean;
+  readonly retryForMs: number;
 }
 
 export interface ListSubscriptionsRequest {
@@ -2601,6 +2617,8 @@ export interface PartitionLag {
   readonly unsent: number;
   /** Groups that get no lease, because one of their sends is stuck. */
   readonly groupsBlocked: number;
+  /** Groups whose head has failed, and gets another attempt without an operator. */
+  readonly groupsRetrying: number;
 }
 
 export interface GroupLag {
@@ -2758,6 +2776,11 @@ export interface ExplainGroupResponse {
    * answering node or the partition's leader has a release before feature level 9.
    */
   readonly memory: GroupMemory | null;
+  /**
+   * With `retry_for_ms`: when the head first failed, milliseconds since 1970-01-01 UTC; otherwise
+   * 0.
+   */
+  readonly failingSinceMs: number;
 }
 
 /**
@@ -2828,6 +2851,8 @@ export interface ListWaitingGroupsRequest {
   readonly after: string;
   /** As in ListParkedGroupsRequest, but 0 means 1,000. */
   readonly limit: number;
+  /** Without a `kind`: also list the retrying groups. */
+  readonly withRetrying: boolean;
 }
 
 export interface ListWaitingGroupsResponse {
@@ -2892,6 +2917,8 @@ export interface ResolveGroupRequest {
    * of the call can hit another partition.
    */
   readonly anyWaiting?: boolean;
+  /** The group may also be retrying. Needs feature level 10. */
+  readonly withRetrying: boolean;
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
   readonly replacement: Message | null;
 }
@@ -3258,6 +3285,8 @@ export interface Overview {
   readonly repairs: readonly RepairInfo[];
   /** What is over but worth knowing, such as the stalls of a node; at most 200. */
   readonly notes?: readonly Finding[];
+  /** As `causes`, for the retrying groups. `first_ms` and `last_ms` are times of last failures. */
+  readonly retryingCauses: readonly Cause[];
 }
 
 export interface Finding {
@@ -3270,6 +3299,8 @@ export interface Finding {
   readonly runbook: number;
   /** Empty: it concerns the whole cluster. */
   readonly topic: string;
+  /** Empty: it concerns no single subscription. */
+  readonly subscription: string;
 }
 
 export interface NodeSummary {
@@ -3331,6 +3362,11 @@ export interface SubscriptionSummary {
   readonly ratesUnknown: boolean;
   /** As in PartitionLag. */
   readonly groupsBlocked: number;
+  readonly groupsRetrying: number;
+  /** Groups that the next consumer could get now. It is a lower bound. */
+  readonly groupsReady: number;
+  /** Groups that a consumer has. */
+  readonly groupsRunning: number;
 }
 
 export interface Cause {
@@ -3366,6 +3402,10 @@ export interface StartRepairRequest {
   /** Who asks and why, each up to 256 bytes. The broker stores them with each group's action. */
   readonly who: string;
   readonly why: string;
+  /**
+   * Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
+   */
+  readonly retrying: boolean;
   /** Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB. */
   readonly replacement: Message | null;
 }
@@ -3415,6 +3455,8 @@ export interface RepairInfo {
   readonly who: string;
   readonly why: string;
   readonly startedMs: number;
+  /** As in StartRepairRequest. */
+  readonly retrying: boolean;
 }
 
 export interface FindOffsetRequest {
@@ -3827,6 +3869,8 @@ export interface Task {
    * the replies out: nobody can wait for one, and an older node would end the stream.
    */
   readonly canReply: boolean;
+  /** The node knows `TaskResult.keeps_failures`. */
+  readonly canKeepFailures: boolean;
 }
 
 /**
@@ -3863,6 +3907,11 @@ export interface TaskResult {
    * `steps`. ExplainGroup gives the reason.
    */
   readonly effects: Effects | null;
+  /**
+   * POSTPONED: the message's failures stay as they are. Send it only for a task with
+   * `can_keep_failures`.
+   */
+  readonly keepsFailures: boolean;
 }
 
 export interface AdvanceClockRequest {

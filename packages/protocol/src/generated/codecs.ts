@@ -725,6 +725,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.stringField(15, from.stepProblem ?? '');
   writer.varintField(16, from.decidedRows ?? 0);
   writer.varintField(17, from.parks ? 1 : 0);
+  writer.varintField(18, from.keepsFailures ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -746,6 +747,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let stepProblem: string = '';
   let decidedRows: number = 0;
   let parks: boolean = false;
+  let keepsFailures: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -766,10 +768,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 122: stepProblem = reader.string(); break;
       case 128: decidedRows = reader.varint(); break;
       case 136: parks = reader.varint() !== 0; break;
+      case 144: keepsFailures = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures };
 }
 
 /** Appends the fields of Step. */
@@ -1016,6 +1019,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   if (from.state?.length) bytesField(writer, 10, from.state);
   writer.varintField(11, from.canPark ? 1 : 0);
   writer.varintField(12, from.canReply ? 1 : 0);
+  writer.varintField(13, from.canKeepFailures ? 1 : 0);
 }
 
 /** {@link Task} as read. */
@@ -1034,6 +1038,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let state: Uint8Array = NO_BYTES;
   let canPark: boolean = false;
   let canReply: boolean = false;
+  let canKeepFailures: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -1057,10 +1062,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 82: state = reader.delimited(); break;
       case 88: canPark = reader.varint() !== 0; break;
       case 96: canReply = reader.varint() !== 0; break;
+      case 104: canKeepFailures = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */
@@ -1098,6 +1104,7 @@ function writeTaskResult(writer: WireWriter, from: Fields<TaskResult>): void {
   writer.varintField(4, from.doneMessages ?? 0);
   writer.varintField(5, from.postponeMs ?? 0);
   if (from.effects) messageField(writer, 6, from.effects, writeEffects);
+  writer.varintField(7, from.keepsFailures ? 1 : 0);
 }
 
 /** Reads TaskResult. Throws a RangeError where the bytes are none. */
@@ -1108,6 +1115,7 @@ function readTaskResult(reader: WireReader): TaskResult {
   let doneMessages: number = 0;
   let postponeMs: number = 0;
   let effects: Effects | null = null;
+  let keepsFailures: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -1117,8 +1125,9 @@ function readTaskResult(reader: WireReader): TaskResult {
       case 32: doneMessages = reader.varint(); break;
       case 40: postponeMs = reader.varint(); break;
       case 50: effects = readEffects(innerReader(reader)); break;
+      case 56: keepsFailures = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { task, outcome, reason, doneMessages, postponeMs, effects };
+  return { task, outcome, reason, doneMessages, postponeMs, effects, keepsFailures };
 }

@@ -92,6 +92,7 @@ class Overview(google.protobuf.message.Message):
     CAUSES_FIELD_NUMBER: builtins.int
     REPAIRS_FIELD_NUMBER: builtins.int
     NOTES_FIELD_NUMBER: builtins.int
+    RETRYING_CAUSES_FIELD_NUMBER: builtins.int
     node: builtins.int
     """Id and time of the answering node."""
     time_ms: builtins.int
@@ -115,6 +116,10 @@ class Overview(google.protobuf.message.Message):
     def notes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Finding]:
         """What is over but worth knowing, such as the stalls of a node; at most 200."""
 
+    @property
+    def retrying_causes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Cause]:
+        """As `causes`, for the retrying groups. `first_ms` and `last_ms` are times of last failures."""
+
     def __init__(
         self,
         *,
@@ -127,8 +132,9 @@ class Overview(google.protobuf.message.Message):
         causes: collections.abc.Iterable[global___Cause] | None = ...,
         repairs: collections.abc.Iterable[global___RepairInfo] | None = ...,
         notes: collections.abc.Iterable[global___Finding] | None = ...,
+        retrying_causes: collections.abc.Iterable[global___Cause] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["causes", b"causes", "findings", b"findings", "node", b"node", "nodes", b"nodes", "notes", b"notes", "repairs", b"repairs", "subscriptions", b"subscriptions", "time_ms", b"time_ms", "topics", b"topics"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["causes", b"causes", "findings", b"findings", "node", b"node", "nodes", b"nodes", "notes", b"notes", "repairs", b"repairs", "retrying_causes", b"retrying_causes", "subscriptions", b"subscriptions", "time_ms", b"time_ms", "topics", b"topics"]) -> None: ...
 
 global___Overview = Overview
 
@@ -141,6 +147,7 @@ class Finding(google.protobuf.message.Message):
     ADVICE_FIELD_NUMBER: builtins.int
     RUNBOOK_FIELD_NUMBER: builtins.int
     TOPIC_FIELD_NUMBER: builtins.int
+    SUBSCRIPTION_FIELD_NUMBER: builtins.int
     critical: builtins.bool
     """True: messages are refused now, or can't be read."""
     problem: builtins.str
@@ -150,6 +157,8 @@ class Finding(google.protobuf.message.Message):
     """Number of the runbook in docs/operating/runbooks.md."""
     topic: builtins.str
     """Empty: it concerns the whole cluster."""
+    subscription: builtins.str
+    """Empty: it concerns no single subscription."""
     def __init__(
         self,
         *,
@@ -158,8 +167,9 @@ class Finding(google.protobuf.message.Message):
         advice: builtins.str = ...,
         runbook: builtins.int = ...,
         topic: builtins.str = ...,
+        subscription: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["advice", b"advice", "critical", b"critical", "problem", b"problem", "runbook", b"runbook", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["advice", b"advice", "critical", b"critical", "problem", b"problem", "runbook", b"runbook", "subscription", b"subscription", "topic", b"topic"]) -> None: ...
 
 global___Finding = Finding
 
@@ -261,6 +271,9 @@ class SubscriptionSummary(google.protobuf.message.Message):
     SETTLED_PER_SECOND_FIELD_NUMBER: builtins.int
     RATES_UNKNOWN_FIELD_NUMBER: builtins.int
     GROUPS_BLOCKED_FIELD_NUMBER: builtins.int
+    GROUPS_RETRYING_FIELD_NUMBER: builtins.int
+    GROUPS_READY_FIELD_NUMBER: builtins.int
+    GROUPS_RUNNING_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     paused: builtins.bool
@@ -283,6 +296,11 @@ class SubscriptionSummary(google.protobuf.message.Message):
     """
     groups_blocked: builtins.int
     """As in PartitionLag."""
+    groups_retrying: builtins.int
+    groups_ready: builtins.int
+    """Groups that the next consumer could get now. It is a lower bound."""
+    groups_running: builtins.int
+    """Groups that a consumer has."""
     def __init__(
         self,
         *,
@@ -299,8 +317,11 @@ class SubscriptionSummary(google.protobuf.message.Message):
         settled_per_second: builtins.int = ...,
         rates_unknown: builtins.bool = ...,
         groups_blocked: builtins.int = ...,
+        groups_retrying: builtins.int = ...,
+        groups_ready: builtins.int = ...,
+        groups_running: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["consumers", b"consumers", "groups_blocked", b"groups_blocked", "groups_parked", b"groups_parked", "lost", b"lost", "name", b"name", "oldest_unsettled_ms", b"oldest_unsettled_ms", "parked_messages", b"parked_messages", "paused", b"paused", "rates_unknown", b"rates_unknown", "settled_per_second", b"settled_per_second", "stored_per_second", b"stored_per_second", "topic", b"topic", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["consumers", b"consumers", "groups_blocked", b"groups_blocked", "groups_parked", b"groups_parked", "groups_ready", b"groups_ready", "groups_retrying", b"groups_retrying", "groups_running", b"groups_running", "lost", b"lost", "name", b"name", "oldest_unsettled_ms", b"oldest_unsettled_ms", "parked_messages", b"parked_messages", "paused", b"paused", "rates_unknown", b"rates_unknown", "settled_per_second", b"settled_per_second", "stored_per_second", b"stored_per_second", "topic", b"topic", "unsettled", b"unsettled"]) -> None: ...
 
 global___SubscriptionSummary = SubscriptionSummary
 
@@ -363,6 +384,7 @@ class StartRepairRequest(google.protobuf.message.Message):
     GROUPS_MAX_FIELD_NUMBER: builtins.int
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
+    RETRYING_FIELD_NUMBER: builtins.int
     REPLACEMENT_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
@@ -379,6 +401,8 @@ class StartRepairRequest(google.protobuf.message.Message):
     who: builtins.str
     """Who asks and why, each up to 256 bytes. The broker stores them with each group's action."""
     why: builtins.str
+    retrying: builtins.bool
+    """Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10."""
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
         """Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB."""
@@ -395,10 +419,11 @@ class StartRepairRequest(google.protobuf.message.Message):
         groups_max: builtins.int = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
+        retrying: builtins.bool = ...,
         replacement: seriatim.v1.message_pb2.Message | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["replacement", b"replacement"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["cause", b"cause", "groups_max", b"groups_max", "groups_per_second", b"groups_per_second", "name", b"name", "replacement", b"replacement", "resolution", b"resolution", "topic", b"topic", "trial", b"trial", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cause", b"cause", "groups_max", b"groups_max", "groups_per_second", b"groups_per_second", "name", b"name", "replacement", b"replacement", "resolution", b"resolution", "retrying", b"retrying", "topic", b"topic", "trial", b"trial", "who", b"who", "why", b"why"]) -> None: ...
 
 global___StartRepairRequest = StartRepairRequest
 
@@ -504,6 +529,7 @@ class RepairInfo(google.protobuf.message.Message):
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
     STARTED_MS_FIELD_NUMBER: builtins.int
+    RETRYING_FIELD_NUMBER: builtins.int
     id: builtins.int
     topic: builtins.str
     subscription: builtins.str
@@ -527,6 +553,8 @@ class RepairInfo(google.protobuf.message.Message):
     who: builtins.str
     why: builtins.str
     started_ms: builtins.int
+    retrying: builtins.bool
+    """As in StartRepairRequest."""
     def __init__(
         self,
         *,
@@ -547,8 +575,9 @@ class RepairInfo(google.protobuf.message.Message):
         who: builtins.str = ...,
         why: builtins.str = ...,
         started_ms: builtins.int = ...,
+        retrying: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["cause", b"cause", "failed", b"failed", "groups", b"groups", "groups_per_second", b"groups_per_second", "id", b"id", "note", b"note", "pending", b"pending", "resolution", b"resolution", "started_ms", b"started_ms", "state", b"state", "subscription", b"subscription", "succeeded", b"succeeded", "text", b"text", "topic", b"topic", "trial", b"trial", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cause", b"cause", "failed", b"failed", "groups", b"groups", "groups_per_second", b"groups_per_second", "id", b"id", "note", b"note", "pending", b"pending", "resolution", b"resolution", "retrying", b"retrying", "started_ms", b"started_ms", "state", b"state", "subscription", b"subscription", "succeeded", b"succeeded", "text", b"text", "topic", b"topic", "trial", b"trial", "who", b"who", "why", b"why"]) -> None: ...
 
 global___RepairInfo = RepairInfo
 

@@ -58,6 +58,10 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
     the valid message into a dead letter.
     """
+    SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: _SettlementKind.ValueType  # 8
+    """As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
+    with `keeps_failures`; otherwise send POSTPONE.
+    """
 
 class SettlementKind(_SettlementKind, metaclass=_SettlementKindEnumTypeWrapper): ...
 
@@ -92,6 +96,10 @@ SETTLEMENT_KIND_PARK: SettlementKind.ValueType  # 7
 decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
 only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
 the valid message into a dead letter.
+"""
+SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: SettlementKind.ValueType  # 8
+"""As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
+with `keeps_failures`; otherwise send POSTPONE.
 """
 global___SettlementKind = SettlementKind
 
@@ -308,6 +316,8 @@ class _WaitKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumT
     """A consumer has postponed its head, and no consumer got it since."""
     WAIT_KIND_BLOCKED: _WaitKind.ValueType  # 4
     """One of its steps has committed a send that the target does not store."""
+    WAIT_KIND_RETRYING: _WaitKind.ValueType  # 5
+    """Its head has failed, and gets another attempt without an operator. Listed only on request."""
 
 class WaitKind(_WaitKind, metaclass=_WaitKindEnumTypeWrapper):
     """Why a group waits. If several kinds apply, the first one in this order counts."""
@@ -320,6 +330,8 @@ WAIT_KIND_POSTPONED: WaitKind.ValueType  # 3
 """A consumer has postponed its head, and no consumer got it since."""
 WAIT_KIND_BLOCKED: WaitKind.ValueType  # 4
 """One of its steps has committed a send that the target does not store."""
+WAIT_KIND_RETRYING: WaitKind.ValueType  # 5
+"""Its head has failed, and gets another attempt without an operator. Listed only on request."""
 global___WaitKind = WaitKind
 
 class _GroupResolution:
@@ -819,6 +831,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     STEP_PROBLEM_FIELD_NUMBER: builtins.int
     DECIDED_ROWS_FIELD_NUMBER: builtins.int
     PARKS_FIELD_NUMBER: builtins.int
+    KEEPS_FAILURES_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
@@ -865,6 +878,8 @@ class ConsumeEvent(google.protobuf.message.Message):
     """
     parks: builtins.bool
     """ATTACHED: the node knows SETTLEMENT_KIND_PARK."""
+    keeps_failures: builtins.bool
+    """With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES."""
     def __init__(
         self,
         *,
@@ -885,8 +900,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         step_problem: builtins.str = ...,
         decided_rows: builtins.int = ...,
         parks: builtins.bool = ...,
+        keeps_failures: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 
@@ -909,6 +925,7 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     STEPS_FIELD_NUMBER: builtins.int
     EMITS_TO_FIELD_NUMBER: builtins.int
     TIMERS_IN_ORDER_FIELD_NUMBER: builtins.int
+    RETRY_FOR_MS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]."""
@@ -945,6 +962,11 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     setting, that happens only while a group has about 768 fired and pending timers. Needs feature
     level 9.
     """
+    retry_for_ms: builtins.int
+    """The policy applies when a message has failed for this many milliseconds, and no longer after
+    `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
+    spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+    """
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
@@ -969,8 +991,9 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
         steps: builtins.bool = ...,
         emits_to: collections.abc.Iterable[builtins.str] | None = ...,
         timers_in_order: builtins.bool = ...,
+        retry_for_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "retry_for_ms", b"retry_for_ms", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
 
 global___CreateSubscriptionRequest = CreateSubscriptionRequest
 
@@ -1072,6 +1095,7 @@ class SubscriptionInfo(google.protobuf.message.Message):
     STEPS_FIELD_NUMBER: builtins.int
     EMITS_TO_FIELD_NUMBER: builtins.int
     TIMERS_IN_ORDER_FIELD_NUMBER: builtins.int
+    RETRY_FOR_MS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     id: builtins.int
@@ -1095,6 +1119,7 @@ class SubscriptionInfo(google.protobuf.message.Message):
     """False while the subscription is being created, reset or deleted."""
     steps: builtins.bool
     timers_in_order: builtins.bool
+    retry_for_ms: builtins.int
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     def __init__(
@@ -1119,8 +1144,9 @@ class SubscriptionInfo(google.protobuf.message.Message):
         steps: builtins.bool = ...,
         emits_to: collections.abc.Iterable[builtins.str] | None = ...,
         timers_in_order: builtins.bool = ...,
+        retry_for_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "retry_for_ms", b"retry_for_ms", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
 
 global___SubscriptionInfo = SubscriptionInfo
 
@@ -1231,6 +1257,7 @@ class PartitionLag(google.protobuf.message.Message):
     CONSUMER_NAMES_FIELD_NUMBER: builtins.int
     UNSENT_FIELD_NUMBER: builtins.int
     GROUPS_BLOCKED_FIELD_NUMBER: builtins.int
+    GROUPS_RETRYING_FIELD_NUMBER: builtins.int
     partition: builtins.int
     unsettled: builtins.int
     """Stored messages that are not settled."""
@@ -1252,6 +1279,8 @@ class PartitionLag(google.protobuf.message.Message):
     """Committed emits and timer changes that are not known to be stored at their targets."""
     groups_blocked: builtins.int
     """Groups that get no lease, because one of their sends is stuck."""
+    groups_retrying: builtins.int
+    """Groups whose head has failed, and gets another attempt without an operator."""
     @property
     def consumer_names(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """Names of the consumers, sorted; several may have the same."""
@@ -1273,8 +1302,9 @@ class PartitionLag(google.protobuf.message.Message):
         consumer_names: collections.abc.Iterable[builtins.str] | None = ...,
         unsent: builtins.int = ...,
         groups_blocked: builtins.int = ...,
+        groups_retrying: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_blocked", b"groups_blocked", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_blocked", b"groups_blocked", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "groups_retrying", b"groups_retrying", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
 
 global___PartitionLag = PartitionLag
 
@@ -1606,6 +1636,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     STEPS_FIELD_NUMBER: builtins.int
     HEAD_SEQUENCE_FIELD_NUMBER: builtins.int
     MEMORY_FIELD_NUMBER: builtins.int
+    FAILING_SINCE_MS_FIELD_NUMBER: builtins.int
     group: builtins.str
     partition: builtins.int
     route_epoch: builtins.int
@@ -1648,6 +1679,10 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     """The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
     has come ahead of it. 0 if the answering node has a release before feature level 9.
     """
+    failing_since_ms: builtins.int
+    """With `retry_for_ms`: when the head first failed, milliseconds since 1970-01-01 UTC; otherwise
+    0.
+    """
     @property
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.PendingTimer]:
         """The group's timers, the earliest first."""
@@ -1688,9 +1723,10 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         steps: global___GroupSteps | None = ...,
         head_sequence: builtins.int = ...,
         memory: global___GroupMemory | None = ...,
+        failing_since_ms: builtins.int = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["memory", b"memory", "steps", b"steps"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_sequence", b"head_sequence", "head_value", b"head_value", "last_sequence", b"last_sequence", "memory", b"memory", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failing_since_ms", b"failing_since_ms", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_sequence", b"head_sequence", "head_value", b"head_value", "last_sequence", b"last_sequence", "memory", b"memory", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
 
 global___ExplainGroupResponse = ExplainGroupResponse
 
@@ -1832,6 +1868,7 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     PREFIX_FIELD_NUMBER: builtins.int
     AFTER_FIELD_NUMBER: builtins.int
     LIMIT_FIELD_NUMBER: builtins.int
+    WITH_RETRYING_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     kind: global___WaitKind.ValueType
@@ -1841,6 +1878,8 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     after: builtins.str
     limit: builtins.int
     """As in ListParkedGroupsRequest, but 0 means 1,000."""
+    with_retrying: builtins.bool
+    """Without a `kind`: also list the retrying groups."""
     def __init__(
         self,
         *,
@@ -1850,8 +1889,9 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
         prefix: builtins.str = ...,
         after: builtins.str = ...,
         limit: builtins.int = ...,
+        with_retrying: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["after", b"after", "kind", b"kind", "limit", b"limit", "name", b"name", "prefix", b"prefix", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after", b"after", "kind", b"kind", "limit", b"limit", "name", b"name", "prefix", b"prefix", "topic", b"topic", "with_retrying", b"with_retrying"]) -> None: ...
 
 global___ListWaitingGroupsRequest = ListWaitingGroupsRequest
 
@@ -1980,6 +2020,7 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
     ANY_WAITING_FIELD_NUMBER: builtins.int
+    WITH_RETRYING_FIELD_NUMBER: builtins.int
     REPLACEMENT_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
@@ -1999,6 +2040,8 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     below feature level 9. For the empty group, parked ones with that head come first, so a repeat
     of the call can hit another partition.
     """
+    with_retrying: builtins.bool
+    """The group may also be retrying. Needs feature level 10."""
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
         """Only with REPLACE. It has the same group, or no group; the broker then sets it."""
@@ -2014,10 +2057,11 @@ class ResolveGroupRequest(google.protobuf.message.Message):
         who: builtins.str = ...,
         why: builtins.str = ...,
         any_waiting: builtins.bool = ...,
+        with_retrying: builtins.bool = ...,
         replacement: seriatim.v1.message_pb2.Message | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["replacement", b"replacement"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["any_waiting", b"any_waiting", "group", b"group", "head_sequence", b"head_sequence", "name", b"name", "replacement", b"replacement", "resolution", b"resolution", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["any_waiting", b"any_waiting", "group", b"group", "head_sequence", b"head_sequence", "name", b"name", "replacement", b"replacement", "resolution", b"resolution", "topic", b"topic", "who", b"who", "why", b"why", "with_retrying", b"with_retrying"]) -> None: ...
 
 global___ResolveGroupRequest = ResolveGroupRequest
 

@@ -301,6 +301,7 @@ class Task(google.protobuf.message.Message):
     STATE_FIELD_NUMBER: builtins.int
     CAN_PARK_FIELD_NUMBER: builtins.int
     CAN_REPLY_FIELD_NUMBER: builtins.int
+    CAN_KEEP_FAILURES_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -316,6 +317,8 @@ class Task(google.protobuf.message.Message):
     """Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
     the replies out: nobody can wait for one, and an older node would end the stream.
     """
+    can_keep_failures: builtins.bool
+    """The node knows `TaskResult.keeps_failures`."""
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """At least one, in order, as their producers sent them. A task is below 4 MiB, unless its only
@@ -349,9 +352,10 @@ class Task(google.protobuf.message.Message):
         state: builtins.bytes = ...,
         can_park: builtins.bool = ...,
         can_reply: builtins.bool = ...,
+        can_keep_failures: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_park", b"can_park", "can_reply", b"can_reply", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_reply", b"can_reply", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
@@ -394,6 +398,7 @@ class TaskResult(google.protobuf.message.Message):
     DONE_MESSAGES_FIELD_NUMBER: builtins.int
     POSTPONE_MS_FIELD_NUMBER: builtins.int
     EFFECTS_FIELD_NUMBER: builtins.int
+    KEEPS_FAILURES_FIELD_NUMBER: builtins.int
     task: builtins.int
     """The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST."""
     outcome: global___TaskOutcome.ValueType
@@ -408,6 +413,10 @@ class TaskResult(google.protobuf.message.Message):
     """
     postpone_ms: builtins.int
     """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
+    keeps_failures: builtins.bool
+    """POSTPONED: the message's failures stay as they are. Send it only for a task with
+    `can_keep_failures`.
+    """
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
         """Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
@@ -424,8 +433,9 @@ class TaskResult(google.protobuf.message.Message):
         done_messages: builtins.int = ...,
         postpone_ms: builtins.int = ...,
         effects: seriatim.v1.message_pb2.Effects | None = ...,
+        keeps_failures: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["effects", b"effects"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "effects", b"effects", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "effects", b"effects", "keeps_failures", b"keeps_failures", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...
 
 global___TaskResult = TaskResult
