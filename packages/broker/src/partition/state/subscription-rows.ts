@@ -126,6 +126,7 @@ export class SubscriptionRows {
   #count = 0;
   #behind = 0;
   #parked = 0;
+  #retrying = 0;
   #sweepAt = SWEEP_ROWS_MIN;
 
   get count(): number {
@@ -138,6 +139,10 @@ export class SubscriptionRows {
   /** Rows of groups that are parked. */
   get parked(): number {
     return this.#parked;
+  }
+  /** Rows for which {@link isRetrying} holds. */
+  get retrying(): number {
+    return this.#retrying;
   }
 
   /** The row of a key, or -1. */
@@ -214,6 +219,14 @@ export class SubscriptionRows {
     return this.failures(row) + ((this.flags(row) & FLAG_SUSPECT) === 0 ? 0 : 1);
   }
 
+  /**
+   * True if the head has failed, and gets another attempt without an operator. That stays so during
+   * the attempt, and during a postponement that keeps the failures.
+   */
+  isRetrying(row: number): boolean {
+    return this.failures(row) > 0 && (this.flags(row) & FLAGS_BLOCKING) === 0;
+  }
+
   /** True when failures, a delay or dead letters are noted. */
   hasMore(row: number): boolean {
     return this.failures(row) !== 0 || this.delay(row) !== 0 || this.deadLetters(row) !== 0;
@@ -226,12 +239,14 @@ export class SubscriptionRows {
     this.#set(row, NEXT, next);
   }
   setFlags(row: number, flags: number): void {
-    this.#countFlags(this.flags(row), -1);
-    this.#countFlags(flags, 1);
+    this.#tally(row, -1);
     this.#set(row, FLAGS, flags);
+    this.#tally(row, 1);
   }
   setFailures(row: number, failures: number, delay: number): void {
+    if (this.isRetrying(row)) this.#retrying--;
     this.#set(row, FAILURES, failures);
+    if (this.isRetrying(row)) this.#retrying++;
     this.#set(row, DELAY, delay);
   }
   setDeadLetters(row: number, deadLetters: number): void {
@@ -318,6 +333,7 @@ export class SubscriptionRows {
     copy.#count = this.#count;
     copy.#behind = this.#behind;
     copy.#parked = this.#parked;
+    copy.#retrying = this.#retrying;
     copy.#sweepAt = this.#sweepAt;
     copy.details = this.details.copy();
     copy.replacements = this.replacements.copy();
@@ -359,7 +375,7 @@ export class SubscriptionRows {
     for (let left = reader.varint(); left > 0; left--) {
       const row = rows.add(reader.varint() as GroupKey);
       for (let field = ROUTE_EPOCH; field < STRIDE; field++) rows.#set(row, field, reader.varint());
-      rows.#countFlags(rows.flags(row), 1);
+      rows.#tally(row, 1);
       yield;
     }
     rows.#sweepAt = sweepAt;
@@ -377,7 +393,9 @@ export class SubscriptionRows {
     return rows;
   }
 
-  #countFlags(flags: number, by: 1 | -1): void {
+  #tally(row: number, by: 1 | -1): void {
+    const flags = this.flags(row);
+    if (this.isRetrying(row)) this.#retrying += by;
     if ((flags & FLAG_BEHIND) !== 0) this.#behind += by;
     if ((flags & FLAG_PARKED) !== 0) this.#parked += by;
   }

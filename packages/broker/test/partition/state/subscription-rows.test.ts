@@ -15,9 +15,12 @@ it('a row that was written when delays were times of day has none', () => {
   expect(rows.delay(row)).toBe(30_000);
 });
 
-it('counts groups that are behind and parked, also in a copy and after reading an image', () => {
+it('counts groups that are behind, parked and retrying, also in a copy and after reading an image', () => {
   const rows = new SubscriptionRows();
   for (const key of [7, 8, 9]) rows.setFlags(rows.add(key), FLAG_BEHIND | FLAG_PARKED);
+  for (const key of [7, 8, 9]) rows.setFailures(rows.find(key), 2, 0);
+  for (const key of [10, 11]) rows.setFailures(rows.add(key), 1, 100);
+  rows.forgetHead(rows.find(10));
   rows.setFlags(rows.find(8), FLAG_BEHIND);
   rows.clear(9);
   const writer = new ByteWriter(64);
@@ -25,5 +28,6 @@ it('counts groups that are behind and parked, also in a copy and after reading a
   const reading = SubscriptionRows.read(new ByteReader(writer.view()));
   let read = reading.next();
   while (read.done !== true) read = reading.next();
-  for (const one of [rows, rows.copy(), read.value]) expect([one.behind, one.parked]).toEqual([2, 1]);
+  for (const one of [rows, rows.copy(), read.value])
+    expect([one.behind, one.parked, one.retrying]).toEqual([2, 1, 2]);
 });
