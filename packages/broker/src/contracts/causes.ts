@@ -5,6 +5,8 @@ import type { ParkedFilter } from './subscription.ts';
 
 const TEXT_LENGTH_MAX = 300;
 const EXAMPLES_MAX = 3;
+/** Texts that a {@link causeFinder} remembers in each of its tables. */
+const KNOWN_TEXTS_MAX = 1_024;
 /** Stack lines of JavaScript, Java, .NET and Python. A change here changes the ids of causes. */
 const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
 /** A shorter name of a group may be an ordinary word of the reason. */
@@ -28,13 +30,45 @@ const PART = new RegExp(
   'giu',
 );
 
+type NamedCause = Pick<CauseFigures, 'id' | 'text'>;
+
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
-export function causeOf(reason: string, group: string): Pick<CauseFigures, 'id' | 'text'> {
-  const lines = reason.split('\n').filter((line) => !STACK_LINE.test(line));
-  const whole = withoutIds(withoutName(lines.join(' '), group))
+export function causeOf(reason: string, group: string): NamedCause {
+  return named(masked(withoutName(withoutStackLines(reason), group)));
+}
+
+/** A {@link causeOf} for one walk over many groups. It works on equal texts only once. */
+export function causeFinder(): typeof causeOf {
+  const shorten = remembering(withoutStackLines);
+  const name = remembering(named);
+  const find = remembering((text) => name(masked(text)));
+  return (reason, group) => find(withoutName(shorten(reason), group));
+}
+
+function remembering<Result>(compute: (text: string) => Result): (text: string) => Result {
+  const known = new Map<string, Result>();
+  return (text) => {
+    const result = known.get(text) ?? compute(text);
+    if (known.size < KNOWN_TEXTS_MAX) known.set(text, result);
+    return result;
+  };
+}
+
+function withoutStackLines(reason: string): string {
+  return reason
+    .split('\n')
+    .filter((line) => !STACK_LINE.test(line))
+    .join(' ');
+}
+
+function masked(text: string): string {
+  return withoutIds(text)
     .replace(/\s+/g, ' ')
     .replace(/\*(?:,? \*)+/g, '*')
     .trim();
+}
+
+function named(whole: string): NamedCause {
   const id = createHash('sha256').update(whole).digest('hex').slice(0, 10);
   return { id, text: whole.slice(0, TEXT_LENGTH_MAX).toWellFormed() || 'no reason given' };
 }

@@ -37,6 +37,13 @@ export interface GroupResolveOptions extends ResolveOptions {
    * @defaultValue false, but true for the empty group
    */
   readonly parkedOnly?: boolean | undefined;
+  /**
+   * The group may also be retrying, whatever `parkedOnly` says. All but a retry then need
+   * `headSequence`. An attempt that is running loses its lease, except after a retry. Below feature
+   * level 10 it has no effect.
+   * @defaultValue false
+   */
+  readonly withRetrying?: boolean | undefined;
 }
 
 /** The numbers of {@link RewindOptions.state} in a request. */
@@ -63,4 +70,8 @@ export const REWIND: Checks<RewindOptions> = { ...ACTOR, state: optional(choice(
 const RESOLVE: Checks<ResolveOptions> = { ...ACTOR, headSequence: optional(uint64('HEAD_CHANGED')) };
 export const resolveOptions: (given: unknown) => ResolveOptions = optionsReader<ResolveOptions>(RESOLVE);
 export const groupResolveOptions: (given: unknown) => GroupResolveOptions =
-  optionsReader<GroupResolveOptions>({ ...RESOLVE, parkedOnly: optional(flag) });
+  optionsReader<GroupResolveOptions>({
+    ...RESOLVE,
+    parkedOnly: optional(flag),
+    withRetrying: optional(flag),
+  });

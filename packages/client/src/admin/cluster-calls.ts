@@ -51,7 +51,7 @@ const RECOVERY = fields<RecoverClusterRequest>({
 });
 const ONLY = optionsOf<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
   { topic: optional(nameText), subscription: optional(nameText) },
-  ['cause', 'resolution', 'trial', 'groupsPerSecond', 'groupsMax'],
+  ['cause', 'resolution', 'retrying', 'trial', 'groupsPerSecond', 'groupsMax'],
 );
 
 /** Makes the calls of `cluster.admin.cluster`. */

@@ -181,12 +181,20 @@ export function groupCalls(sender: RequestSender): GroupCalls {
     },
 
     async resolve(topic, name, group, resolution, options = {}) {
-      const { who = '', why = '', headSequence = 0, parkedOnly, ...call } = groupResolveOptions(options);
+      const {
+        who = '',
+        why = '',
+        headSequence = 0,
+        parkedOnly,
+        withRetrying = false,
+        ...call
+      } = groupResolveOptions(options);
       const request = {
         ...groupIn(topic, name, group),
         headSequence,
         // The empty group exists in each partition, and a repeat must not hit another one.
         anyWaiting: !(parkedOnly ?? group === ''),
+        withRetrying,
         who,
         why,
         ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),

@@ -2,12 +2,12 @@ import type { RepairInfo } from '@seriatim/protocol';
 import { callOptions, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { choice, fields, object, optional } from '../contracts/arguments.ts';
+import { choice, fields, flag, object, optional } from '../contracts/arguments.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 import { type ActorOptions, actorOptions } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
 
-/** A repair resolves the parked groups of one cause. */
+/** A repair resolves the parked or the retrying groups of one cause. */
 export interface RepairCalls {
   /**
    * Starts a repair, which the cluster then runs. After outcome unknown, look for it with
@@ -26,13 +26,19 @@ export interface RepairCalls {
   ): Promise<void>;
 }
 
-/** Which parked groups to resolve, and how. */
+/** Which groups to resolve, and how. */
 export interface NewRepair {
   readonly topic: string;
   readonly subscription: string;
   /** The id of a cause in the overview, or `all`. */
   readonly cause: string;
   readonly resolution: GroupResolution;
+  /**
+   * Resolves the retrying groups of the cause, in place of the parked ones. The overview has their
+   * causes in `retryingCauses`. Needs feature level 10.
+   * @defaultValue false
+   */
+  readonly retrying?: boolean | undefined;
   /**
    * Groups that must succeed before the others are resolved, 0 to 100.
    * @defaultValue 1
@@ -56,6 +62,7 @@ const NEW_REPAIR = fields<NewRepair>({
   subscription: nameText,
   cause: nameText,
   resolution: RESOLUTION,
+  retrying: optional(flag),
   trial: count,
   groupsPerSecond: optional(rounded(uint32())),
   groupsMax: (value, field) => count(value === Number.POSITIVE_INFINITY ? 0 : value, field),
@@ -73,6 +80,7 @@ export function repairCalls(sender: RequestSender): RepairCalls {
         topic,
         name,
         cause,
+        retrying: given.retrying ?? false,
         trial,
         groupsPerSecond,
         groupsMax,

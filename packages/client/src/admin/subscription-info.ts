@@ -18,10 +18,12 @@ import {
   type Check,
   type Checks,
   choice,
+  type Duration,
   type Durations,
   fields,
   flag,
   list,
+  object,
   optional,
   shortName,
   withLongNames,
@@ -78,6 +80,19 @@ export interface NewSubscription
    * @defaultValue 5
    */
   readonly maxDeliveries?: number | undefined;
+  /**
+   * The policy applies when a message has failed for this long, such as `'3d'`, and never with
+   * `'forever'`. Only crashes of consumers then count for `maxDeliveries`, and the back-off is
+   * spread at random. 0 turns it off. `create` ignores an invalid value, with a warning. Needs
+   * feature level 10.
+   * @defaultValue off
+   */
+  readonly retryFor?: Duration | undefined;
+  /**
+   * {@link retryFor} as a number. `Infinity` and `Number.MAX_SAFE_INTEGER` mean for ever.
+   * @defaultValue off
+   */
+  readonly retryForMilliseconds?: number | undefined;
   /**
    * `park` stops the group; `skip` writes a dead letter, and continues.
    * @defaultValue park
@@ -162,6 +177,8 @@ export interface Subscription extends LegacyLease {
   readonly emitsTo?: readonly string[];
   /** Missing: false. */
   readonly timersInOrder?: boolean;
+  /** Missing: off. `Number.MAX_SAFE_INTEGER`: for ever. */
+  readonly retryForMilliseconds?: number;
 }
 
 /** A group that lags. */
@@ -194,6 +211,8 @@ export const START: Check<SubscriptionStart> = (value, field) => {
 };
 
 const duration = optional(rounded(uint32('INVALID_SUBSCRIPTION')));
+const FOREVER = Number.MAX_SAFE_INTEGER;
+const longDuration = optional(rounded(uint64('INVALID_SUBSCRIPTION')));
 const SETTINGS: Checks<SubscriptionChanges> = {
   maxDeliveries: optional(uint32('INVALID_SUBSCRIPTION')),
   poisonPolicy: optional(word(choice(...POISON_POLICIES))),
@@ -204,18 +223,27 @@ const SETTINGS: Checks<SubscriptionChanges> = {
   backoffMaxMilliseconds: duration,
   emitsTo: optional(list(nameText)),
   timersInOrder: optional(flag),
+  retryForMilliseconds: (value, field) =>
+    longDuration(value === Number.POSITIVE_INFINITY ? FOREVER : value, field),
 };
 const CHANGES = fields<SubscriptionChanges>(SETTINGS);
-
-/** Checks and copies a subscription to create. A described one may be passed back. */
-export const NEW_SUBSCRIPTION: Check<NewSubscription> = fields<
-  Omit<NewSubscription, keyof LegacyLeaseOption>
->(
+const NEW_FIELDS = fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
   { topic: nameText, name: nameText, start: optional(START), steps: optional(flag), ...SETTINGS },
   ['id', 'generation', 'paused', 'ready'],
   { leaseMilliseconds: 'holdMilliseconds' },
-  { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max },
+  { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max, retryFor: FOREVER },
 );
+
+/** Checks and copies a subscription to create. A described one may be passed back. */
+export const NEW_SUBSCRIPTION: Check<NewSubscription> = (value, field) =>
+  NEW_FIELDS(withForeverAsNumber(value, field), field);
+
+/** No other duration takes this word. */
+function withForeverAsNumber(value: unknown, field: string): object {
+  const given = object(value, field);
+  if (given['retryFor'] !== 'forever') return given;
+  return { ...given, retryFor: undefined, retryForMilliseconds: FOREVER };
+}
 
 /** The fields of a request that say where a subscription begins. */
 export function startFields(
@@ -244,6 +272,7 @@ export function createRequest(subscription: NewSubscription): CreateSubscription
     steps: subscription.steps ?? false,
     emitsTo: [...(subscription.emitsTo ?? [])],
     timersInOrder: subscription.timersInOrder ?? false,
+    retryForMs: subscription.retryForMilliseconds ?? 0,
   };
 }
 
@@ -252,7 +281,7 @@ export function alterRequest(
   place: Pick<NewSubscription, 'topic' | 'name'>,
   changes: SubscriptionChanges,
 ): Pick<AlterSubscriptionRequest, 'subscription' | 'changed'> {
-  const settings = withLongNames(changes, SETTINGS);
+  const settings = withLongNames(withForeverAsNumber(changes, 'changes'), SETTINGS);
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   const changed = given.map(([field]) => {
     if (Object.hasOwn(SETTINGS, field)) return protoName(field.replace('Milliseconds', 'Ms'));
@@ -282,6 +311,7 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     ready,
     ...(info.steps ? { steps: true, emitsTo: info.emitsTo ?? [] } : {}),
     ...(info.timersInOrder ? { timersInOrder: true } : {}),
+    ...(info.retryForMs ? { retryForMilliseconds: info.retryForMs } : {}),
   };
   return withHold(subscription);
 }

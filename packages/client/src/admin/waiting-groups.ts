@@ -2,17 +2,18 @@ import type { WaitingGroup as ListedGroup } from '@seriatim/protocol';
 import { CALL_OPTIONS, optionsReader } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { choice, optional } from '../contracts/arguments.ts';
+import { choice, flag, optional } from '../contracts/arguments.ts';
 import { nameText, uint32 } from '../contracts/request-checks.ts';
 import { placeOf } from './places.ts';
 
 /** In the order of their numbers in the API, from 1. */
-const WAIT_KINDS = ['parked', 'paused', 'postponed', 'blocked'] as const;
+const WAIT_KINDS = ['parked', 'paused', 'postponed', 'blocked', 'retrying'] as const;
 const PAGE_GROUPS = 1_000;
 
 /**
  * Why a group waits. `blocked`: one of its steps has committed a send that the target does not
- * store. If several kinds apply, the first one in this order counts.
+ * store. `retrying`: its head has failed, and gets another attempt without an operator. If several
+ * kinds apply, the first one in this order counts.
  */
 export type WaitKind = (typeof WAIT_KINDS)[number];
 
@@ -25,6 +26,11 @@ export interface WaitingGroup extends Omit<ListedGroup, 'kind'> {
 export interface WaitingGroupsOptions extends CallOptions {
   /** Only groups to which this kind applies, even if another one counts first. */
   readonly kind?: WaitKind | undefined;
+  /**
+   * Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect.
+   * @defaultValue false
+   */
+  readonly withRetrying?: boolean | undefined;
   /** Only groups whose names begin with this text. */
   readonly prefix?: string | undefined;
   /** Only groups whose names sort after this one. */
@@ -39,6 +45,7 @@ export interface WaitingGroupsOptions extends CallOptions {
 const waitingOptions = optionsReader<WaitingGroupsOptions>({
   ...CALL_OPTIONS,
   kind: optional(choice(...WAIT_KINDS)),
+  withRetrying: optional(flag),
   prefix: optional(nameText),
   after: optional(nameText),
   limit: optional(uint32()),
@@ -51,9 +58,9 @@ export function waitingGroups(
   name: string,
   options: WaitingGroupsOptions,
 ): AsyncGenerator<WaitingGroup, void, void> {
-  const { kind, prefix = '', after = '', limit = 0, ...call } = waitingOptions(options);
+  const { kind, withRetrying = false, prefix = '', after = '', limit = 0, ...call } = waitingOptions(options);
   const number = kind === undefined ? 0 : WAIT_KINDS.indexOf(kind) + 1;
-  const filter = { ...placeOf(topic, name), kind: number, prefix, limit: limit || PAGE_GROUPS };
+  const filter = { ...placeOf(topic, name), kind: number, withRetrying, prefix, limit: limit || PAGE_GROUPS };
   return (async function* () {
     for (let last = after; ; ) {
       const { groups } = await sender.call('ListWaitingGroups', { ...filter, after: last }, call);

@@ -71,20 +71,22 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
     const asked = timersOf(context, request, deadline).catch(() => null);
-    // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, and before
-    // level 9 neither `headSequence` nor `memory`.
+    // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, before
+    // level 9 neither `headSequence` nor `memory`, and before level 10 no `failingSinceMs`.
     const {
       headMessage = new Uint8Array(0),
       headReplaced = false,
       postponed = false,
       headSequence = 0,
       memory = null,
+      failingSinceMs = 0,
       ...explanation
     } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
     const head = {
       headSequence: headSequence || explanation.settledSequence + 1,
       headValue: beginningOf(headMessage),
       headReplaced,
+      failingSinceMs,
     };
     const timers = await asked;
     const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };

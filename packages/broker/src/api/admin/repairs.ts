@@ -98,7 +98,12 @@ function planOf(found: PlannedGroup[], groupsMax: number, trial: number): Planne
 /** The repairs of all topics, newest first. Encoding drops the internal fields. */
 export const listRepairs = ({ repairs }: MetaState): RepairInfo[] =>
   [...repairs.values()]
-    .map(({ progress, ...repair }) => ({ ...repair, ...progress, pending: progress.pending.length }))
+    .map(({ progress, ...repair }) => ({
+      retrying: false,
+      ...repair,
+      ...progress,
+      pending: progress.pending.length,
+    }))
     .sort((a, b) => b.id - a.id);
 
 function requireLevel({ featureLevel }: MetaState): void {

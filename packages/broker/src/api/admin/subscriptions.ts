@@ -246,6 +246,7 @@ const NO_LAG: Omit<PartitionLag, 'partition' | 'code'> = {
   lost: 0,
   unsent: 0,
   groupsBlocked: 0,
+  groupsRetrying: 0,
 };
 
 /**

@@ -34,6 +34,7 @@ export async function subscriptionLag(
     highWatermark: state.nextOffset,
     groupsBehind,
     groupsParked,
+    groupsRetrying: dispatcher.progress.rows.retrying,
     groupsHeld,
     consumers: dispatcher.consumers.length,
     consumerNames: dispatcher.consumers.map(({ identity }) => identity.consumer).sort(),
