@@ -7,6 +7,7 @@ import {
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
 } from './generated/api.ts';
 import { readConsumeRequest, writeConsumeRequest } from './generated/codecs.ts';
@@ -23,11 +24,14 @@ import { encode, type Fields } from './message-fields.ts';
 import { strictDecoder } from './strict-decode.ts';
 import { WireReader } from './wire.ts';
 
+const postpones = (kind: number): boolean =>
+  kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
+
 /** True for the kinds of settlement that take one entry of `settle_reasons`. */
 export const hasSettleReason = (kind: number): boolean =>
   kind === SETTLEMENT_KIND_NACK ||
   kind === SETTLEMENT_KIND_REJECT ||
-  kind === SETTLEMENT_KIND_POSTPONE ||
+  postpones(kind) ||
   kind === SETTLEMENT_KIND_PARK;
 
 /** The bytes of a ConsumeRequest. */
@@ -85,14 +89,13 @@ function checkSettlements(request: ConsumeRequest): void {
   for (let row = 0; row < settleKinds.length; row++) {
     const kind = settleKinds[row] as number;
     const milliseconds = settleMilliseconds[row] as number;
-    atMost('settle_kinds', kind, SETTLEMENT_KIND_PARK);
+    atMost('settle_kinds', kind, SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES);
     if (hasSettleReason(kind)) reasons++;
-    if (kind === SETTLEMENT_KIND_POSTPONE && milliseconds === 0)
+    if (postpones(kind) && milliseconds === 0)
       throw new RangeError('delay of a POSTPONE is 0, the minimum is 1');
     if (milliseconds === 0 || (kind === SETTLEMENT_KIND_NACK && milliseconds === NACK_BACKOFF)) continue;
     if (kind === SETTLEMENT_KIND_NACK) atMost('delay of a NACK', milliseconds, NACK_DELAY_MILLISECONDS_MAX);
-    else if (kind === SETTLEMENT_KIND_POSTPONE)
-      atMost('delay of a POSTPONE', milliseconds, NACK_DELAY_MILLISECONDS_MAX);
+    else if (postpones(kind)) atMost('delay of a POSTPONE', milliseconds, NACK_DELAY_MILLISECONDS_MAX);
     else if (kind === SETTLEMENT_KIND_EXTEND)
       atMost('length of an EXTEND', milliseconds, LEASE_MILLISECONDS_MAX);
     else atMost('settle_milliseconds of another settlement', milliseconds, 0);

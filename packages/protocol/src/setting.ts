@@ -69,6 +69,7 @@ const comparable = (value: unknown): unknown =>
 function optionWith({ option, words }: Setting, value: unknown): string {
   const [flag = '', argument] = option.split(' ');
   if (argument === undefined) return flag;
+  if (flag === '--retry-for' && value === Number.MAX_SAFE_INTEGER) return `${flag} forever`;
   return `${flag} ${argument === '<time>' ? timeOption(Number(value)) : (words?.[Number(value)] ?? value)}`;
 }
 

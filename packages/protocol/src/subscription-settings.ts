@@ -51,6 +51,10 @@ export const SUBSCRIPTION_SETTINGS = {
     option: '--backoff-max <time>',
     help: 'longest pause after a failure (default: 30s)',
   },
+  retryForMs: {
+    option: '--retry-for <time>',
+    help: 'retry a failed message for this long, or forever, in place of --max-deliveries (0: off)',
+  },
   emitsTo: {
     option: '--emits-to <topics>',
     help: 'with steps: the topics that handlers can emit to, separated by commas',

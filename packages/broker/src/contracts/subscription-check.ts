@@ -12,7 +12,7 @@ import {
   SUBSCRIPTION_START_TIME,
   TOPIC_NAME,
 } from '@seriatim/protocol';
-import type { Actor, StartPosition, SubscriptionSettings } from './subscription.ts';
+import { type Actor, RETRY_FOREVER, type StartPosition, type SubscriptionSettings } from './subscription.ts';
 
 /** Most bytes of each field of an {@link Actor}. */
 export const ACTOR_BYTES_MAX = 256;
@@ -34,6 +34,7 @@ export function subscriptionFault(name: string, settings: SubscriptionSettings):
     settingFault('lease in milliseconds', leaseMilliseconds, leaseMs) ??
     settingFault('back-off in milliseconds', backoffMilliseconds, backoffMs) ??
     settingFault('longest back-off in milliseconds', backoffMaxMilliseconds, longest) ??
+    rangeFault('time of retries in milliseconds', settings.retryForMilliseconds ?? 0, 0, RETRY_FOREVER) ??
     rangeFault('number of topics to emit to', settings.emitsTo?.length ?? 0, 0, EMIT_TOPICS_MAX) ??
     policyFault(settings)
   );

@@ -60,7 +60,12 @@ export interface SubscriptionSettings {
   readonly emitsTo?: readonly TopicId[];
   /** Missing: false. Since feature level 9. */
   readonly timersInOrder?: boolean;
+  /** Missing or 0: `maxDeliveries` limits the failures. Since feature level 10. */
+  readonly retryForMilliseconds?: number;
 }
+
+/** The `retryForMilliseconds` that never ends. */
+export const RETRY_FOREVER: number = Number.MAX_SAFE_INTEGER;
 
 /** Settings that get another value. The start stays: only a reset changes it. */
 export type SubscriptionChanges = Partial<Omit<SubscriptionSettings, 'start'>>;

@@ -86,6 +86,8 @@ export const AWAIT_ROUTE_LEVEL = 9;
 export const FENCES_LEVEL = 10;
 /** Producers without a name don't displace the named ones of a group. */
 export const KEEP_NAMED_LEVEL = 10;
+/** Rows say since when their head fails, and subscriptions can retry for a time. */
+export const RETRY_FOR_LEVEL = 10;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 export const LOST_IDS = 1_000_000;
 /** Most partitions of one topic. */

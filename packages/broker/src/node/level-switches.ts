@@ -3,6 +3,7 @@ import {
   IDS_LEVEL,
   KEEP_NAMED_LEVEL,
   LASTING_SLEEP_LEVEL,
+  RETRY_FOR_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STUCK_SENDS_LEVEL,
@@ -16,6 +17,7 @@ type LevelSwitches = Pick<
   | 'canSleepLasting'
   | 'canCarrySends'
   | 'keepsHandlerTimers'
+  | 'keepsStreaks'
   | 'knowsIds'
   | 'canKeepNamed'
 >;
@@ -28,6 +30,7 @@ export function levelSwitches(featureLevel: () => number): LevelSwitches {
     canSleepLasting: () => featureLevel() >= LASTING_SLEEP_LEVEL,
     canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,
     keepsHandlerTimers: () => featureLevel() >= HANDLER_TIMERS_LEVEL,
+    keepsStreaks: () => featureLevel() >= RETRY_FOR_LEVEL,
     knowsIds: () => featureLevel() >= IDS_LEVEL,
     canKeepNamed: () => featureLevel() >= KEEP_NAMED_LEVEL,
   };

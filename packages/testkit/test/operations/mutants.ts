@@ -446,7 +446,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/dispatch/settlements.ts',
-      'rows.setFailures(row, isUnhandled ? rows.failures(row) : 0, milliseconds);',
+      'rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);',
       'rows.setFailures(row, rows.failures(row) + 1, milliseconds);',
     ),
   },

@@ -97,6 +97,7 @@ export function settingsOf(
     backoffMilliseconds: backoff,
     // A back-off above the default maximum is also its own maximum.
     backoffMaxMilliseconds: request.backoffMaxMs || Math.max(backoff, backoffMaxMs.default),
+    ...(request.retryForMs && { retryForMilliseconds: request.retryForMs }),
     ...stepSettings(state, request),
   };
 }
@@ -145,7 +146,10 @@ export function changesOf(
   const { start: _, ...settings } = settingsOf(state, topic, request);
   const isChanged = ([name, value]: [string, unknown]): boolean =>
     !isDeepStrictEqual(subscription[name as keyof SubscriptionChanges], value);
-  const turnedOff = subscription.timersInOrder ? { timersInOrder: false } : {};
+  const turnedOff = {
+    ...(subscription.timersInOrder && { timersInOrder: false }),
+    ...(subscription.retryForMilliseconds && { retryForMilliseconds: 0 }),
+  };
   return Object.fromEntries(Object.entries({ ...turnedOff, ...settings }).filter(isChanged));
 }
 
@@ -196,6 +200,7 @@ export function subscriptionInfo(state: MetaView, subscription: SubscriptionView
     steps: subscription.steps ?? false,
     emitsTo: subscription.emitsTo?.flatMap((id) => state.topicById(id)?.name ?? []) ?? [],
     timersInOrder: subscription.timersInOrder ?? false,
+    retryForMs: subscription.retryForMilliseconds ?? 0,
   };
 }
 

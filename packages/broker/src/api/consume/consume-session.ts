@@ -13,6 +13,7 @@ import {
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   TOPIC_NAME,
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
@@ -187,6 +188,7 @@ export class ConsumeSession implements ConsumerStream {
       takesTurns: true,
       fillsTasks: true,
       parks: true,
+      keepsFailures: true,
     });
   }
 
@@ -368,7 +370,9 @@ export class ConsumeSession implements ConsumerStream {
         this.#responses.answers.refuseNext('NOT_LEADER');
         continue;
       }
-      if (kind === SETTLEMENT_KIND_POSTPONE && this.#context.state.featureLevel < TIMERS_LEVEL) {
+      const postpones =
+        kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
+      if (postpones && this.#context.state.featureLevel < TIMERS_LEVEL) {
         this.#responses.answers.refuseNext('UNSUPPORTED');
         continue;
       }

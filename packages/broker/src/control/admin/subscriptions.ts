@@ -14,6 +14,7 @@ import type { MetaCommand } from '../../meta/execute.ts';
 import {
   ALTERATIONS_LEVEL,
   HANDLER_TIMERS_LEVEL,
+  RETRY_FOR_LEVEL,
   STEPS_LEVEL,
   type Stamp,
   SUBSCRIPTIONS_LEVEL,
@@ -53,7 +54,7 @@ export class MetaSubscriptionAdmin {
     refuseFault(subscriptionFault(name, settings));
     await this.#context.waits.untilEveryNodeKnows('subscriptions', SUBSCRIPTIONS_LEVEL, deadline);
     if (settings.steps) await this.#context.waits.untilEveryNodeKnows('steps', STEPS_LEVEL, deadline);
-    await this.#requireTimerOrder(settings, deadline);
+    await this.#requireLevels(settings, deadline);
     const command: Beginning = { type: 'createSubscription', topic, name, settings, ...this.#stamp() };
     return this.#untilThere(command, name, deadline);
   }
@@ -71,7 +72,7 @@ export class MetaSubscriptionAdmin {
     const { clock, submitChecked, waits } = this.#context;
     const { who, why } = actorOf(actor);
     await waits.untilEveryNodeKnows('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
-    await this.#requireTimerOrder(settings, deadline);
+    await this.#requireLevels(settings, deadline);
     const time = clock.wallTime();
     await submitChecked({ type: 'alterSubscription', subscription, settings, who, why, time }, deadline);
   }
@@ -134,9 +135,14 @@ export class MetaSubscriptionAdmin {
     return { token: this.#context.token(), time: this.#context.clock.wallTime() };
   }
 
-  async #requireTimerOrder({ timersInOrder }: SubscriptionChanges, deadline: number): Promise<void> {
-    if (!timersInOrder) return;
-    await this.#context.waits.untilEveryNodeKnows('timers in order', HANDLER_TIMERS_LEVEL, deadline);
+  async #requireLevels(
+    { retryForMilliseconds, timersInOrder }: SubscriptionChanges,
+    deadline: number,
+  ): Promise<void> {
+    const { waits } = this.#context;
+    if (retryForMilliseconds)
+      await waits.untilEveryNodeKnows('retries for a time', RETRY_FOR_LEVEL, deadline);
+    if (timersInOrder) await waits.untilEveryNodeKnows('timers in order', HANDLER_TIMERS_LEVEL, deadline);
   }
 
   #known(subscription: SubscriptionId): SubscriptionView {

@@ -1,6 +1,7 @@
 /** Applies the commands of subscriptions that change more than one table, or have listeners. */
 import type { Entry } from '@seriatim/raft';
 import type { CommandTarget } from './command-target.ts';
+import { groupOfKey, UNGROUPED_KEY } from './group-key.ts';
 import type { DecodedSteps } from './steps/step-command.ts';
 import { decodeStanding, type Position, type Standing } from './subscription-command.ts';
 
@@ -18,7 +19,15 @@ export function applyPosition(state: CommandTarget, position: Position, { index 
 
 /** Applies a progress or group action command. */
 export function applyStanding(state: CommandTarget, standing: Standing): void {
-  state.subscriptions.applyStanding(standing, state.now(), (group) => state.names.has(group));
+  state.subscriptions.applyStanding(standing, state.now(), {
+    has: (group) => state.names.has(group),
+    hasMessagesAfter(key, sequence) {
+      if (key === UNGROUPED_KEY) return sequence < state.nextOffset;
+      const group = groupOfKey(key);
+      if (!state.names.has(group)) return false;
+      return state.former.has(group) || sequence < state.records.lastSequence(group);
+    },
+  });
 }
 
 /** Applies progress and its effects together. A command of another generation changes nothing. */

@@ -8,7 +8,6 @@ import type { IdTable } from './ids/id-table.ts';
 import { ReplyTable } from './replies/reply-table.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import type { StepsState } from './steps/steps-state.ts';
-import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
 import type { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
@@ -83,7 +82,7 @@ export const SUBSCRIPTIONS_SECTION: ImageSection = {
   copy(tables) {
     const subscriptions = tables.subscriptions.copy();
     return {
-      versionMin: subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : 0,
+      versionMin: subscriptions.versionMin,
       write: (writer, version) => subscriptions.write(writer, version),
     };
   },

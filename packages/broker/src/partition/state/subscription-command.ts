@@ -14,13 +14,14 @@
  *   offset
  * - v flags · 2, plus 1 if the next line follows
  * - v failures, v delay, v dead letters, text reason
+ * - if the flags have {@link STREAK_FOLLOWS}: v time of the first failure, v crashes
  */
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
 import { beginCommand, commandKind } from './command.ts';
 import type { GroupKey } from './group-key.ts';
 import { ShardFault } from './shard-fault.ts';
-import type { Row, SubscriptionRows } from './subscription-rows.ts';
+import type { Row, Streak, SubscriptionRows } from './subscription-rows.ts';
 
 /** Kind: creates, resets or deletes a subscription in this partition. */
 export const COMMAND_POSITION = 7;
@@ -30,6 +31,9 @@ export const COMMAND_PROGRESS = 8;
 export const COMMAND_GROUP_ACTION = 9;
 /** Kind: consumers that came and went. */
 export const COMMAND_SESSIONS = 10;
+
+/** A flag that a row has only in a command. Needs feature level 10. */
+export const STREAK_FOLLOWS = 512;
 
 const PIN = 0;
 const DROP = 1;
@@ -146,16 +150,19 @@ function writeStanding(
   for (const key of keys) {
     const row = rows.find(key);
     const more = rows.hasMore(row) || rows.details.get(key) !== undefined;
+    const streak = more ? rows.streaks.get(key) : undefined;
+    const flags = rows.flags(row) | (streak === undefined ? 0 : STREAK_FOLLOWS);
     writer.varint(key);
     writer.varint(rows.routeEpoch(row));
     writer.varint(rows.settled(row));
     writer.varint(rows.next(row));
-    writer.varint(rows.flags(row) * 2 + (more ? 1 : 0));
+    writer.varint(flags * 2 + (more ? 1 : 0));
     if (!more) continue;
     writer.varint(rows.failures(row));
     writer.varint(rows.delay(row));
     writer.varint(rows.deadLetters(row));
     writer.string(rows.details.get(key)?.reason ?? '');
+    if (streak !== undefined) writer.varint(streak.since).varint(streak.crashes);
   }
 }
 
@@ -231,12 +238,18 @@ export function findRow(
     const settled = reader.varint();
     reader.varint();
     const packed = reader.varint();
-    if (found === key) return { routeEpoch, settled, flags: Math.floor(packed / 2) };
+    const flags = Math.floor(packed / 2);
+    if (found === key) return { routeEpoch, settled, flags: flags & ~STREAK_FOLLOWS };
     if (packed % 2 === 0) continue;
     for (let field = 0; field < 3; field++) reader.varint();
     reader.delimited();
+    if ((flags & STREAK_FOLLOWS) !== 0) readStreak(reader);
   }
   return null;
+}
+
+export function readStreak(reader: ByteReader): Streak {
+  return { since: reader.varint(), crashes: reader.varint() };
 }
 
 function readHead(reader: ByteReader): CommandHead {

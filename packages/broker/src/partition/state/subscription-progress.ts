@@ -1,6 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { ActionRecord, SubscriptionId } from '../../contracts/subscription.ts';
 import { ENDED, type GroupKey } from './group-key.ts';
+import { readStreak } from './subscription-command.ts';
 import { FLAG_BEHIND, SubscriptionRows } from './subscription-rows.ts';
 
 /**
@@ -12,6 +13,8 @@ export const ACTIONS_KEPT = 1000;
 export const GENERATION_START_SINCE = 4;
 /** The first image version that has the names of ended groups in the actions. */
 export const ENDED_NAMES_SINCE = 6;
+/** The first image version that has the streaks of rows, and `streakEndedAt`. */
+export const STREAKS_SINCE = 16;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
@@ -44,6 +47,8 @@ export class SubscriptionProgress {
    * replicas may differ.
    */
   continuedAt: number = Number.NEGATIVE_INFINITY;
+  /** The last `continuedAt` that the end of a streak has set; 0: none. Images have it. */
+  streakEndedAt = 0;
 
   constructor(id: number) {
     this.id = id as SubscriptionId;
@@ -67,6 +72,7 @@ export class SubscriptionProgress {
     for (const session of this.sessions) copy.sessions.add(session);
     copy.actions = [...this.actions];
     copy.continuedAt = this.continuedAt;
+    copy.streakEndedAt = this.streakEndedAt;
     return copy;
   }
 }
@@ -110,6 +116,13 @@ export function* writeSubscription(
     for (const text of [action.action, action.who, action.why]) writer.string(text);
     yield;
   }
+  if (version < STREAKS_SINCE) return;
+  const { rows } = subscription;
+  writer.varint(subscription.streakEndedAt).varint(rows.streaks.size);
+  for (const [key, { since, crashes }] of rows.streaks.entries()) {
+    writer.varint(key).varint(since).varint(crashes);
+    yield;
+  }
 }
 
 /** Reads what {@link writeSubscription} wrote, and yields between its items. */
@@ -141,5 +154,13 @@ export function* readSubscription(
   const { actions } = subscription;
   const last = actions.findLast(letsContinue) ?? (actions.length >= ACTIONS_KEPT ? actions[0] : undefined);
   subscription.continuedAt = last?.time ?? Number.NEGATIVE_INFINITY;
+  if (version < STREAKS_SINCE) return subscription;
+  subscription.streakEndedAt = reader.varint();
+  if (subscription.streakEndedAt > 0)
+    subscription.continuedAt = Math.max(subscription.continuedAt, subscription.streakEndedAt);
+  for (let left = reader.varint(); left > 0; left--) {
+    subscription.rows.streaks.set(reader.varint() as GroupKey, readStreak(reader));
+    yield;
+  }
   return subscription;
 }

@@ -34,11 +34,19 @@ export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPON
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
 
-/** Flags of a group whose messages retention keeps. */
+/** Flags of a group whose messages retention keeps. It also keeps those of a retrying one. */
 export const FLAGS_WAITING: number = FLAGS_BLOCKING | FLAG_POSTPONED;
 
 /** Flags of a group whose head failed for good. */
 export const FLAGS_FAILED: number = FLAG_PARKED | FLAG_DEAD_LETTERING;
+
+/** The failures of one head. Needs feature level 10. */
+export interface Streak {
+  /** The first failure, milliseconds since 1970; 0: the leader could not trust its clock. */
+  readonly since: number;
+  /** How many of the failures were crashes or hangs of a consumer. */
+  readonly crashes: number;
+}
 
 /** A row as plain values. */
 export interface Row {
@@ -57,6 +65,8 @@ export interface Row {
   readonly delay: number;
   /** Producer's sequence of the group's last dead letter; 0: none was written. */
   readonly deadLetters: number;
+  /** It counts only while there are failures. */
+  readonly streak?: Streak | undefined;
 }
 
 /** Stands for a row that is not there, or is empty. */
@@ -107,6 +117,8 @@ const SWEEP_ROWS_MIN = 1024;
  */
 export class SubscriptionRows {
   details: PagedMap<RowDetail, GroupKey> = new PagedMap();
+  /** Only a row with failures has a streak. */
+  streaks: PagedMap<Streak, GroupKey> = new PagedMap();
   /** Messages without tag and length that are delivered in place of the head, by key. */
   replacements: PagedMap<Uint8Array, GroupKey> = new PagedMap();
   /**
@@ -202,6 +214,12 @@ export class SubscriptionRows {
     return row < 0 ? 0 : this.flags(row);
   }
 
+  /** Like {@link isRetrying}; false when the key has no row. */
+  isRetryingKey(key: GroupKey): boolean {
+    const row = this.find(key);
+    return row >= 0 && this.isRetrying(row);
+  }
+
   /** Dead letters of a key; 0 when it has no row. */
   deadLettersOf(key: GroupKey): number {
     const row = this.find(key);
@@ -244,6 +262,7 @@ export class SubscriptionRows {
     this.#tally(row, 1);
   }
   setFailures(row: number, failures: number, delay: number): void {
+    if (failures === 0 && this.failures(row) > 0) this.streaks.delete(this.key(row));
     if (this.isRetrying(row)) this.#retrying--;
     this.#set(row, FAILURES, failures);
     if (this.isRetrying(row)) this.#retrying++;
@@ -271,6 +290,7 @@ export class SubscriptionRows {
       failures: this.failures(row),
       delay: this.delay(row),
       deadLetters: this.deadLetters(row),
+      streak: this.streaks.get(this.key(row)),
     };
   }
 
@@ -279,6 +299,7 @@ export class SubscriptionRows {
     this.setFlags(row, values.flags);
     this.setFailures(row, values.failures, values.delay);
     this.setDeadLetters(row, values.deadLetters);
+    if (values.failures > 0 && values.streak !== undefined) this.streaks.set(this.key(row), values.streak);
   }
 
   /** Empties the row of a group. */
@@ -336,6 +357,7 @@ export class SubscriptionRows {
     copy.#retrying = this.#retrying;
     copy.#sweepAt = this.#sweepAt;
     copy.details = this.details.copy();
+    copy.streaks = this.streaks.copy();
     copy.replacements = this.replacements.copy();
     copy.delayedAt = this.delayedAt.copy();
     copy.postponements = this.postponements.copy();

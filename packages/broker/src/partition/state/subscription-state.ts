@@ -12,12 +12,16 @@ import {
   ACTION_NAMES,
   type CommandHead,
   type Position,
+  readStreak,
   type Sessions,
+  STREAK_FOLLOWS,
   type Standing,
 } from './subscription-command.ts';
 import {
+  ENDED_NAMES_SINCE,
   GENERATION_START_SINCE,
   readSubscription,
+  STREAKS_SINCE,
   SubscriptionProgress,
   writeSubscription,
 } from './subscription-progress.ts';
@@ -25,6 +29,7 @@ import {
   FLAG_BEHIND,
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
+  FLAG_PAUSED,
   FLAG_POSTPONED,
   FLAG_REPLACED,
   FLAGS_BLOCKING,
@@ -34,6 +39,13 @@ import {
 
 /** A dead letter is late if it has held its group up for longer than this. */
 const LATE_MILLISECONDS = 60_000;
+
+/** What a standing needs to know about the partition's groups. */
+interface KnownGroups {
+  has(group: GroupNumber): boolean;
+  /** True if the group may have messages after this sequence, here or in a later partition. */
+  hasMessagesAfter(key: GroupKey, sequence: number): boolean;
+}
 
 /**
  * The replicated progress of a partition's subscriptions: floor, totals, rows, sessions, actions,
@@ -131,9 +143,12 @@ export class SubscriptionsState {
     }
   }
 
-  /** True if an image needs the version `ENDED_NAMES_SINCE`. */
-  get hasEndedNames(): boolean {
-    return [...this.all()].some(({ actions }) => actions.some(({ key }) => key === ENDED));
+  /** The lowest image version that can hold the subscriptions; 0: any. */
+  get versionMin(): number {
+    const all = [...this.all()];
+    if (all.some(({ rows, streakEndedAt }) => rows.streaks.size > 0 || streakEndedAt > 0))
+      return STREAKS_SINCE;
+    return all.some(({ actions }) => actions.some(({ key }) => key === ENDED)) ? ENDED_NAMES_SINCE : 0;
   }
 
   copy(): SubscriptionsState {
@@ -192,14 +207,14 @@ export class SubscriptionsState {
   }
 
   /** `now` is in milliseconds of `delayTime`, see {@link SubscriptionRows.delayedAt}. */
-  applyStanding(standing: Standing, now: number, hasGroup: (group: GroupNumber) => boolean): void {
+  applyStanding(standing: Standing, now: number, groups: KnownGroups): void {
     const { head, action, totals, rows: reader } = standing;
     const subscription = this.#subscriptions.get(head.subscription);
     if (subscription === undefined || subscription.generation !== head.generation) return;
     for (let left = reader.varint(); left > 0; left--) {
-      const key = applyRow(reader, subscription, head, action === null, now);
+      const key = applyRow(reader, subscription, head, action === null, now, groups);
       // Its end was proposed just before this command.
-      if (key > UNGROUPED_KEY && !hasGroup(groupOfKey(key))) {
+      if (key > UNGROUPED_KEY && !groups.has(groupOfKey(key))) {
         subscription.rows.clear(key);
         continue;
       }
@@ -263,6 +278,7 @@ function applyRow(
   head: CommandHead,
   byItself: boolean,
   now: number,
+  groups: KnownGroups,
 ): GroupKey {
   const { rows } = subscription;
   const key = reader.varint() as GroupKey;
@@ -270,31 +286,43 @@ function applyRow(
   const row = found < 0 ? rows.add(key) : found;
   const flagsBefore = rows.flags(row);
   const failuresBefore = rows.failures(row);
+  const wasRetrying = rows.isRetrying(row);
+  const hadStreak = wasRetrying && rows.streaks.get(key) !== undefined;
   const routeEpoch = reader.varint();
   const settled = reader.varint();
   const sameHead = settled === rows.settled(row) && routeEpoch === rows.routeEpoch(row);
   rows.setPosition(row, routeEpoch, settled, reader.varint());
   const packed = reader.varint();
-  const flags = Math.floor(packed / 2);
+  const flags = Math.floor(packed / 2) & ~STREAK_FOLLOWS;
+  const hasStreak = (Math.floor(packed / 2) & STREAK_FOLLOWS) !== 0;
   rows.setFlags(row, flags);
   let reason = '';
   if (packed % 2 === 1) {
     rows.setFailures(row, reader.varint(), reader.varint());
     rows.setDeadLetters(row, reader.varint());
     reason = reader.string();
+    if (hasStreak) rows.streaks.set(key, readStreak(reader));
+    else rows.streaks.delete(key);
   } else {
     rows.setFailures(row, 0, 0);
     rows.setDeadLetters(row, 0);
   }
+  const continues = wasRetrying && !rows.isRetrying(row) && (flags & (FLAG_PARKED | FLAG_PAUSED)) === 0;
+  if (continues && groups.hasMessagesAfter(key, settled)) {
+    subscription.continuedAt = head.time;
+    if (hadStreak) subscription.streakEndedAt = head.time;
+  }
+  const isNewAttempt = !sameHead || rows.failures(row) !== failuresBefore;
   // Two postponements can give equal rows, so each such row of the dispatcher starts the delay.
   const isPostponed = byItself && (flags & FLAG_POSTPONED) !== 0;
   if (rows.delay(row) === 0) rows.delayedAt.delete(key);
-  else if (isPostponed || !sameHead || rows.failures(row) !== failuresBefore) rows.delayedAt.set(key, now);
+  else if (isPostponed || isNewAttempt) rows.delayedAt.set(key, now);
   if (((flagsBefore | flags) & FLAG_POSTPONED) !== 0) rows.postponements.set(key, { continuedAt: head.time });
   const failedAt =
     (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
   if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
-  if (isPostponed) {
+  // Without a streak, the time must stay as nodes before feature level 10 have it.
+  if (isPostponed || (hasStreak && isNewAttempt)) {
     rows.details.set(key, { reason, time: head.time });
   } else if (reason === '' && (flags & FLAGS_BLOCKING) === 0) {
     rows.details.delete(key);

@@ -18,7 +18,7 @@ export interface SubscriptionsContext
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
     Pick<LeaderContext, 'acrossTerms' | 'readAllowance' | 'sessionSilence'>,
-    Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers'> {
+    Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks'> {
   readonly shardId: number;
   readonly log: LogReader;
   readonly entries: StepEntries;

@@ -1,5 +1,5 @@
 import { groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
-import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
+import { FLAG_BEHIND, FLAG_TIMER_AHEAD } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -63,6 +63,19 @@ export class GroupPositions {
       if (group.lease !== null && group.lease.suspect !== 'no') clearSuspicion(group.lease);
     }
     progress.touch(group.key);
+  }
+
+  /**
+   * Moves the row's offset over other groups' records, up to the head in flight. Retention then
+   * knows without a read where a failed group's messages begin.
+   */
+  pointAtHead(group: ActiveGroup): void {
+    const { pool, progress } = this.#options;
+    const run = group.inFlight.first;
+    if (run === NO_RUN || (progress.rows.flagsOf(group.key) & FLAG_TIMER_AHEAD) !== 0) return;
+    if (pool.sequence[run] !== group.settled + 1) return;
+    group.next = Math.max(group.next, pool.offset[run] as number);
+    this.writeRow(group, false);
   }
 
   /** Marks a group in phase `ordinary` as behind, so that the floor stops waiting for it. */

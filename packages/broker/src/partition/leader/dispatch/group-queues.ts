@@ -11,6 +11,7 @@ import {
 } from '../../state/subscription-rows.ts';
 import { ActiveGroup, type FirstPhase } from './active-group.ts';
 import { DelayHeap } from './collections/delay-heap.ts';
+import { DueRetries } from './collections/due-retries.ts';
 import { KeyQueue } from './collections/queues.ts';
 import { ReadyGroups } from './collections/ready-groups.ts';
 import { NO_RUN } from './collections/run-pool.ts';
@@ -40,9 +41,13 @@ export class GroupQueues {
   readonly toRead: KeyQueue = new KeyQueue();
   /** Groups whose head is a suspect and that have no holder, in the order of their arrival. */
   readonly suspects: KeyQueue = new KeyQueue();
+  /** Retrying groups whose pause is over, and that wait for RetryAdmission. */
+  readonly dueRetries: DueRetries = new DueRetries();
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
+  /** Postponed groups whose task had failed. Their messages must still come one by one. */
+  readonly split: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
@@ -298,14 +303,19 @@ export class GroupQueues {
     progress.touch(group.key);
   }
 
-  /** Queues a group that is behind for a read, or as a suspect, unless it is blocked or delayed. */
-  wake(key: GroupKey): void {
-    const flags = this.#options.progress.rows.flagsOf(key);
+  /**
+   * Queues a group that is behind for a read, or as a suspect, unless it is blocked or delayed.
+   * With `atOnce`, it does not wait among the due retries.
+   */
+  wake(key: GroupKey, atOnce = false): void {
+    const { rows } = this.#options.progress;
+    const flags = rows.flagsOf(key);
     if ((flags & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return;
     if (this.delays.get(key) !== undefined) return;
     const group = this.active.get(key);
     if (group !== undefined) this.readOn(group);
     else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key);
+    else if (!atOnce && this.#needsAdmission(key)) this.dueRetries.push(key, rows.failures(rows.find(key)));
     else this.toRead.push(key);
   }
 
@@ -348,6 +358,12 @@ export class GroupQueues {
     return state.lastSequenceOf(key) - settled <= limits.quietMessagesMax;
   }
 
+  #needsAdmission(key: GroupKey): boolean {
+    const { limits, progress, settings } = this.#options;
+    if (progress.rows.retrying <= limits.retriesAtOnceMax || !settings().retryForMilliseconds) return false;
+    return progress.rows.isRetryingKey(key);
+  }
+
   #isHeldBack(group: ActiveGroup): boolean {
     for (const holdsBack of this.#gates) if (holdsBack(group)) return true;
     return false;
@@ -383,9 +399,10 @@ export class GroupQueues {
     progress.rows.setFlags(row, flags & ~(FLAG_REWOUND | FLAG_POSTPONED));
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
-      progress.rows.details.delete(key);
+      if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
       // A step can't end early, so the same task could be postponed at the same place for ever.
-      if (this.#options.settings().steps) lease.group.singleMessages = lease.holder.sink.taskMessages ?? 0;
+      if (this.split.delete(key) || this.#options.settings().steps)
+        lease.group.singleMessages = lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

@@ -28,6 +28,11 @@ export const defaultSubscriptionLimits = {
    * before the next sleeping group.
    */
   behindToWakeMax: 250_000,
+  /**
+   * With `retryFor`: retries in progress. If more groups than this are retrying, their attempts
+   * also give way to the other groups. See RetryAdmission.
+   */
+  retriesAtOnceMax: 256,
   /** Unsettled messages that a holder can have of one group. At this limit it gets no more. */
   groupInFlightMax: 1_024,
   /** Bytes of one delivery, and of one read of a group that is behind. */

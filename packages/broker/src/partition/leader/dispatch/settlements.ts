@@ -7,6 +7,7 @@ import {
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
@@ -25,6 +26,7 @@ import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import { extendStreak, FAILURES_MAX, isLastFailure, pauseAfter } from './retry-policy.ts';
 import { storedReplies } from './step-replies.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
@@ -55,7 +57,10 @@ export interface Settlement {
 export type SettlementResult = ErrorCode | null | 'later';
 
 export interface SettlementsOptions
-  extends Pick<DispatchContext, 'clock' | 'limits' | 'pool' | 'settings' | 'state' | 'tokenEpoch'> {
+  extends Pick<
+    DispatchContext,
+    'clock' | 'keepsStreaks' | 'limits' | 'partition' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+  > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
@@ -67,6 +72,8 @@ export interface SettlementsOptions
 
 /** Applies the settlements of consumers: checks the lease, settles messages, counts failures. */
 export class Settlements {
+  /** The attempts that have failed since this dispatcher began. */
+  failures = 0;
   readonly #options: SettlementsOptions;
 
   constructor(options: SettlementsOptions) {
@@ -85,6 +92,7 @@ export class Settlements {
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
       case SETTLEMENT_KIND_POSTPONE:
+      case SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES:
       case SETTLEMENT_KIND_PARK:
         return this.#stopAtHead(lease, settlement);
       case SETTLEMENT_KIND_EXTEND:
@@ -102,20 +110,25 @@ export class Settlements {
 
   /**
    * Counts a failure of the group's head and ends the lease. Normally the group then waits for
-   * `delay` milliseconds. With `atOnce`, or when the failures reach both `maxDeliveries` and
-   * `failuresMin`, the group is parked instead, or its head goes to the dead-letter topic.
+   * `delay` milliseconds. With `atOnce`, or when the retries are over, the group is parked instead,
+   * or its head goes to the dead-letter topic.
    */
-  #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, failuresMin = 1): void {
-    const { groups, progress, clock, limits, settings, onDeadLetter } = this.#options;
-    const { maxDeliveries, poisonPolicy } = settings();
+  #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, isCrash = false): void {
+    const { groups, progress, positions, clock, keepsStreaks, limits, settings, onDeadLetter } =
+      this.#options;
+    const { poisonPolicy } = settings();
     const { rows } = progress;
     const { key, lease } = group;
+    this.failures++;
+    positions.pointAtHead(group);
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
-    const failures = rows.failures(row) + 1;
+    const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
+    const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
+    if (keepsStreaks()) rows.streaks.set(key, streak);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
-    if (atOnce || failures >= Math.max(maxDeliveries, failuresMin)) {
+    if (atOnce || isLastFailure(clock, settings(), { failures, streak, isCrash })) {
       const flag = poisonPolicy === POLICY_SKIP ? FLAG_DEAD_LETTERING : FLAG_PARKED;
       rows.setFailures(row, failures, 0);
       rows.setFlags(row, rows.flags(row) | flag);
@@ -138,7 +151,7 @@ export class Settlements {
     const { groups, progress } = this.#options;
     const { key } = group;
     if (suspect === 'begun') {
-      this.#fail(group, reason, this.#backoff(key), false, 2);
+      this.#fail(group, reason, this.#backoff(key), false, true);
       return;
     }
     groups.leaveToIndex(group);
@@ -277,8 +290,13 @@ export class Settlements {
     }
     if (settlement.sequence !== this.#headOf(lease)) return 'SETTLEMENT_OUT_OF_ORDER';
     if (lease.ahead === null) timers?.applyCancels(group);
-    if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
+    if (
+      settlement.kind === SETTLEMENT_KIND_POSTPONE ||
+      settlement.kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
+    )
+      return this.#postpone(group, settlement);
     if (settlement.kind === SETTLEMENT_KIND_PARK) {
+      this.failures++;
       this.park(group, cutText(settlement.reason, this.#options.limits.reasonBytesMax));
       return null;
     }
@@ -290,9 +308,10 @@ export class Settlements {
 
   /**
    * Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. The
-   * run of failures ends too, unless the holder has postponed a suspect without handling it.
+   * run of failures ends too, unless the holder asks to keep it, or has postponed a suspect without
+   * handling it.
    */
-  #postpone(group: ActiveGroup, { milliseconds, reason }: Settlement): null {
+  #postpone(group: ActiveGroup, { kind, milliseconds, reason }: Settlement): null {
     const { groups, progress, clock, limits } = this.#options;
     const { rows } = progress;
     const { key, lease } = group;
@@ -300,20 +319,28 @@ export class Settlements {
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     rows.setFlags(row, (rows.flags(row) & ~FLAG_SUSPECT) | FLAG_POSTPONED);
-    rows.setFailures(row, isUnhandled ? rows.failures(row) : 0, milliseconds);
-    rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
+    const asksToKeep = kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
+    const keepsFailures = isUnhandled || asksToKeep;
+    // The failure of a whole task does not count, so the next attempt must not be one again.
+    if (asksToKeep && group.singleMessages > 0) groups.split.add(key);
+    rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);
+    // The error is the cause of the trouble, so a rate limit must not hide it.
+    const error = asksToKeep && rows.isRetrying(row) ? rows.details.get(key)?.reason : '';
+    rows.details.set(key, {
+      reason: error || cutText(reason, limits.reasonBytesMax),
+      time: clock.wallTime(),
+    });
     progress.touch(key);
     groups.delays.set(key, delayTime(clock) + milliseconds);
     return null;
   }
 
-  /** The delay before the next delivery, in milliseconds. It doubles with each failure. */
+  /** The delay before the next delivery, in milliseconds. */
   #backoff(key: GroupKey): number {
-    const { progress, settings } = this.#options;
-    const { backoffMilliseconds, backoffMaxMilliseconds } = settings();
+    const { partition, progress, settings } = this.#options;
     const row = progress.rows.find(key);
     const failures = row < 0 ? 0 : progress.rows.failures(row);
-    return Math.min(backoffMaxMilliseconds, backoffMilliseconds * 2 ** Math.min(failures, 40));
+    return pauseAfter(settings(), failures, `${partition}/${key}`);
   }
 }
 

@@ -33,6 +33,7 @@ import type { Lease } from './lease.ts';
 import { LeaseRecovery, lostLease } from './lease-recovery.ts';
 import { ReadLimits } from './read-limits.ts';
 import { RecordScan } from './record-scan.ts';
+import { RetryAdmission } from './retry-admission.ts';
 import { SessionRegister } from './session-register.ts';
 import { Settlements } from './settlements.ts';
 import { StateLoader } from './state-loader.ts';
@@ -67,6 +68,7 @@ export interface OperatorCommand {
  * ```
  *
  * With steps, TimerTurns puts a handler's timers in order with its messages.
+ * RetryAdmission lets a mass of retrying groups give way to the others.
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
  * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
  * are behind share reads. DispatcherMemory limits what is read. The constructor connects these
@@ -119,6 +121,7 @@ export class SubscriptionDispatcher {
   readonly #readLimits: ReadLimits;
   readonly #memory: DispatcherMemory;
   readonly #turns: Turns;
+  readonly #retries: RetryAdmission;
   /** Null for a subscription without steps. */
   readonly #states: StateLoader | null;
   readonly #sessions: SessionRegister;
@@ -185,6 +188,7 @@ export class SubscriptionDispatcher {
     // The applied effects make room for further steps.
     if (this.#states !== null) progress.commandApplied.add(wake);
     this.#turns = new Turns({ ...shared, states: this.#states, timers });
+    this.#retries = new RetryAdmission({ ...shared, wake });
     this.#memory = new DispatcherMemory({ ...shared, kept, scan: this.#scan, states: this.#states, wake });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
@@ -323,6 +327,7 @@ export class SubscriptionDispatcher {
     const lease = group?.lease ?? null;
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
     if (restarts) groups.delays.cancel(key);
+    if (restarts) groups.split.delete(key);
     // A resumed lease that has not found its messages has no position from which to read on.
     const isOver = restarts || group?.located === false;
     if (lease !== null && isOver) groups.tellLost(lease, restarts ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
@@ -339,7 +344,7 @@ export class SubscriptionDispatcher {
     progress.told(key, row, totals);
     if (replacement.length > 0) progress.rows.replacements.set(key, replacement);
     else if ((row.flags & FLAG_REPLACED) === 0) progress.rows.replacements.delete(key);
-    groups.wake(key);
+    groups.wake(key, restarts);
     this.wake();
   }
 
@@ -397,6 +402,7 @@ export class SubscriptionDispatcher {
       if (!scanned && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
     }
     if (rounds === ROUNDS_MAX) this.wake();
+    this.#retries.admit();
     this.#states?.load();
     this.#retryDeferred();
     this.#memory.report();

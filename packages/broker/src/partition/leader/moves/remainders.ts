@@ -80,8 +80,8 @@ export function hasContinued(clock: Time, noted: { continuedAt: number }, since:
 }
 
 /**
- * True if a group waits here for an operator or is postponed, or if that may have been so until
- * `since` or later. `group` is NO_GROUP if the partition has forgotten it.
+ * True if a group waits here for an operator, retries or is postponed, or if that may have been so
+ * until `since` or later. `group` is NO_GROUP if the partition has forgotten it.
  */
 function hasWaited(
   clock: Time,
@@ -92,6 +92,7 @@ function hasWaited(
   if (progress === undefined) return false;
   if (hasContinued(clock, progress, since)) return true;
   if (group < 0) return false;
+  if (progress.rows.isRetryingKey(keyOfGroup(group))) return true;
   const postponement = progress.rows.postponements.get(keyOfGroup(group));
   if (postponement !== undefined && hasContinued(clock, postponement, since)) return true;
   return (progress.rows.flagsOf(keyOfGroup(group)) & FLAGS_WAITING) !== 0;

@@ -10,10 +10,11 @@ import {
   GROUP_STATE_PAUSED,
   GROUP_STATE_READY,
   GROUP_STATE_WAITING_FOR_HOLDER,
+  POISON_POLICY_SKIP,
 } from '@seriatim/protocol';
-import { count } from '@seriatim/protocol/words';
+import { about, count } from '@seriatim/protocol/words';
 import { delayTime, monotonicOf } from '../../../contracts/node-time.ts';
-import type { GroupExplanation } from '../../../contracts/subscription.ts';
+import { type GroupExplanation, RETRY_FOREVER } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -29,6 +30,7 @@ interface ShownHead {
 const NO_HEAD: ShownHead = { message: new Uint8Array(0), removed: '' };
 const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
+const NEXT_IF_MANY_RETRY = 'Many groups are retrying, so its next attempt waits for its turn.';
 const NEXT_IF_TIMER_IS_DUE =
   "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 
@@ -50,14 +52,16 @@ export async function explain(
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
   const postponed = state === GROUP_STATE_DELAYED && (row.flags & FLAG_POSTPONED) !== 0;
-  const awaitsTimer = state === GROUP_STATE_READY && dispatcher.timers?.waits(key) === true;
-  const otherwise = awaitsTimer ? NEXT_IF_TIMER_IS_DUE : nextOf(dispatcher, state);
+  const otherwise = state === GROUP_STATE_READY ? nextIfReady(dispatcher, key) : nextOf(dispatcher, state);
+  const failingSinceMs = dispatcher.settings().retryForMilliseconds ? (row.streak?.since ?? 0) : 0;
   const next = postponed ? NEXT_IF_POSTPONED : otherwise;
   const { rows } = postponed ? dispatcher.progress : dispatcher.applied;
   const detail = rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
   const lease = state === GROUP_STATE_HELD ? (group?.lease ?? null) : null;
   const blocked =
     state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
+  const outlook =
+    blocked || failingSinceMs === 0 ? next : `${next} ${endOfRetries(dispatcher, failingSinceMs)}`;
   return {
     routeEpoch: row.routeEpoch,
     state,
@@ -66,6 +70,7 @@ export async function explain(
     headSequence: headSequenceOf(dispatcher, key, row),
     lastSequence: dispatcher.state.lastSequenceOf(key),
     failures: row.failures,
+    failingSinceMs,
     consumer: lease?.holder.identity.consumer ?? '',
     tokenEpoch: lease === null ? 0 : dispatcher.tokenEpoch,
     tokenCounter: lease?.counter ?? 0,
@@ -75,8 +80,25 @@ export async function explain(
     headMessage: head.message,
     headReplaced: (row.flags & FLAG_REPLACED) !== 0 && head.removed === '',
     postponed,
-    next: head.removed === '' ? next : nextAfterRemoval(dispatcher, state, head.removed),
+    next: head.removed === '' ? outlook : nextAfterRemoval(dispatcher, state, head.removed),
   };
+}
+
+function nextIfReady(dispatcher: SubscriptionDispatcher, key: GroupKey): string {
+  const { consumers, groups, timers } = dispatcher;
+  if (timers?.waits(key) === true) return NEXT_IF_TIMER_IS_DUE;
+  if (consumers.length > 0 && groups.dueRetries.has(key) && !groups.active.has(key))
+    return NEXT_IF_MANY_RETRY;
+  return nextOf(dispatcher, GROUP_STATE_READY);
+}
+
+function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince: number): string {
+  const { poisonPolicy, retryForMilliseconds = 0 } = settings();
+  if (retryForMilliseconds === RETRY_FOREVER) return 'The retries have no time limit.';
+  const left = retryForMilliseconds - (clock.wallTime() - failingSince);
+  const result =
+    poisonPolicy === POISON_POLICY_SKIP ? 'it goes to the dead-letter topic' : 'the group is parked';
+  return `If the message ${left > 0 ? `still fails in ${about(left)}` : 'fails again'}, ${result}.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */

@@ -33,14 +33,17 @@ export interface FirstWaiting {
 /**
  * Finds the messages of one subscription that retention by age must keep, because they wait:
  * - those of a group that is parked or paused, or whose head is on its way to the dead-letter topic
+ * - those of a retrying group, also during its attempts
  * - those of a postponed group, also for a time after its delay
  * - those of a group that moved here and waits for such a part in an earlier partition
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
- *   subscription or a group continue, or after a late dead letter was stored
+ *   subscription or a group continue, after a late dead letter was stored, or after a retrying
+ *   group continued with further messages
  *
  * A group with a stuck send needs no search, because steps retain all unsettled messages.
  *
  * A new leader gives the same answer, but an image holds no time after a late letter or a delay.
+ * Below feature level 10, it holds none after retries either.
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
@@ -76,7 +79,7 @@ export class WaitingGroups {
    */
   firstOffset(since: number): number {
     const keepsAll = this.#keepsAll(since);
-    let first = this.#floor(keepsAll);
+    let first = Math.min(this.#floor(keepsAll), this.#firstRetrying());
     for (const group of this.#groups(keepsAll, since))
       first = Math.min(first, this.#head(group) ?? group.from);
     return Math.max(first, this.#options.state.lowWatermark);
@@ -93,7 +96,7 @@ export class WaitingGroups {
     const heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
     // One more than is read: it says where the groups begin that stay unread.
     const unread = new FirstItems<Waiting>(headsMax + 1, (a, b) => a.from - b.from);
-    let first = this.#floor(keepsAll);
+    let first = Math.min(this.#floor(keepsAll), this.#firstRetrying());
     for (const [key, from] of froms) {
       const offset = this.#head({ key, from });
       if (offset === undefined) unread.add({ key, from });
@@ -117,6 +120,20 @@ export class WaitingGroups {
     return keepsAll && applied.floor < state.nextOffset ? applied.floor : Number.POSITIVE_INFINITY;
   }
 
+  /** The row of a failed group points at its head, so any number of them needs no read. */
+  #firstRetrying(): number {
+    const { applied, progress } = this.#options;
+    let first = Number.POSITIVE_INFINITY;
+    for (const rows of [applied.rows, progress.rows]) {
+      if (rows.retrying === 0) continue;
+      for (let row = 0; row < rows.count; row++) {
+        if (rows.next(row) >= first || !rows.isRetrying(row)) continue;
+        for (const { from } of this.#ifStored(rows, rows.key(row))) first = Math.min(first, from);
+      }
+    }
+    return first;
+  }
+
   #head({ key, from }: Waiting): number | undefined {
     const head = this.#heads.get(key);
     return head?.from === from ? head.offset : undefined;
@@ -132,18 +149,20 @@ export class WaitingGroups {
     );
   }
 
-  /** The waiting groups that have stored messages. A group may come more than once. */
+  /** The other waiting groups that have stored messages. A group may come more than once. */
   *#groups(withBehind: boolean, since: number): Generator<Waiting> {
     const { applied, clock, progress } = this.#options;
     const flags = FLAGS_WAITING | (withBehind ? FLAG_BEHIND : 0);
     // The leader's own rows also have what is proposed. A removal would follow that in the log.
     for (const rows of [applied.rows, progress.rows]) {
       for (let row = 0; row < rows.count; row++) {
-        if ((rows.flags(row) & flags) !== 0) yield* this.#ifStored(rows, rows.key(row));
+        if ((rows.flags(row) & flags) !== 0 && !rows.isRetrying(row))
+          yield* this.#ifStored(rows, rows.key(row));
       }
     }
     // A handler has such a group now, and might postpone it again.
     for (const [key, postponement] of applied.rows.postponements.entries()) {
+      if (applied.rows.isRetryingKey(key)) continue;
       if (hasContinued(clock, postponement, since)) yield* this.#ifStored(applied.rows, key);
     }
     for (const key of this.#moved()) {

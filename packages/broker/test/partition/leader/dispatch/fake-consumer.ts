@@ -10,6 +10,7 @@ import {
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
@@ -158,9 +159,10 @@ export class FakeConsumer implements ConsumerSink {
     this.open = this.open.filter((other) => other.counter !== message.counter);
     return this.#settle(SETTLEMENT_KIND_REJECT, message, 0, reason);
   }
-  postpone(message: Delivered, milliseconds: number, reason = ''): number {
+  postpone(message: Delivered, milliseconds: number, reason = '', keepsFailures = false): number {
     this.open = this.open.filter((other) => other.counter !== message.counter);
-    return this.#settle(SETTLEMENT_KIND_POSTPONE, message, milliseconds, reason);
+    const kind = keepsFailures ? SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES : SETTLEMENT_KIND_POSTPONE;
+    return this.#settle(kind, message, milliseconds, reason);
   }
   /** Gives the group back. */
   release(message: Delivered): number {

@@ -80,6 +80,23 @@ describe('a postponed group', () => {
     }
   });
 
+  it('keeps its failures and its error on request, so that it can still be parked', async () => {
+    const { setup, one, explain } = await setUp();
+    one.nack(headOf(one), 0, 'broken');
+    await progress(setup);
+    one.postpone(headOf(one), HOUR, 'rate limit', true);
+    await progress(setup);
+    expect(await explain()).toMatchObject({ postponed: true, failures: 1, why: 'broken' });
+    expect(setup.partition.state.subscriptions.get(ID)?.rows.retrying).toBe(1);
+    await pass(setup, HOUR);
+    await progress(setup);
+    expect(await explain()).toMatchObject({ postponed: false, why: 'broken' });
+    expect(openOf(one)).toEqual(['a:1#2', 'a:2#1']);
+    one.nack(headOf(one));
+    await progress(setup);
+    expect(one.lost()).toEqual(['GROUP_PARKED']);
+  });
+
   it('lets no lease of an earlier run of failures end a back-off at the next leader', async () => {
     const { setup, one, explain, postpone } = await setUp();
     setup.definitions.change(ID, { maxDeliveries: 5 });

@@ -27,6 +27,16 @@ export async function nextLeader(setup: Setup): Promise<void> {
   await turn(setup);
 }
 
+/** Like {@link nextLeader}, but the leader knows only what an image holds. */
+export async function restart(setup: Setup): Promise<void> {
+  const { partition, shard } = setup;
+  shard.lose();
+  await turn(setup);
+  partition.state.restore([...partition.state.image()]);
+  shard.leadConfirmed();
+  await turn(setup);
+}
+
 /** Lets time pass, with everything that happens in it. */
 export async function pass(setup: Setup, milliseconds: number): Promise<void> {
   setup.clock.wall += milliseconds;

@@ -6,6 +6,7 @@ import type { GroupAction, SubscriptionId } from '../../../../src/contracts/subs
 import { WaitingGroups } from '../../../../src/partition/leader/retention/waiting-groups.ts';
 import { SubscriptionProgress } from '../../../../src/partition/state/subscription-progress.ts';
 import type { Setup } from '../../setup.ts';
+import { store } from '../append/appending.ts';
 import type { FakeConsumer } from '../dispatch/fake-consumer.ts';
 import {
   consumer,
@@ -14,6 +15,7 @@ import {
   pin,
   produce,
   progress,
+  restart,
   subscribed,
   turn,
 } from '../dispatch/subscribed.ts';
@@ -273,6 +275,74 @@ describe('retention by age', () => {
   });
 });
 
+describe('messages of a retrying group', () => {
+  /** The first message of b, at offset 1, has failed. It is due after two retention periods. */
+  async function retrying(messages: string, settings: Parameters<typeof subscribed>[0] = {}) {
+    const setup = await subscribed({ leaseMilliseconds: 3_600_000, ...settings });
+    const one = await consumer(setup, 'one');
+    await produce(setup, messages);
+    one.nack(one.open[1], 2 * RETENTION);
+    await progress(setup);
+    outlast(setup);
+    return { setup, one, head: () => one.open.filter(({ content }) => content === 'b:1')[0] };
+  }
+
+  it('stay during a pause, an attempt and a restart, and yield to the size limit', async () => {
+    const { setup, head } = await retrying('a1 b1 b2 c1');
+    expect(await checked(setup)).toBe(1);
+    expect([...setup.partition.dispatch.standings()]).toMatchObject([{ kept: { overdue: 3 } }]);
+    await pass(setup, 2 * RETENTION);
+    expect(head()).toMatchObject({ attempts: 2 });
+    expect(await checked(setup, 2 * RETENTION)).toBe(1);
+    await restart(setup);
+    expect(await checked(setup)).toBe(1);
+    setup.settings = { ...setup.settings, retentionBytes: 200 };
+    expect(await checked(setup)).toBe(2);
+  });
+
+  it.each(['ack', 'reject'] as const)(
+    'stay for one period after the %s of the head, and a restart',
+    async (how) => {
+      const skips = { poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic: 2 as TopicId };
+      const { setup, one, head } = await retrying('a1 b1 b2 c1', skips);
+      await pass(setup, 2 * RETENTION);
+      one.ack(one.open[0]);
+      one[how](head());
+      await progress(setup);
+      await progress(setup);
+      expect(await checked(setup)).toBe(2);
+      await restart(setup);
+      expect(await checked(setup, RETENTION - 25_000)).toBe(2);
+      expect(await checked(setup, 30_000)).toBe(4);
+    },
+  );
+
+  it('hold nothing back once the group has settled them all', async () => {
+    const { setup, one, head } = await retrying('a1 b1 c1');
+    await pass(setup, 2 * RETENTION);
+    one.ack(head());
+    await progress(setup);
+    expect(await checked(setup)).toBe(3);
+  });
+
+  it('count exactly in a preview, also in more groups than it can read', async () => {
+    const setup = await subscribed();
+    const one = await consumer(setup, 'one', 10_000);
+    const runs = Array.from({ length: 1_100 }, (_, at) => ({ group: `g${at}`, values: [':'] }));
+    for (let round = 0; round < 2; round++) await store(setup, runs, { id: 0, epoch: 0 });
+    await turn(setup);
+    for (const message of one.open) {
+      if (message.sequence === 1) one.ack(message);
+      else one.nack(message, RETENTION);
+    }
+    await progress(setup);
+    outlast(setup);
+    const change = { retentionMs: 7, retentionBytes: 0, subscription: 0, deleted: false };
+    const [preview] = await Promise.all([setup.partition.previewRetention(change), turn(setup)]);
+    expect(preview).toEqual({ messages: 1_100, unsettled: [{ subscription: ID, messages: 0 }] });
+  });
+});
+
 describe('messages of a parked group', () => {
   it('yield to the size limit, after warnings', async () => {
     const setup = await parked();
@@ -354,6 +424,19 @@ describe('the later messages of a group that moved', () => {
     await topic.changeLeader(1 - from, true);
     expect(await low(2 * RETENTION)).toBe(0);
     await act(topic.at(from), 'g', RETRY);
+    expect(await low(RETENTION - 5_000)).toBe(0);
+    expect(await low()).toBe(2);
+  });
+
+  it('stay while its earlier part is retrying, and one more period', async () => {
+    const { topic, from, low } = await moved(false);
+    const old = await topic.attach(from, 'old');
+    old.nack(old.open[0], 2 * RETENTION);
+    await topic.pass(10);
+    expect(await low(2 * RETENTION)).toBe(0);
+    old.ackAll();
+    await topic.pass(10);
+    await topic.changeLeader(from, true);
     expect(await low(RETENTION - 5_000)).toBe(0);
     expect(await low()).toBe(2);
   });

@@ -1,0 +1,130 @@
+import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
+import type { ActiveGroup } from './active-group.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupQueues } from './group-queues.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** Admitted groups that have no holder yet. Other busy groups wait behind at most so many. */
+const WAITING_MAX = 64;
+/** Retries of a whole subscription under load. */
+const LOADED_RETRIES_PER_SECOND = 100;
+/** A subscription that settles so many messages is under load, even if none of them waits. */
+const LOAD_MESSAGES_PER_SECOND_MIN = 2_000;
+/** The rate is measured over this time, and load counts for twice as long. */
+const SAMPLE_MILLISECONDS = 100;
+/** Under load, retries get one in so many leases, because a failing call is often a slow one. */
+const LEASES_PER_RETRY = 16;
+/** A partition admits one retry in this time, even if the earlier ones hang. */
+const STALL_MILLISECONDS = 5_000;
+/** More than 1, so that the retries speed up when the outage is over. */
+const EARNED_BY_SUCCESS = 2;
+
+export interface RetryAdmissionOptions
+  extends Pick<DispatchContext, 'clock' | 'limits' | 'partitionCount' | 'state' | 'term' | 'window'> {
+  readonly groups: GroupQueues;
+  readonly progress: UncommittedProgress;
+  /** Makes the dispatcher look for work. */
+  readonly wake: () => void;
+}
+
+/**
+ * Keeps a mass of retrying groups from using the reads, the read-ahead and the handlers that other
+ * groups need. Without load, due retries start as fast as consumers take them. Under load, only a
+ * few start, and each one that succeeds lets more of them start.
+ */
+export class RetryAdmission {
+  readonly #options: RetryAdmissionOptions;
+  /** The attempts in progress, each with the sequence that was settled before it. */
+  readonly #admitted = new Map<ActiveGroup, number>();
+  /** Attempts that may start despite the load. */
+  #earned = 0;
+  // These times are monotonic milliseconds.
+  #admittedAt = Number.NEGATIVE_INFINITY;
+  #loadedUntil = Number.NEGATIVE_INFINITY;
+  #sample = { at: Number.NEGATIVE_INFINITY, done: 0 };
+  #hasTimer = false;
+
+  constructor(options: RetryAdmissionOptions) {
+    this.#options = options;
+  }
+
+  /** Starts due retries. Call it after delivering: what still waits then shows the load. */
+  admit(): void {
+    const { clock, groups, limits } = this.#options;
+    if (groups.dueRetries.length === 0 && this.#admitted.size === 0) return;
+    const now = clock.now();
+    const waiting = this.#review();
+    const isLoaded = this.#noteLoad(now, waiting);
+    let free = Math.min(WAITING_MAX - waiting, limits.retriesAtOnceMax - this.#admitted.size);
+    if (isLoaded) free = Math.min(free, Math.max(this.#earned, this.#isTurnUnderLoad(now) ? 1 : 0));
+    if (waiting < WAITING_MAX && now - this.#admittedAt >= STALL_MILLISECONDS) free = Math.max(free, 1);
+    while (free > 0 && groups.dueRetries.length > 0) if (this.#startNext(now)) free--;
+    // With a full queue, the next delivery brings the next look.
+    if (groups.dueRetries.length > 0 && waiting < WAITING_MAX) this.#lookLater();
+  }
+
+  /** Forgets the attempts that are over. Returns how many of the others have no holder yet. */
+  #review(): number {
+    const { active } = this.#options.groups;
+    let waiting = 0;
+    for (const [group, settled] of this.#admitted) {
+      if (group.settled > settled) {
+        this.#earned = Math.min(WAITING_MAX, this.#earned + EARNED_BY_SUCCESS);
+        this.#admitted.delete(group);
+      } else if (group.lease === null) {
+        // A group that a gate holds back is in no queue, and must not keep its place.
+        const isQueued = active.get(group.key) === group && (group.queued || group.phase === 'reading');
+        if (isQueued) waiting++;
+        else this.#admitted.delete(group);
+      }
+    }
+    return waiting;
+  }
+
+  /** Returns true while the other groups have much work. */
+  #noteLoad(now: number, waitingRetries: number): boolean {
+    const { groups, partitionCount, progress, state, window } = this.#options;
+    const othersWait =
+      window.end < state.nextOffset || groups.ready.length + groups.toRead.length > waitingRetries;
+    let perSecond = 0;
+    if (now - this.#sample.at >= SAMPLE_MILLISECONDS) {
+      perSecond = (1_000 * partitionCount() * (progress.done - this.#sample.done)) / (now - this.#sample.at);
+      this.#sample = { at: now, done: progress.done };
+    }
+    if (othersWait || perSecond >= LOAD_MESSAGES_PER_SECOND_MIN)
+      this.#loadedUntil = now + 2 * SAMPLE_MILLISECONDS;
+    return now < this.#loadedUntil;
+  }
+
+  #isTurnUnderLoad(now: number): boolean {
+    const { groups, partitionCount } = this.#options;
+    if (this.#admitted.size * LEASES_PER_RETRY > groups.leases.size) return false;
+    return now - this.#admittedAt >= (1_000 * partitionCount()) / LOADED_RETRIES_PER_SECOND;
+  }
+
+  /** Returns false if the next group no longer waits, as after an operator's action. */
+  #startNext(now: number): boolean {
+    const { groups, progress, wake } = this.#options;
+    const key = groups.dueRetries.shift();
+    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
+    const group = isSuspect ? null : groups.createFromRow(key);
+    if (group === null) return false;
+    // It must not use the credit that consumers keep for quiet groups.
+    group.hadTurn = true;
+    groups.readOn(group);
+    this.#admitted.set(group, group.settled);
+    this.#admittedAt = now;
+    this.#earned = Math.max(0, this.#earned - 1);
+    wake();
+    return true;
+  }
+
+  #lookLater(): void {
+    if (this.#hasTimer) return;
+    this.#hasTimer = true;
+    this.#options.term.after(SAMPLE_MILLISECONDS, () => {
+      this.#hasTimer = false;
+      this.#options.wake();
+    });
+  }
+}

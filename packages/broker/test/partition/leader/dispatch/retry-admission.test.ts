@@ -1,0 +1,69 @@
+import { expect, it } from 'vitest';
+import { RETRY_FOREVER } from '../../../../src/contracts/subscription.ts';
+import { DueRetries } from '../../../../src/partition/leader/dispatch/collections/due-retries.ts';
+import { store } from '../append/appending.ts';
+import { consumer, pass, progress, subscribed, turn } from './subscribed.ts';
+
+const RETRYING = 400;
+const HANDLERS = 50;
+
+/** The retrying groups are due before the healthy ones get their messages. */
+async function setUp(healthy: number, retryForMilliseconds = RETRY_FOREVER) {
+  const setup = await subscribed({ retryForMilliseconds });
+  const send = async (prefix: string, length: number): Promise<void> => {
+    const runs = Array.from({ length }, (_, at) => ({ group: `${prefix}${at}`, values: [':'] }));
+    if (length > 0) await store(setup, runs, { id: 0, epoch: 0 });
+    await turn(setup);
+  };
+  const one = await consumer(setup, 'one', RETRYING);
+  await send('down', RETRYING);
+  for (const message of one.open) one.nack(message, 100);
+  await pass(setup, 100);
+  await send('up', healthy);
+  /** Returns the deliveries of one round of all handlers. */
+  const round = async (isDown: boolean): Promise<string[]> => {
+    one.grant(HANDLERS - one.creditMessages);
+    await progress(setup);
+    const { open } = one;
+    for (const message of open) {
+      if (isDown && message.content.startsWith('down')) one.nack(message, 1);
+      else one.ack(message);
+    }
+    return open.map(({ content }) => content);
+  };
+  const retriesIn = async (rounds: number, isDown = true): Promise<string[]> => {
+    const all: string[] = [];
+    for (let left = rounds; left > 0; left--) all.push(...(await round(isDown)));
+    return all.filter((content) => content.startsWith('down'));
+  };
+  return { retriesIn };
+}
+
+it('leaves nine in ten deliveries to healthy groups that wait, and still retries', async () => {
+  const { retriesIn } = await setUp(1_500);
+  expect((await retriesIn(20)).length).toBeLessThan(2 * HANDLERS);
+  expect((await retriesIn(5)).length).toBeGreaterThan(0);
+});
+
+it('uses all handlers for retries if no other group needs them', async () => {
+  const { retriesIn } = await setUp(0);
+  expect(new Set(await retriesIn(RETRYING / HANDLERS)).size).toBe(RETRYING);
+});
+
+it('speeds up under load when the retries succeed', async () => {
+  const { retriesIn } = await setUp(1_500);
+  await retriesIn(20);
+  expect(new Set(await retriesIn(22, false)).size).toBe(RETRYING);
+});
+
+it('holds no retry back without a time of retries', async () => {
+  const { retriesIn } = await setUp(100, 0);
+  expect(await retriesIn(RETRYING / HANDLERS)).toHaveLength(RETRYING);
+});
+
+it('gives every second turn to a head with few failures', () => {
+  const due = new DueRetries();
+  for (const key of [1, 2, 3]) due.push(key, 50);
+  for (const key of [8, 9]) due.push(key, 1);
+  expect(Array.from({ length: due.length }, () => due.shift())).toEqual([8, 1, 9, 2, 3]);
+});

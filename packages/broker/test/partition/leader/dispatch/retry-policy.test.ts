@@ -1,0 +1,112 @@
+import { GROUP_STATE_DELAYED, GROUP_STATE_PARKED } from '@seriatim/protocol';
+import { expect, it } from 'vitest';
+import {
+  type GroupAction,
+  RETRY_FOREVER,
+  type SubscriptionId,
+} from '../../../../src/contracts/subscription.ts';
+import { pauseAfter } from '../../../../src/partition/leader/dispatch/retry-policy.ts';
+import { STREAKS_SINCE } from '../../../../src/partition/state/subscription-progress.ts';
+import { definition } from '../../fake-definitions.ts';
+import { consumer, pass, produce, progress, restart, subscribed, turn } from './subscribed.ts';
+
+const ID = 1 as SubscriptionId;
+const HOUR = 3_600_000;
+const ACTOR = { who: '', why: '' };
+
+async function setUp(retryForMilliseconds: number, keepsStreaks = true) {
+  const setup = await subscribed(
+    { maxDeliveries: 2, retryForMilliseconds },
+    {},
+    {},
+    { keepsStreaks: () => keepsStreaks },
+  );
+  await produce(setup, 'a1 a2');
+  const { administration } = setup.partition;
+  const answer = async <T>(asked: Promise<T>): Promise<T> => (await Promise.all([asked, turn(setup)]))[0];
+  const act = (action: GroupAction) => answer(administration.act(ID, 'a', action, setup.clock.time + 1_000));
+  /** A new consumer makes the next attempt. Returns the explanation of the group after it. */
+  const attempt = async (end: 'fail' | 'crash' | 'next fails' = 'fail') => {
+    await pass(setup, 30_000);
+    const one = await consumer(setup, `at-${setup.clock.time}`);
+    if (end === 'next fails') one.ack(one.open[0]);
+    if (end === 'crash') one.begin(one.open[0]);
+    else one.nack(one.open[0], 10_000);
+    const at = setup.clock.wall;
+    await progress(setup);
+    void one.attachment?.detach(end === 'crash' ? 'broken' : 'clean');
+    await pass(setup, 2_000);
+    await progress(setup);
+    return { at, ...(await answer(administration.explain(ID, 'a', setup.clock.time + 1_000))) };
+  };
+  return { setup, act, attempt };
+}
+
+it('parks by the time since the first failure, through a pause and a restart', async () => {
+  const { setup, act, attempt } = await setUp(HOUR);
+  const { at } = await attempt();
+  await attempt();
+  await act({ type: 'pause', ...ACTOR });
+  await act({ type: 'resume', ...ACTOR });
+  const hash = setup.partition.state.hash();
+  const image = [...setup.partition.state.image()];
+  await restart(setup);
+  await pass(setup, HOUR / 2);
+  const third = await attempt();
+  expect(third).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 3, failingSinceMs: at });
+  expect(third.next).toMatch(/still fails in 2\d min.*, the group is parked/);
+  await pass(setup, HOUR / 2);
+  expect(await attempt()).toMatchObject({ state: GROUP_STATE_PARKED, failingSinceMs: at });
+  await act({ type: 'retry', headSequence: 0, ...ACTOR });
+  const afresh = await attempt();
+  expect(afresh).toMatchObject({ state: GROUP_STATE_DELAYED, failingSinceMs: afresh.at });
+  setup.shard.lose();
+  setup.partition.state.restore(image);
+  expect(setup.partition.state.hash()).toBe(hash);
+});
+
+it('gives each message its own time', async () => {
+  const { setup, attempt } = await setUp(HOUR);
+  await attempt();
+  await pass(setup, HOUR);
+  const next = await attempt('next fails');
+  expect(next).toMatchObject({ state: GROUP_STATE_DELAYED, failingSinceMs: next.at });
+});
+
+it('counts from now if a wrong clock has stamped the first failure', async () => {
+  const { setup, attempt } = await setUp(HOUR);
+  setup.clock.wall += 1_000 * HOUR;
+  await attempt();
+  setup.clock.wall -= 1_000 * HOUR;
+  const { at, failingSinceMs } = await attempt();
+  expect(failingSinceMs).toBe(at);
+});
+
+it('counts only crashes for maxDeliveries, also through a restart', async () => {
+  const { setup, attempt } = await setUp(RETRY_FOREVER);
+  for (let left = 3; left > 0; left--) await attempt();
+  // The first crash only makes the head a suspect.
+  await attempt('crash');
+  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
+  await restart(setup);
+  expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
+  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
+});
+
+it.each([
+  [false, 5],
+  [true, STREAKS_SINCE],
+])('needs a newer image only if all nodes know streaks: %s', async (keepsStreaks, version) => {
+  const { setup, attempt } = await setUp(0, keepsStreaks);
+  expect(await attempt()).toMatchObject({ failures: 1, failingSinceMs: 0 });
+  expect([...setup.partition.state.image()][0]?.[0]).toBe(version);
+});
+
+it('spreads the pauses over their upper half, and only with a time of retries', () => {
+  const pauses = (retryForMilliseconds: number) =>
+    Array.from({ length: 200 }, (_, key) =>
+      pauseAfter(definition(1, { retryForMilliseconds }), 1e9, `0/${key}`),
+    );
+  expect(new Set(pauses(0))).toEqual(new Set([30_000]));
+  expect(new Set(pauses(HOUR).map((pause) => Math.floor(pause / 3_000)))).toEqual(new Set([5, 6, 7, 8, 9]));
+});
