@@ -105,7 +105,7 @@ export interface NodeServices {
   readonly diskHasRoom: () => boolean;
   /** The same for emits, dead letters and fired timers. They go on longer: groups wait for them. */
   readonly diskTakesBacklog: () => boolean;
-  /** The partition of this node that took the turn last, by subscription. See DrainTurns. */
+  /** The partitions of this node with steps on a nearly full disk, by shard. See DrainTurns. */
   readonly drainers: Map<number, { isDraining(subscription: number): boolean }>;
   /** True if a subscription writes its dead letters as this producer. */
   readonly sendsDeadLetters: (producerId: number) => boolean;

@@ -47,7 +47,9 @@ it('leaves nine in ten deliveries to healthy groups that wait, and still retries
 
 it('uses all handlers for retries if no other group needs them', async () => {
   const { retriesIn } = await setUp(0);
-  expect(new Set(await retriesIn(RETRYING / HANDLERS)).size).toBe(RETRYING);
+  // Groups that share a read can change places, so the last ones need two more rounds.
+  const retries = await retriesIn(RETRYING / HANDLERS + 2);
+  expect([retries.length, new Set(retries).size]).toEqual([RETRYING + 2 * HANDLERS, RETRYING]);
 });
 
 it('speeds up under load when the retries succeed', async () => {

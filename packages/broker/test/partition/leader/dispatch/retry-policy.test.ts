@@ -14,17 +14,17 @@ const ID = 1 as SubscriptionId;
 const HOUR = 3_600_000;
 const ACTOR = { who: '', why: '' };
 
-async function setUp(retryForMilliseconds: number, keepsStreaks = true) {
+async function setUp(retryForMilliseconds: number, level = 10) {
   const setup = await subscribed(
     { maxDeliveries: 2, retryForMilliseconds },
     {},
     {},
-    { keepsStreaks: () => keepsStreaks },
+    { featureLevel: () => level },
   );
   await produce(setup, 'a1 a2');
-  const { administration } = setup.partition;
+  const leader = () => setup.partition.administration;
   const answer = async <T>(asked: Promise<T>): Promise<T> => (await Promise.all([asked, turn(setup)]))[0];
-  const act = (action: GroupAction) => answer(administration.act(ID, 'a', action, setup.clock.time + 1_000));
+  const act = (action: GroupAction) => answer(leader().act(ID, 'a', action, setup.clock.time + 1_000));
   /** A new consumer makes the next attempt. Returns the explanation of the group after it. */
   const attempt = async (end: 'fail' | 'crash' | 'next fails' = 'fail') => {
     await pass(setup, 30_000);
@@ -37,7 +37,7 @@ async function setUp(retryForMilliseconds: number, keepsStreaks = true) {
     void one.attachment?.detach(end === 'crash' ? 'broken' : 'clean');
     await pass(setup, 2_000);
     await progress(setup);
-    return { at, ...(await answer(administration.explain(ID, 'a', setup.clock.time + 1_000))) };
+    return { at, ...(await answer(leader().explain(ID, 'a', setup.clock.time + 1_000))) };
   };
   return { setup, act, attempt };
 }
@@ -94,10 +94,10 @@ it('counts only crashes for maxDeliveries, also through a restart', async () => 
 });
 
 it.each([
-  [false, 5],
-  [true, STREAKS_SINCE],
-])('needs a newer image only if all nodes know streaks: %s', async (keepsStreaks, version) => {
-  const { setup, attempt } = await setUp(0, keepsStreaks);
+  [9, 5],
+  [10, STREAKS_SINCE],
+])('at feature level %i, a failure needs image version %i', async (level, version) => {
+  const { setup, attempt } = await setUp(0, level);
   expect(await attempt()).toMatchObject({ failures: 1, failingSinceMs: 0 });
   expect([...setup.partition.state.image()][0]?.[0]).toBe(version);
 });
