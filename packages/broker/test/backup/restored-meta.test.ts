@@ -55,6 +55,14 @@ it('restores the topics that a chosen topic emits to, and their targets too', ()
   expect([...tables.topicsByName.keys()]).toEqual(['orders', 'receipts', 'mails']);
 });
 
+it.each([259_200_000, Number.MAX_SAFE_INTEGER])('keeps retries for %i ms', (retryForMilliseconds) => {
+  const old = withTopic();
+  executeCommand(old, createCommand(1 as TopicId, 'hooks', 'h', { retryForMilliseconds }), 1 as Index);
+  const { tables } = restore('a', [1, 2, 3], old);
+  const restored = [...tables.subscriptions.of(1 as TopicId)];
+  expect(restored.find(({ name }) => name === 'hooks')).toMatchObject({ retryForMilliseconds });
+});
+
 it('pauses the repairs that ran, and says so', () => {
   const old = withTopic();
   for (const [id, state] of ['running', 'cancelled'].entries())

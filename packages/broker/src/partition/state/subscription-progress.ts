@@ -13,7 +13,7 @@ export const ACTIONS_KEPT = 1000;
 export const GENERATION_START_SINCE = 4;
 /** The first image version that has the names of ended groups in the actions. */
 export const ENDED_NAMES_SINCE = 6;
-/** The first image version that has the streaks of rows, and `streakEndedAt`. */
+/** The first image version that has the streaks of rows, and `streakEnds`. */
 export const STREAKS_SINCE = 16;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
@@ -47,8 +47,13 @@ export class SubscriptionProgress {
    * replicas may differ.
    */
   continuedAt: number = Number.NEGATIVE_INFINITY;
-  /** The last `continuedAt` that the end of a streak has set; 0: none. Images have it. */
-  streakEndedAt = 0;
+  /**
+   * When a group with further messages last ended its retries, by how long they lasted. The key `n`
+   * stands for less than 2^n milliseconds, and at least half of that. Replicas may differ.
+   */
+  readonly retryEnds: Map<number, { continuedAt: number }> = new Map();
+  /** The times in `retryEnds` that come from streaks. Images have them. */
+  readonly streakEnds: Map<number, number> = new Map();
 
   constructor(id: number) {
     this.id = id as SubscriptionId;
@@ -58,6 +63,12 @@ export class SubscriptionProgress {
     this.actions.push(action);
     if (letsContinue(action)) this.continuedAt = action.time;
     if (this.actions.length > ACTIONS_KEPT) this.actions.shift();
+  }
+
+  noteRetries(beganAt: number, endedAt: number, hadStreak: boolean): void {
+    const bits = Math.abs(endedAt - beganAt).toString(2).length;
+    this.retryEnds.set(bits, { continuedAt: endedAt });
+    if (hadStreak) this.streakEnds.set(bits, endedAt);
   }
 
   copy(): SubscriptionProgress {
@@ -72,7 +83,8 @@ export class SubscriptionProgress {
     for (const session of this.sessions) copy.sessions.add(session);
     copy.actions = [...this.actions];
     copy.continuedAt = this.continuedAt;
-    copy.streakEndedAt = this.streakEndedAt;
+    for (const [bits, end] of this.retryEnds) copy.retryEnds.set(bits, end);
+    for (const [bits, time] of this.streakEnds) copy.streakEnds.set(bits, time);
     return copy;
   }
 }
@@ -117,8 +129,10 @@ export function* writeSubscription(
     yield;
   }
   if (version < STREAKS_SINCE) return;
-  const { rows } = subscription;
-  writer.varint(subscription.streakEndedAt).varint(rows.streaks.size);
+  const { rows, streakEnds } = subscription;
+  writer.varint(streakEnds.size);
+  for (const [bits, time] of streakEnds) writer.varint(bits).varint(time);
+  writer.varint(rows.streaks.size);
   for (const [key, { since, crashes }] of rows.streaks.entries()) {
     writer.varint(key).varint(since).varint(crashes);
     yield;
@@ -155,9 +169,12 @@ export function* readSubscription(
   const last = actions.findLast(letsContinue) ?? (actions.length >= ACTIONS_KEPT ? actions[0] : undefined);
   subscription.continuedAt = last?.time ?? Number.NEGATIVE_INFINITY;
   if (version < STREAKS_SINCE) return subscription;
-  subscription.streakEndedAt = reader.varint();
-  if (subscription.streakEndedAt > 0)
-    subscription.continuedAt = Math.max(subscription.continuedAt, subscription.streakEndedAt);
+  for (let left = reader.varint(); left > 0; left--) {
+    const bits = reader.varint();
+    const continuedAt = reader.varint();
+    subscription.streakEnds.set(bits, continuedAt);
+    subscription.retryEnds.set(bits, { continuedAt });
+  }
   for (let left = reader.varint(); left > 0; left--) {
     subscription.rows.streaks.set(reader.varint() as GroupKey, readStreak(reader));
     yield;

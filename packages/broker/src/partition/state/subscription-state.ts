@@ -146,7 +146,7 @@ export class SubscriptionsState {
   /** The lowest image version that can hold the subscriptions; 0: any. */
   get versionMin(): number {
     const all = [...this.all()];
-    if (all.some(({ rows, streakEndedAt }) => rows.streaks.size > 0 || streakEndedAt > 0))
+    if (all.some(({ rows, streakEnds }) => rows.streaks.size > 0 || streakEnds.size > 0))
       return STREAKS_SINCE;
     return all.some(({ actions }) => actions.some(({ key }) => key === ENDED)) ? ENDED_NAMES_SINCE : 0;
   }
@@ -287,7 +287,8 @@ function applyRow(
   const flagsBefore = rows.flags(row);
   const failuresBefore = rows.failures(row);
   const wasRetrying = rows.isRetrying(row);
-  const hadStreak = wasRetrying && rows.streaks.get(key) !== undefined;
+  const streakBefore = wasRetrying ? rows.streaks.get(key) : undefined;
+  const delayBefore = rows.delay(row);
   const routeEpoch = reader.varint();
   const settled = reader.varint();
   const sameHead = settled === rows.settled(row) && routeEpoch === rows.routeEpoch(row);
@@ -307,10 +308,12 @@ function applyRow(
     rows.setFailures(row, 0, 0);
     rows.setDeadLetters(row, 0);
   }
-  const continues = wasRetrying && !rows.isRetrying(row) && (flags & (FLAG_PARKED | FLAG_PAUSED)) === 0;
+  // One command can settle the head, and also have a failure of the next one.
+  const retriesEnd = wasRetrying && !(sameHead && rows.isRetrying(row));
+  const continues = retriesEnd && (flags & (FLAG_PARKED | FLAG_PAUSED)) === 0;
   if (continues && groups.hasMessagesAfter(key, settled)) {
-    subscription.continuedAt = head.time;
-    if (hadStreak) subscription.streakEndedAt = head.time;
+    const beganAt = streakBefore?.since ?? rows.details.get(key)?.time ?? head.time - delayBefore;
+    subscription.noteRetries(beganAt, head.time, streakBefore !== undefined);
   }
   const isNewAttempt = !sameHead || rows.failures(row) !== failuresBefore;
   // Two postponements can give equal rows, so each such row of the dispatcher starts the delay.

@@ -9,7 +9,7 @@ import { FLAGS_BLOCKING, FLAGS_WAITING } from '../../state/subscription-rows.ts'
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /** What the answer depends on. */
-export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'state'> {
+export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'settings' | 'state'> {
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: GroupNumber) => boolean;
   readonly outboxes: { hasUnsent(subscription: number, group: GroupNumber): boolean };
@@ -21,14 +21,17 @@ export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'state'>
  * {@link unsettledIfReplied} adds them for many stays at once.
  */
 export function remainderOf(
-  { clock, state, inUse, outboxes }: RemainderOptions,
+  { clock, settings, state, inUse, outboxes }: RemainderOptions,
   subscription: Parameters<PartitionMoves['remainders']>[0],
   stay: StayView | undefined,
 ): Remainder {
   const group = stay?.group ?? NO_GROUP;
   if (subscription?.waitedSince !== undefined) {
     const { id, waitedSince } = subscription;
-    return hasWaited(clock, state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
+    const progress = state.subscriptions.get(id);
+    if (progress === undefined) return 'settled';
+    if (hasRetriedLong(clock, progress, settings().retentionMs, waitedSince)) return 'unsettled';
+    return hasWaited(clock, progress, group, waitedSince) ? 'unsettled' : 'settled';
   }
   if (stay === undefined) return 'nothing';
   // The group must not end while its state or its ids are here. Its later emits must not overtake
@@ -80,16 +83,31 @@ export function hasContinued(clock: Time, noted: { continuedAt: number }, since:
 }
 
 /**
+ * True if retries that used up much of the retention ended at `since` or later. Half of the
+ * retention always counts, and less than a quarter never does.
+ */
+export function hasRetriedLong(
+  clock: Time,
+  { retryEnds }: SubscriptionProgress,
+  retentionMs: number,
+  since: number,
+): boolean {
+  for (const [bits, end] of retryEnds) {
+    if (2 ** bits > retentionMs / 2 && hasContinued(clock, end, since)) return true;
+  }
+  return false;
+}
+
+/**
  * True if a group waits here for an operator, retries or is postponed, or if that may have been so
  * until `since` or later. `group` is NO_GROUP if the partition has forgotten it.
  */
 function hasWaited(
   clock: Time,
-  progress: SubscriptionProgress | undefined,
+  progress: SubscriptionProgress,
   group: GroupNumber,
   since: number,
 ): boolean {
-  if (progress === undefined) return false;
   if (hasContinued(clock, progress, since)) return true;
   if (group < 0) return false;
   if (progress.rows.isRetryingKey(keyOfGroup(group))) return true;

@@ -6,7 +6,7 @@ import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_WAITING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { askEarlierStays, isPassed } from '../moves/ask-partitions.ts';
-import { hasContinued, isSettled } from '../moves/remainders.ts';
+import { hasContinued, hasRetriedLong, isSettled } from '../moves/remainders.ts';
 import type { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { orElse } from '../term/refusals.ts';
@@ -15,7 +15,7 @@ import { orElse } from '../term/refusals.ts';
 const PREVIEW_HEADS_MAX = 1_000;
 
 /** What the search needs of its partition. */
-export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
+export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'settings' | 'state'>;
 type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' | 'settings'>;
 
 /** A group whose unsettled messages lie at `from` or later. */
@@ -37,8 +37,8 @@ export interface FirstWaiting {
  * - those of a postponed group, also for a time after its delay
  * - those of a group that moved here and waits for such a part in an earlier partition
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
- *   subscription or a group continue, after a late dead letter was stored, or after a retrying
- *   group continued with further messages
+ *   subscription or a group continue, after a late dead letter was stored, or after long retries
+ *   of a group that has further messages
  *
  * A group with a stuck send needs no search, because steps retain all unsettled messages.
  *
@@ -47,7 +47,8 @@ export interface FirstWaiting {
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
-  readonly #options: WaitingGroupsOptions & Subscription;
+  readonly #options: Omit<WaitingGroupsOptions, 'settings'> & Subscription;
+  readonly #topicSettings: WaitingGroupsOptions['settings'];
   /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
   #heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
   /** Moved groups that no earlier partition holds up for an operator. */
@@ -57,6 +58,7 @@ export class WaitingGroups {
 
   constructor(options: WaitingGroupsOptions, { applied, log, progress, settings }: Subscription) {
     this.#options = { ...options, applied, log, progress, settings };
+    this.#topicSettings = options.settings;
   }
 
   /**
@@ -65,7 +67,9 @@ export class WaitingGroups {
    */
   static async preview(options: WaitingGroupsOptions, subscription: Subscription): Promise<number> {
     const waiting = new WaitingGroups(options, subscription);
-    const { offset, isExact } = await waiting.refresh(Number.MAX_SAFE_INTEGER, PREVIEW_HEADS_MAX);
+    // Moved groups may wait only for retries, which must not make a preview fail.
+    const headsMax = PREVIEW_HEADS_MAX + [...waiting.#moved()].length;
+    const { offset, isExact } = await waiting.refresh(Number.MAX_SAFE_INTEGER, headsMax);
     if (isExact) return offset;
     throw new RefusalError(
       'NOT_READY',
@@ -144,6 +148,7 @@ export class WaitingGroups {
     const actions = definitions.subscriptionActions(applied.id);
     const stamp = actions.findLast(letsContinue)?.time ?? Number.NEGATIVE_INFINITY;
     if (stamp !== this.#whole.stamp) this.#whole = { stamp, continuedAt: stamp };
+    if (hasRetriedLong(clock, applied, this.#topicSettings().retentionMs, since)) return true;
     return (
       settings().paused || hasContinued(clock, this.#whole, since) || hasContinued(clock, applied, since)
     );

@@ -317,6 +317,33 @@ describe('messages of a retrying group', () => {
     },
   );
 
+  it('get no extra period after short retries', async () => {
+    const setup = await subscribed({ leaseMilliseconds: 3_600_000 });
+    const one = await consumer(setup, 'one');
+    await produce(setup, 'b1 b2');
+    one.nack(one.open[0], RETENTION / 5);
+    await progress(setup);
+    await pass(setup, RETENTION / 5);
+    one.ack(one.open[0]);
+    await progress(setup);
+    outlast(setup);
+    expect(await checked(setup)).toBe(2);
+  });
+
+  it('get their extra period also if the next head fails briefly', async () => {
+    const { setup, one, head } = await retrying('a1 b1 b2 b3');
+    const second = () => one.open.filter(({ content }) => content === 'b:2')[0];
+    await pass(setup, 2 * RETENTION);
+    one.ack(one.open[0]);
+    one.ack(head());
+    one.nack(second(), 1_000);
+    await progress(setup);
+    await pass(setup, 1_000);
+    one.ack(second());
+    await progress(setup);
+    expect(await checked(setup)).toBe(3);
+  });
+
   it('hold nothing back once the group has settled them all', async () => {
     const { setup, one, head } = await retrying('a1 b1 c1');
     await pass(setup, 2 * RETENTION);
@@ -431,6 +458,7 @@ describe('the later messages of a group that moved', () => {
   it('stay while its earlier part is retrying, and one more period', async () => {
     const { topic, from, low } = await moved(false);
     const old = await topic.attach(from, 'old');
+    topic.at(from).settings = { ...topic.at(from).settings, retentionMs: RETENTION };
     old.nack(old.open[0], 2 * RETENTION);
     await topic.pass(10);
     expect(await low(2 * RETENTION)).toBe(0);
