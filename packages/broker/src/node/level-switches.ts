@@ -4,6 +4,7 @@ import {
   IDS_LEVEL,
   KEEP_NAMED_LEVEL,
   LASTING_SLEEP_LEVEL,
+  RETRY_FOR_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STUCK_SENDS_LEVEL,
@@ -17,6 +18,7 @@ type LevelSwitches = Pick<
   | 'canSleepLasting'
   | 'canCarrySends'
   | 'keepsHandlerTimers'
+  | 'keepsStreaks'
   | 'knowsIds'
   | 'canExceedGroupIds'
   | 'canKeepNamed'
@@ -30,6 +32,7 @@ export function levelSwitches(featureLevel: () => number): LevelSwitches {
     canSleepLasting: () => featureLevel() >= LASTING_SLEEP_LEVEL,
     canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,
     keepsHandlerTimers: () => featureLevel() >= HANDLER_TIMERS_LEVEL,
+    keepsStreaks: () => featureLevel() >= RETRY_FOR_LEVEL,
     knowsIds: () => featureLevel() >= IDS_LEVEL,
     canExceedGroupIds: () => featureLevel() >= EXCESS_IDS_LEVEL,
     canKeepNamed: () => featureLevel() >= KEEP_NAMED_LEVEL,

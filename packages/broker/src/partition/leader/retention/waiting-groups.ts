@@ -6,7 +6,7 @@ import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_WAITING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { askEarlierStays, isPassed } from '../moves/ask-partitions.ts';
-import { hasContinued, isSettled } from '../moves/remainders.ts';
+import { hasContinued, hasRetriedLong, isSettled } from '../moves/remainders.ts';
 import type { GroupRef } from '../term/group-ref.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { orElse } from '../term/refusals.ts';
@@ -15,7 +15,7 @@ import { orElse } from '../term/refusals.ts';
 const PREVIEW_HEADS_MAX = 1_000;
 
 /** What the search needs of its partition. */
-export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
+export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'settings' | 'state'>;
 type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' | 'settings'>;
 
 /** A group whose unsettled messages lie at `from` or later. */
@@ -33,18 +33,22 @@ export interface FirstWaiting {
 /**
  * Finds the messages of one subscription that retention by age must keep, because they wait:
  * - those of a group that is parked or paused, or whose head is on its way to the dead-letter topic
+ * - those of a retrying group, also during its attempts
  * - those of a postponed group, also for a time after its delay
  * - those of a group that moved here and waits for such a part in an earlier partition
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
- *   subscription or a group continue, or after a late dead letter was stored
+ *   subscription or a group continue, after a late dead letter was stored, or after long retries
+ *   of a group that has further messages
  *
  * A group with a stuck send needs no search, because steps retain all unsettled messages.
  *
  * A new leader gives the same answer, but an image holds no time after a late letter or a delay.
+ * Below feature level 10, it holds none after retries either.
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
-  readonly #options: WaitingGroupsOptions & Subscription;
+  readonly #options: Omit<WaitingGroupsOptions, 'settings'> & Subscription;
+  readonly #topicSettings: WaitingGroupsOptions['settings'];
   /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
   #heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
   /** Moved groups that no earlier partition holds up for an operator. */
@@ -54,6 +58,7 @@ export class WaitingGroups {
 
   constructor(options: WaitingGroupsOptions, { applied, log, progress, settings }: Subscription) {
     this.#options = { ...options, applied, log, progress, settings };
+    this.#topicSettings = options.settings;
   }
 
   /**
@@ -62,7 +67,9 @@ export class WaitingGroups {
    */
   static async preview(options: WaitingGroupsOptions, subscription: Subscription): Promise<number> {
     const waiting = new WaitingGroups(options, subscription);
-    const { offset, isExact } = await waiting.refresh(Number.MAX_SAFE_INTEGER, PREVIEW_HEADS_MAX);
+    // Moved groups may wait only for retries, which must not make a preview fail.
+    const headsMax = PREVIEW_HEADS_MAX + [...waiting.#moved()].length;
+    const { offset, isExact } = await waiting.refresh(Number.MAX_SAFE_INTEGER, headsMax);
     if (isExact) return offset;
     throw new RefusalError(
       'NOT_READY',
@@ -76,7 +83,7 @@ export class WaitingGroups {
    */
   firstOffset(since: number): number {
     const keepsAll = this.#keepsAll(since);
-    let first = this.#floor(keepsAll);
+    let first = Math.min(this.#floor(keepsAll), this.#firstRetrying());
     for (const group of this.#groups(keepsAll, since))
       first = Math.min(first, this.#head(group) ?? group.from);
     return Math.max(first, this.#options.state.lowWatermark);
@@ -93,7 +100,7 @@ export class WaitingGroups {
     const heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
     // One more than is read: it says where the groups begin that stay unread.
     const unread = new FirstItems<Waiting>(headsMax + 1, (a, b) => a.from - b.from);
-    let first = this.#floor(keepsAll);
+    let first = Math.min(this.#floor(keepsAll), this.#firstRetrying());
     for (const [key, from] of froms) {
       const offset = this.#head({ key, from });
       if (offset === undefined) unread.add({ key, from });
@@ -117,6 +124,20 @@ export class WaitingGroups {
     return keepsAll && applied.floor < state.nextOffset ? applied.floor : Number.POSITIVE_INFINITY;
   }
 
+  /** The row of a failed group points at its head, so any number of them needs no read. */
+  #firstRetrying(): number {
+    const { applied, progress } = this.#options;
+    let first = Number.POSITIVE_INFINITY;
+    for (const rows of [applied.rows, progress.rows]) {
+      if (rows.retrying === 0) continue;
+      for (let row = 0; row < rows.count; row++) {
+        if (rows.next(row) >= first || !rows.isRetrying(row)) continue;
+        for (const { from } of this.#ifStored(rows, rows.key(row))) first = Math.min(first, from);
+      }
+    }
+    return first;
+  }
+
   #head({ key, from }: Waiting): number | undefined {
     const head = this.#heads.get(key);
     return head?.from === from ? head.offset : undefined;
@@ -127,23 +148,26 @@ export class WaitingGroups {
     const actions = definitions.subscriptionActions(applied.id);
     const stamp = actions.findLast(letsContinue)?.time ?? Number.NEGATIVE_INFINITY;
     if (stamp !== this.#whole.stamp) this.#whole = { stamp, continuedAt: stamp };
+    if (hasRetriedLong(clock, applied, this.#topicSettings().retentionMs, since)) return true;
     return (
       settings().paused || hasContinued(clock, this.#whole, since) || hasContinued(clock, applied, since)
     );
   }
 
-  /** The waiting groups that have stored messages. A group may come more than once. */
+  /** The other waiting groups that have stored messages. A group may come more than once. */
   *#groups(withBehind: boolean, since: number): Generator<Waiting> {
     const { applied, clock, progress } = this.#options;
     const flags = FLAGS_WAITING | (withBehind ? FLAG_BEHIND : 0);
     // The leader's own rows also have what is proposed. A removal would follow that in the log.
     for (const rows of [applied.rows, progress.rows]) {
       for (let row = 0; row < rows.count; row++) {
-        if ((rows.flags(row) & flags) !== 0) yield* this.#ifStored(rows, rows.key(row));
+        if ((rows.flags(row) & flags) !== 0 && !rows.isRetrying(row))
+          yield* this.#ifStored(rows, rows.key(row));
       }
     }
     // A handler has such a group now, and might postpone it again.
     for (const [key, postponement] of applied.rows.postponements.entries()) {
+      if (applied.rows.isRetryingKey(key)) continue;
       if (hasContinued(clock, postponement, since)) yield* this.#ifStored(applied.rows, key);
     }
     for (const key of this.#moved()) {
