@@ -3870,8 +3870,11 @@ type ListWaitingGroupsRequest struct {
 	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Without a `kind`: also list the retrying groups.
-	WithRetrying  bool `protobuf:"varint,7,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
+	// Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect.
+	WithRetrying bool `protobuf:"varint,7,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
+	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
+	// level 10.
+	Cause         string `protobuf:"bytes,8,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3953,6 +3956,13 @@ func (x *ListWaitingGroupsRequest) GetWithRetrying() bool {
 		return x.WithRetrying
 	}
 	return false
+}
+
+func (x *ListWaitingGroupsRequest) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 type ListWaitingGroupsResponse struct {
@@ -4263,7 +4273,8 @@ type ResolveGroupRequest struct {
 	// below feature level 9. For the empty group, parked ones with that head come first, so a repeat
 	// of the call can hit another partition.
 	AnyWaiting bool `protobuf:"varint,8,opt,name=any_waiting,json=anyWaiting,proto3" json:"any_waiting,omitempty"`
-	// The group may also be retrying. Needs feature level 10.
+	// The group may also be retrying. All but RETRY of a named group then need `head_sequence`. Below
+	// feature level 10 it has no effect.
 	WithRetrying bool `protobuf:"varint,9,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`
@@ -6144,7 +6155,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\x04R\awaiting\x12\x1a\n" +
 	"\bfailures\x18\a \x01(\rR\bfailures\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x19\n" +
-	"\bsince_ms\x18\t \x01(\x04R\asinceMs\"\xd8\x01\n" +
+	"\bsince_ms\x18\t \x01(\x04R\asinceMs\"\xee\x01\n" +
 	"\x18ListWaitingGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12)\n" +
@@ -6152,7 +6163,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06prefix\x18\x04 \x01(\tR\x06prefix\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\tR\x05after\x12\x14\n" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\x12#\n" +
-	"\rwith_retrying\x18\a \x01(\bR\fwithRetrying\"N\n" +
+	"\rwith_retrying\x18\a \x01(\bR\fwithRetrying\x12\x14\n" +
+	"\x05cause\x18\b \x01(\tR\x05cause\"N\n" +
 	"\x19ListWaitingGroupsResponse\x121\n" +
 	"\x06groups\x18\x01 \x03(\v2\x19.seriatim.v1.WaitingGroupR\x06groups\"\xd2\x02\n" +
 	"\fWaitingGroup\x12\x14\n" +

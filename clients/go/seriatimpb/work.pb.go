@@ -544,7 +544,7 @@ type Task struct {
 	// Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
 	// the replies out: nobody can wait for one, and an older node would end the stream.
 	CanReply bool `protobuf:"varint,12,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
-	// The node knows `TaskResult.keeps_failures`.
+	// The node and the partition's leader know `TaskResult.keeps_failures`.
 	CanKeepFailures bool `protobuf:"varint,13,opt,name=can_keep_failures,json=canKeepFailures,proto3" json:"can_keep_failures,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache

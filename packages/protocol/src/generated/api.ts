@@ -2504,7 +2504,7 @@ export interface CreateSubscriptionRequest {
    * `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
    * spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
    */
-  readonly retryForMs: number;
+  readonly retryForMs?: number;
 }
 
 export interface CreateSubscriptionResponse {
@@ -2851,8 +2851,13 @@ export interface ListWaitingGroupsRequest {
   readonly after: string;
   /** As in ListParkedGroupsRequest, but 0 means 1,000. */
   readonly limit: number;
-  /** Without a `kind`: also list the retrying groups. */
-  readonly withRetrying: boolean;
+  /** Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect. */
+  readonly withRetrying?: boolean;
+  /**
+   * Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
+   * level 10.
+   */
+  readonly cause?: string;
 }
 
 export interface ListWaitingGroupsResponse {
@@ -2917,8 +2922,11 @@ export interface ResolveGroupRequest {
    * of the call can hit another partition.
    */
   readonly anyWaiting?: boolean;
-  /** The group may also be retrying. Needs feature level 10. */
-  readonly withRetrying: boolean;
+  /**
+   * The group may also be retrying. All but RETRY of a named group then need `head_sequence`. Below
+   * feature level 10 it has no effect.
+   */
+  readonly withRetrying?: boolean;
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
   readonly replacement: Message | null;
 }
@@ -3405,7 +3413,7 @@ export interface StartRepairRequest {
   /**
    * Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
    */
-  readonly retrying: boolean;
+  readonly retrying?: boolean;
   /** Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB. */
   readonly replacement: Message | null;
 }
@@ -3869,7 +3877,7 @@ export interface Task {
    * the replies out: nobody can wait for one, and an older node would end the stream.
    */
   readonly canReply: boolean;
-  /** The node knows `TaskResult.keeps_failures`. */
+  /** The node and the partition's leader know `TaskResult.keeps_failures`. */
   readonly canKeepFailures: boolean;
 }
 
@@ -3911,7 +3919,7 @@ export interface TaskResult {
    * POSTPONED: the message's failures stay as they are. Send it only for a task with
    * `can_keep_failures`.
    */
-  readonly keepsFailures: boolean;
+  readonly keepsFailures?: boolean;
 }
 
 export interface AdvanceClockRequest {

@@ -1869,6 +1869,7 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     AFTER_FIELD_NUMBER: builtins.int
     LIMIT_FIELD_NUMBER: builtins.int
     WITH_RETRYING_FIELD_NUMBER: builtins.int
+    CAUSE_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     kind: global___WaitKind.ValueType
@@ -1879,7 +1880,11 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     limit: builtins.int
     """As in ListParkedGroupsRequest, but 0 means 1,000."""
     with_retrying: builtins.bool
-    """Without a `kind`: also list the retrying groups."""
+    """Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect."""
+    cause: builtins.str
+    """Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
+    level 10.
+    """
     def __init__(
         self,
         *,
@@ -1890,8 +1895,9 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
         after: builtins.str = ...,
         limit: builtins.int = ...,
         with_retrying: builtins.bool = ...,
+        cause: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["after", b"after", "kind", b"kind", "limit", b"limit", "name", b"name", "prefix", b"prefix", "topic", b"topic", "with_retrying", b"with_retrying"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after", b"after", "cause", b"cause", "kind", b"kind", "limit", b"limit", "name", b"name", "prefix", b"prefix", "topic", b"topic", "with_retrying", b"with_retrying"]) -> None: ...
 
 global___ListWaitingGroupsRequest = ListWaitingGroupsRequest
 
@@ -2041,7 +2047,9 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     of the call can hit another partition.
     """
     with_retrying: builtins.bool
-    """The group may also be retrying. Needs feature level 10."""
+    """The group may also be retrying. All but RETRY of a named group then need `head_sequence`. Below
+    feature level 10 it has no effect.
+    """
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
         """Only with REPLACE. It has the same group, or no group; the broker then sets it."""

@@ -318,7 +318,7 @@ class Task(google.protobuf.message.Message):
     the replies out: nobody can wait for one, and an older node would end the stream.
     """
     can_keep_failures: builtins.bool
-    """The node knows `TaskResult.keeps_failures`."""
+    """The node and the partition's leader know `TaskResult.keeps_failures`."""
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """At least one, in order, as their producers sent them. A task is below 4 MiB, unless its only
