@@ -30,6 +30,8 @@ const STUCK_MILLISECONDS_MAX = 10_000;
 const UNSENT_MILLISECONDS_MAX = 60_000;
 /** Emits may keep the clock running for this long without a pause. */
 const EMITTING_MILLISECONDS_MAX = 10_000;
+/** With `retryFor: 'forever'`, `drain` gives up on a message that has failed this often. */
+const ENDLESS_FAILURES_MAX = 20;
 
 type Lease = NonNullable<ReturnType<SubscriptionDispatcher['groups']['leases']['get']>>;
 
@@ -95,6 +97,7 @@ export class Pacer {
     this.#seen = new WeakMap();
     const now = () => ({ virtual: clock.now(), real: performance.now() });
     const unsettled = () => this.#served().map(({ totals }) => totals.unsettled);
+    const failedBefore = this.#endlessFailures();
     for (let moved = now(); ; ) {
       await this.advance(0);
       for (const dispatcher of this.#dispatchers()) {
@@ -105,6 +108,7 @@ export class Pacer {
       const unsent = await waitingSend(this.#sending());
       const waiting = unsent ?? (await waitingGroup(this.#served()));
       if (waiting === undefined) return;
+      this.#limitRetries(failedBefore);
       const untilRetry = this.#nextEnd('failed') - clock.now();
       const isRetry = Number.isFinite(untilRetry);
       const jump = isRetry ? Math.max(1, untilRetry) : JUMP_MILLISECONDS;
@@ -123,6 +127,30 @@ export class Pacer {
       else await this.advance(jump);
       if (isRetry || unsettled().some((count, at) => count < (before[at] ?? 0))) moved = now();
     }
+  }
+
+  /** Each group gets one more attempt, because the test may have removed the cause. */
+  #limitRetries(failedBefore: ReadonlyMap<string, number>): void {
+    for (const [name, failures] of this.#endlessFailures()) {
+      if (failures < ENDLESS_FAILURES_MAX || failures === failedBefore.get(name)) continue;
+      const problem = `${name} has failed ${failures} times, and retries for ever`;
+      throw new SeriatimError('DEADLINE', `drain: ${problem}; use advance to let time pass`);
+    }
+  }
+
+  /** The failures of each group that waits for a retry, and that no policy will ever stop. */
+  #endlessFailures(): Map<string, number> {
+    const failures = new Map<string, number>();
+    for (const dispatcher of this.#served()) {
+      const { progress, settings, state } = dispatcher;
+      if (settings().retryForMilliseconds !== Number.MAX_SAFE_INTEGER) continue;
+      for (const [key] of delaysOf(dispatcher, 'failed'))
+        failures.set(
+          groupName(dispatcher, state.nameOf(key)),
+          progress.rows.failures(progress.rows.find(key)),
+        );
+    }
+    return failures;
   }
 
   /** Lets the outboxes empty. It stops before a timer or a retry, and gives up on refused sends. */

@@ -144,6 +144,8 @@ export class TestBroker {
    * ignores subscriptions without a consumer, and timers that are not due. Throws INVALID_ARGUMENT
    * if there is no consumer at all, or if a timer would fire while a group waits. Throws DEADLINE
    * if a handler hangs, a consumer takes no messages, or a target keeps refusing a step's emit.
+   * With `retryFor: 'forever'`, it also throws DEADLINE if a message fails for the 20th time, or
+   * later.
    *
    * Don't call `drain` or {@link advance} inside a handler, because they would wait for that same
    * handler. Don't call them while an endless loop is sending messages, either.
