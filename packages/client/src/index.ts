@@ -124,7 +124,7 @@ export {
 } from './contracts/error.ts';
 export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
 export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
-export { Postpone } from './contracts/postpone.ts';
+export { Postpone, type PostponeOptions } from './contracts/postpone.ts';
 export type { StoredMessage } from './contracts/record.ts';
 export { RejectMessage } from './contracts/reject-message.ts';
 export type { SendId } from './contracts/send-id.ts';

@@ -165,7 +165,7 @@ export class OpenTasks {
   }
 
   /** Applies an outcome other than DONE to the task's first message that is not done. */
-  #settleNext(task: OpenTask, { outcome, reason, postponeMs }: TaskResult): void {
+  #settleNext(task: OpenTask, { outcome, reason, postponeMs, keepsFailures }: TaskResult): void {
     const next = task.messages[task.doneMessages] as DeliveredMessage;
     if (outcome === TASK_OUTCOME_NOT_STARTED) next.giveBack();
     else if (outcome === TASK_OUTCOME_PARKED) next.park(reason);
@@ -173,7 +173,7 @@ export class OpenTasks {
     else if (outcome === TASK_OUTCOME_POSTPONED) {
       // A step can't end early, so only a task of one message shows which message has to wait.
       if (task.step !== null) this.#split(task);
-      next.postpone(postponeMs, reason);
+      next.postpone(postponeMs, reason, { keepFailures: keepsFailures });
     } else {
       this.#split(task);
       if (!next.settled) next.reject(reason);
@@ -267,6 +267,7 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, step }: OpenTa
     state: step?.sharedState,
     canPark: step !== null,
     canReply: step?.canReply,
+    canKeepFailures: first.canKeepFailures,
   });
   for (const message of messages) {
     writer.varint(lengthTag(MESSAGES_FIELD));

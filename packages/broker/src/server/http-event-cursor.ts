@@ -5,6 +5,7 @@ import {
   FETCH_FROM_AFTER_SEQUENCE,
   FETCH_FROM_LAST_MESSAGES,
   type FetchRequest,
+  messageIdOf,
 } from '@seriatim/protocol';
 import { invalid, quoted } from './http-refusal.ts';
 
@@ -15,14 +16,20 @@ interface Position {
 }
 
 const BEGINNING: Position = { routeEpoch: 0, sequence: 0 };
+/** The id of a group's message does not depend on its place. */
+const ANY_PLACE = { partition: 0, offset: 0 };
 
 /** How far an event stream is. It turns the responses of Fetch into server-sent events. */
 export class EventCursor {
   /** `last` counts from the group's end, so it holds only until the first response. */
   #place: Position | { readonly last: number };
+  readonly #topic: string;
+  readonly #hasMessageIds: boolean;
 
   /** Throws INVALID_REQUEST. */
-  constructor(parameters: ReadonlyMap<string, string>, lastEventId: string) {
+  constructor(topic: string, parameters: ReadonlyMap<string, string>, lastEventId: string) {
+    this.#topic = topic;
+    this.#hasMessageIds = wantsMessageIds(parameters);
     this.#place = startOf(parameters);
     // An EventSource connects again with its first URL.
     if (lastEventId !== '') this.#place = positionOf('Last-Event-ID', lastEventId);
@@ -47,8 +54,11 @@ export class EventCursor {
       const timestamp = response.runTimestampsMs[run] ?? 0;
       for (let at = 0; at < length; at++, index++) {
         const sequence = (runSequences[run] ?? 0) + at;
-        const { value } = decodeMessage(bytes, messageStarts[index] ?? 0, messageEnds[index] ?? 0);
-        const data = oneLine({ sequence, routeEpoch, timestamp, ...valueField(value) });
+        const content = decodeMessage(bytes, messageStarts[index] ?? 0, messageEnds[index] ?? 0);
+        const messageId = this.#hasMessageIds
+          ? messageIdOf({ ...content, ...ANY_PLACE, topic: this.#topic, sequence, routeEpoch, timestamp })
+          : undefined;
+        const data = oneLine({ sequence, routeEpoch, timestamp, messageId, ...valueField(content.value) });
         events += `${this.#moveTo({ routeEpoch, sequence })}data: ${data}\n\n`;
       }
     }
@@ -80,6 +90,12 @@ function startOf(parameters: ReadonlyMap<string, string>): Position | { readonly
   if (after !== undefined) throw invalid('give after or last, not both');
   if (!/^\d{1,15}$/.test(last)) throw invalid(`last is ${quoted(last)}; give a number of messages, from 0`);
   return { last: Number(last) };
+}
+
+function wantsMessageIds(parameters: ReadonlyMap<string, string>): boolean {
+  const given = parameters.get('messageIds') ?? 'false';
+  if (given === 'true' || given === 'false') return given === 'true';
+  throw invalid(`messageIds is ${quoted(given)}; give true or false`);
 }
 
 function positionOf(name: string, text: string): Position {

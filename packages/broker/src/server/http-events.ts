@@ -18,8 +18,8 @@ const RECONNECT_MILLISECONDS = 1_000;
  * left. Rejects with the refusal that ends the stream, which {@link refuseEvents} must answer.
  */
 export async function serveEvents(exchange: HttpExchange, unsent: UnsentBytes): Promise<void> {
-  const { clock, parameters, request, response, signal } = exchange;
-  const cursor = new EventCursor(parameters, String(request.headers['last-event-id'] ?? ''));
+  const { clock, parameters, request, response, signal, topic } = exchange;
+  const cursor = new EventCursor(topic, parameters, String(request.headers['last-event-id'] ?? ''));
   const outlet = unsent.open(() => response.destroy());
   signal.addEventListener('abort', () => outlet.close());
   const comment = (): void => {

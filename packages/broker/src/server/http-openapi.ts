@@ -137,6 +137,11 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   },
   after: { in: 'query', description: 'Begin after this position or sequence.', schema: POSITION },
   last: { in: 'query', description: 'Begin with so many of the newest messages.', schema: COUNT },
+  messageIds: {
+    in: 'query',
+    description: 'With true, each message has its messageId.',
+    schema: { type: 'boolean' },
+  },
   'Idempotency-Key': {
     in: 'header',
     description: 'The id of the message in its group. A repeat stores nothing.',
@@ -183,9 +188,11 @@ const SCHEMAS = {
       sequence: COUNT,
       routeEpoch: COUNT,
       timestamp: { ...COUNT, description: "The broker's time, milliseconds since 1970-01-01 UTC." },
+      messageId: { ...TEXT, description: 'Identifies the message. Only with the parameter messageIds.' },
       value: { ...TEXT, description: 'The value, if it is UTF-8.' },
       valueBase64: { ...TEXT, description: 'Any other value.' },
     },
+    'messageId',
     'value',
     'valueBase64',
   ),

@@ -65,8 +65,8 @@ async function serve(script: object, { messageBytesMax = 100, connectionsMax = 8
     }
   }
 
-  async function open(headers = {}) {
-    const [response] = (await once(get(url + EVENTS, { headers, agent: false }), 'response')) as [
+  async function open(headers = {}, query = '') {
+    const [response] = (await once(get(url + EVENTS + query, { headers, agent: false }), 'response')) as [
       IncomingMessage,
     ];
     const stream = { response, text: '' };
@@ -403,6 +403,22 @@ describe('an event stream', () => {
     await expect.poll(() => stream.text).toBe('retry: 1000\n\n:\n\n:\n\n');
     stream.response.destroy();
     await expect.poll(() => clock.timers).toBe(0);
+  });
+
+  test.each([
+    ['', '"timestamp":1,"value":"v"}'],
+    ['&messageIds=true', '"timestamp":1,"messageId":"a7eef6b4823f1aefb99732c121fae7c2","value":"v"}'],
+    ['&messageIds=yes', 'give true or false'],
+  ])('has the ids of messages only on request: %s', async (query, text) => {
+    const { open } = await serve({
+      async *stream(...given: Parameters<typeof quiet>) {
+        yield fetched(3, 'v');
+        yield* quiet(...given);
+      },
+    });
+    const stream = await open({}, query);
+    await expect.poll(() => stream.text).toContain(text);
+    stream.response.destroy();
   });
 
   test('continues after its last event, and ends after 10 s without a leader', async () => {

@@ -22,7 +22,7 @@ export interface ConsumerEvents extends LegacyEvents {
    * message can't be decoded.
    */
   failed: [FailedEvent];
-  /** A message was rejected, or failed too often. Its group waits until an operator resolves it. */
+  /** A message was rejected, or failed too often or too long. Its group waits for an operator. */
   parked: [ParkedEvent];
   /** A handler has run for `handlerWarningMilliseconds` of {@link Consumer.run}, and still runs. */
   slow: [SlowEvent];

@@ -451,6 +451,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       refused: (sent, code) => this.#refused(sent, code),
       stepRefused: (event) => this.#stepRefused(event),
       unreadable: (event) => this.#reporter.tell('failed', event),
+      failuresNotKept: (address) => this.#reporter.failuresNotKept(address),
       streamError: (address, error) => {
         this.#reporter.tell('streamError', { topic, address, error });
         streamErrorChannel.publish({ topic, address, error });

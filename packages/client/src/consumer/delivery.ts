@@ -10,10 +10,12 @@ import {
   decodeMessage,
   type Header,
   MESSAGE_GROUP_TAG,
+  messageIdOf,
   NACK_BACKOFF,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
   varintSize,
   WireReader,
@@ -21,7 +23,7 @@ import {
 } from '@seriatim/protocol';
 import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
-import { postponeDelay } from '../contracts/postpone.ts';
+import { keepsFailures, type PostponeOptions, postponeDelay } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 import { type FiredTimer, firedTimerOf } from '../contracts/timer.ts';
 import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
@@ -183,6 +185,10 @@ export class DeliveredMessage implements ConsumedMessage {
     this.#step = step;
   }
 
+  get messageId(): string {
+    return messageIdOf(this);
+  }
+
   get topic(): string {
     return this.#run.lease.topic;
   }
@@ -240,6 +246,11 @@ export class DeliveredMessage implements ConsumedMessage {
   /** True if its group was paused after the delivery. Not for applications. */
   get recalled(): boolean {
     return this.#run.lease.recalled;
+  }
+
+  /** True if its leader knows the option `keepFailures`. Not for applications. */
+  get canKeepFailures(): boolean {
+    return this.#run.lease.canKeepFailures;
   }
 
   /** Its encoded size. Not for applications. */
@@ -315,9 +326,12 @@ export class DeliveredMessage implements ConsumedMessage {
     return this.#fail('reject', { kind, sequence, milliseconds: 0, reason: detailedReasonOf(reason) });
   }
 
-  postpone(delay: Duration, reason: unknown = ''): boolean {
+  postpone(delay: Duration, reason: unknown = '', options?: PostponeOptions): boolean {
     const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
-    return this.#fail('nack', { kind: SETTLEMENT_KIND_POSTPONE, ...row });
+    const kind = keepsFailures(options)
+      ? SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
+      : SETTLEMENT_KIND_POSTPONE;
+    return this.#fail('nack', { kind, ...row });
   }
 
   extend(milliseconds = 0): boolean {
@@ -364,7 +378,8 @@ export class DeliveredMessage implements ConsumedMessage {
   #fail(kind: 'nack' | 'reject', failure: Failure): boolean {
     const { lease } = this.#run;
     if (!settleChannel.hasSubscribers) return lease.fail(failure);
-    return this.#traced(kind, () => lease.fail(failure), failure.kind === SETTLEMENT_KIND_POSTPONE);
+    const postponed = kind === 'nack' && failure.kind !== SETTLEMENT_KIND_NACK;
+    return this.#traced(kind, () => lease.fail(failure), postponed);
   }
 
   /** Calls `settle`, and follows the settlement until the broker answers or the lease is gone. */

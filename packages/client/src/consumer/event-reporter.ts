@@ -40,6 +40,7 @@ export class EventReporter {
   readonly #consumer: string;
   #periodEnds = 0;
   #lines = 0;
+  #hasWarnedOfFailures = false;
 
   constructor(emitter: EventEmitter<ConsumerEvents>, clock: ClientClock, consumer: string) {
     this.#emitter = emitter;
@@ -56,6 +57,16 @@ export class EventReporter {
         type: 'SeriatimWarning',
         code: 'SERIATIM_PARTIAL',
       });
+  }
+
+  /** Warns once that a node ignores the option `keepFailures`. */
+  failuresNotKept(address: string): void {
+    if (this.#hasWarnedOfFailures || this.isQuiet) return;
+    this.#hasWarnedOfFailures = true;
+    emitWarning(
+      `${this.#consumer}: the node ${address} does not know keepFailures, so a postponed message might lose its failures; upgrade the cluster`,
+      { type: 'SeriatimWarning', code: 'SERIATIM_FAILURES_NOT_KEPT' },
+    );
   }
 
   /** Above the limit, it says once how many lines it has left out. */

@@ -336,7 +336,8 @@ export class HandlerPool {
     if (isPostpone(error)) {
       // A step can't end early, so only a task of one message shows which message has to wait.
       if (group.step !== null) task[0].splitTask(lastOf(task));
-      if (!message.settled) message.postpone(error.delayMilliseconds, error);
+      const { delayMilliseconds, keepFailures } = error;
+      if (!message.settled) message.postpone(delayMilliseconds, error, { keepFailures });
       return;
     }
     const { topic, partition, sequence, attempt } = message;

@@ -6,7 +6,7 @@ import type { LeaseSteps } from './steps/lease-steps.ts';
 
 /** A settlement that ends its lease. */
 export interface Failure {
-  /** The SettlementKind NACK, REJECT, POSTPONE, PARK or RELEASE. */
+  /** The SettlementKind NACK, REJECT, PARK, RELEASE, or one that postpones. */
   readonly kind: number;
   readonly sequence: number;
   /** As in `settle_milliseconds` of a ConsumeRequest. */
@@ -126,6 +126,8 @@ export class Lease {
   shed = false;
   /** True if its leader supports {@link split}. Nodes of earlier releases don't. */
   canSplit = false;
+  /** True if the leader of its last delivery can postpone a message and keep its failures. */
+  canKeepFailures = false;
   /**
    * Until then it may wait for a handler, unless the handlers are overdue; monotonic. Null: it may
    * be given back at once. Infinity: it was given back once, and came again.

@@ -18,6 +18,7 @@ import {
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
@@ -57,6 +58,8 @@ export interface DeliveryListener {
   stepRefused(event: ConsumeEvent): void;
   /** A message can't be decoded, so it fails. */
   unreadable(event: FailedEvent): void;
+  /** The node at this address gets a plain postponement in place of one that keeps failures. */
+  failuresNotKept(address: string): void;
 }
 
 /** What a stream tells the part that opened it. */
@@ -102,6 +105,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #knowsPostpone = false;
   /** The same for a PARK row. */
   #knowsPark = false;
+  /** The same for a POSTPONE_KEEPING_FAILURES row. */
+  #keepsFailures = false;
   /** The events RECALLED that the next request confirms. */
   #recallsObeyed = 0;
   #cancelTimer: (() => void) | null = null;
@@ -251,6 +256,11 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   /** The nearest settlement that the node knows. */
   #known(failure: Failure): Failure {
+    if (failure.kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES && !this.#keepsFailures) {
+      this.#options.listener.failuresNotKept(this.address);
+      // With a NACK, a rate limit could park a healthy group.
+      return this.#known({ ...failure, kind: SETTLEMENT_KIND_POSTPONE });
+    }
     if (failure.kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone)
       return { ...failure, kind: SETTLEMENT_KIND_NACK };
     if (failure.kind !== SETTLEMENT_KIND_PARK || this.#knowsPark) return failure;
@@ -266,6 +276,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     // Filling tasks and postponing belong to the same release.
     if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.parks) this.#knowsPark = true;
+    if (event.keepsFailures) this.#keepsFailures = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
@@ -330,7 +341,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     // loss was reported.
     const gone = lease.stream !== this && (kind === SETTLEMENT_KIND_ACK || !settles(kind));
     if (gone || code === 'NOT_LEADER') return;
-    if (code === 'UNSUPPORTED' && kind === SETTLEMENT_KIND_POSTPONE && lease.stream === this) {
+    const postpones = kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
+    if (code === 'UNSUPPORTED' && postpones && lease.stream === this) {
       this.failed(lease, { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds, reason });
       return;
     }
@@ -380,6 +392,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       const length = runLengths[run] as number;
       if (row + length > messages) throw new RangeError(`run ${run} has fewer messages than ${length}`);
       lease.leaseMilliseconds = leaseMilliseconds;
+      lease.canKeepFailures = this.#keepsFailures;
       const delivered = new DeliveredRun(lease, response, run, row, account);
       const lastBefore = lease.last;
       lease.came(delivered);

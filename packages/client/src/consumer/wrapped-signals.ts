@@ -12,13 +12,15 @@ const ERRORS_MAX = 1_024;
 export function unwrapped(error: unknown): unknown {
   const signal = signalIn(error);
   if (signal === undefined || signal === error) return error;
-  if (isPostpone(signal)) return new Postpone(signal.delayMilliseconds, error, { cause: error });
+  if (isPostpone(signal))
+    return new Postpone(signal.delayMilliseconds, error, { cause: error, keepFailures: signal.keepFailures });
   return new RejectMessage(reasonOf(error), { cause: error });
 }
 
 /**
  * The outermost signal counts. An AggregateError is a signal only if all its errors are: another
- * error among them must count as a failure. A rejection then wins, or else the longest delay.
+ * error among them must count as a failure. A rejection then wins, or else the longest delay. The
+ * message keeps its failures if any of the postponements asks for that.
  */
 export function signalIn(thrown: unknown): Signal | undefined {
   let left = ERRORS_MAX;
@@ -39,5 +41,8 @@ export function signalIn(thrown: unknown): Signal | undefined {
 
 function stronger(one: Signal, other: Signal): Signal {
   if (!isPostpone(one)) return one;
-  return isPostpone(other) && other.delayMilliseconds <= one.delayMilliseconds ? one : other;
+  if (!isPostpone(other)) return other;
+  const [longer, shorter] = other.delayMilliseconds <= one.delayMilliseconds ? [one, other] : [other, one];
+  if (longer.keepFailures || !shorter.keepFailures) return longer;
+  return new Postpone(longer.delayMilliseconds, longer, { keepFailures: true });
 }

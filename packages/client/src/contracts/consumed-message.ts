@@ -1,4 +1,5 @@
 import type { Duration } from './arguments.ts';
+import type { PostponeOptions } from './postpone.ts';
 import type { StoredMessage } from './record.ts';
 
 /**
@@ -82,10 +83,10 @@ export interface ConsumedMessage extends StoredMessage {
   reject(reason?: unknown): boolean;
   /**
    * As {@link nack} with a delay of up to 24 hours, but it counts no failure, and ends a run of
-   * failures: `attempt` is 1 again. A cluster below feature level 8 can't postpone. The consumer
-   * then sends a `nack` with this delay, which counts as a failure.
+   * failures: `attempt` is 1 again, unless you set `keepFailures`. A cluster below feature level 8
+   * can't postpone. The consumer then sends a `nack` with this delay, which counts as a failure.
    */
-  postpone(delay: Duration, reason?: unknown): boolean;
+  postpone(delay: Duration, reason?: unknown, options?: PostponeOptions): boolean;
   /**
    * Keeps the lease for at least this time from now: up to 1 hour, or 0 for the subscription's
    * lease time. Default: 0. Returns false if the lease is lost. Throws INVALID_ARGUMENT.

@@ -1,15 +1,28 @@
 import { NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { accepting, type Duration, fromDuration } from './arguments.ts';
+import { accepting, type Duration, flag, fromDuration, orIgnored } from './arguments.ts';
 import { isError, reasonOf } from './reason.ts';
 
 /** All copies of this package share the symbol, but each has its own class. */
 const BRAND = Symbol.for('seriatim.Postpone');
 
+/** How a message is postponed. */
+export interface PostponeOptions {
+  /**
+   * The message keeps its failures, so it still reaches `maxDeliveries` or `retryFor`. Set it if
+   * the handler has not tried the work, as behind a rate limit or an open circuit breaker.
+   *
+   * A node of a release before feature level 10 postpones without this option. The consumer then
+   * emits one process warning with the code SERIATIM_FAILURES_NOT_KEPT.
+   * @defaultValue false
+   */
+  readonly keepFailures?: boolean | undefined;
+}
+
 /**
  * A handler throws this to get its message again later, as with {@link ConsumedMessage.postpone}.
  * In a task, it applies to the first message that is not acknowledged. With steps, the task's
- * messages then come one by one. It ends a run of failures, unless the cluster's feature level is
- * below 8: there it acts as `nack` with this delay.
+ * messages then come one by one. It ends a run of failures, unless you set `keepFailures`. Below
+ * feature level 8, it acts as `nack` with this delay.
  *
  * You can postpone a message as often as you like. If the nodes restart, it might wait longer than
  * its delay. Retention keeps the messages of a postponed group, as it does for a parked one.
@@ -18,17 +31,30 @@ const BRAND = Symbol.for('seriatim.Postpone');
 export class Postpone extends Error {
   /** How long the group waits: the delay rounded up, or 1 second for a delay of 0 or less. */
   declare readonly delayMilliseconds: number;
+  /** See {@link PostponeOptions.keepFailures}. */
+  readonly keepFailures: boolean;
 
   /** Throws INVALID_ARGUMENT unless `delay` is a time up to 24 hours. `reason` is for people. */
-  constructor(delay: Duration, reason: unknown = '', options: { readonly cause?: unknown } = {}) {
+  constructor(
+    delay: Duration,
+    reason: unknown = '',
+    options: { readonly cause?: unknown } & PostponeOptions = {},
+  ) {
     super(reasonOf(reason), options);
     this.name = 'Postpone';
     Object.defineProperty(this, 'delayMilliseconds', { value: postponeDelay(delay), enumerable: true });
+    this.keepFailures = keepsFailures(options);
     Object.defineProperty(this, BRAND, { value: true });
   }
 }
 
 export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
+
+const checkFlag = orIgnored(flag);
+
+/** An invalid value only causes a warning, because an error would count as a failure. */
+export const keepsFailures = (options: PostponeOptions | undefined): boolean =>
+  checkFlag(options?.keepFailures, 'keepFailures') ?? false;
 
 /** Replaces a delay that is over. A missing `Retry-After` gives 0, and must not cause a flood. */
 const OVER_MILLISECONDS = 1_000;

@@ -1,10 +1,24 @@
 import type { Buffer } from 'node:buffer';
-import { type DecodedFetchResponse, decodeMessage, type Header } from '@seriatim/protocol';
+import {
+  type DecodedFetchResponse,
+  type DecodedMessage,
+  decodeMessage,
+  type Header,
+  messageIdOf,
+} from '@seriatim/protocol';
 import type { LegacyRouteEpoch } from './legacy.ts';
 import { type FiredTimer, firedTimerOf } from './timer.ts';
 
 /** A message that was read from a partition. */
 export interface StoredMessage extends LegacyRouteEpoch {
+  /**
+   * 32 hex digits that identify the message, also among topics. Use them to recognise a repeat. The
+   * id is the same at each delivery and for readers, and after a rewind or a restore. A new message
+   * has another id, even if it gets the offset or the sequence of a lost one.
+   *
+   * It is computed when you read it, so a copy such as `{ ...message }` might not have it.
+   */
+  readonly messageId: string;
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -54,27 +68,58 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
       const end = messageEnds[row];
       if (start === undefined || end === undefined)
         throw new RangeError(`run ${run} has fewer messages than ${count}`);
-      // Naming the fields is faster than a spread.
-      const { key, value, group, producerTimestamp, headers } = decodeMessage(bytes, start, end);
-      const message = {
+      const place = {
         topic,
         partition,
         offset: first + step,
         sequence: sequence === 0 ? 0 : sequence + step,
         routeEpoch,
-        life: routeEpoch,
         timestamp: response.runTimestampsMs[run] ?? 0,
-        key,
-        value,
-        group,
-        producerTimestamp,
-        headers,
       };
-      const timer = headers.length === 0 ? undefined : firedTimerOf(headers);
-      stored.push(timer === undefined ? message : { ...message, timer });
+      stored.push(new FetchedMessage(place, decodeMessage(bytes, start, end)));
     }
   }
   if (row !== messageStarts.length)
     throw new RangeError(`${messageStarts.length} messages, but the runs have ${row}`);
   return stored;
+}
+
+type Place = Pick<StoredMessage, 'topic' | 'partition' | 'offset' | 'sequence' | 'routeEpoch' | 'timestamp'>;
+
+/** Its data are own fields, so that programs can copy it. An inherited getter costs nothing. */
+class FetchedMessage implements StoredMessage {
+  declare readonly topic: string;
+  declare readonly partition: number;
+  declare readonly offset: number;
+  declare readonly sequence: number;
+  declare readonly routeEpoch: number;
+  declare readonly life: number;
+  declare readonly timestamp: number;
+  declare readonly key: Buffer;
+  declare readonly value: Buffer;
+  declare readonly group: string;
+  declare readonly producerTimestamp: number;
+  declare readonly headers: readonly Header[];
+  declare readonly timer?: FiredTimer;
+
+  constructor(place: Place, content: DecodedMessage) {
+    this.topic = place.topic;
+    this.partition = place.partition;
+    this.offset = place.offset;
+    this.sequence = place.sequence;
+    this.routeEpoch = place.routeEpoch;
+    this.life = place.routeEpoch;
+    this.timestamp = place.timestamp;
+    this.key = content.key;
+    this.value = content.value;
+    this.group = content.group;
+    this.producerTimestamp = content.producerTimestamp;
+    this.headers = content.headers;
+    const timer = content.headers.length === 0 ? undefined : firedTimerOf(content.headers);
+    if (timer !== undefined) this.timer = timer;
+  }
+
+  get messageId(): string {
+    return messageIdOf(this);
+  }
 }

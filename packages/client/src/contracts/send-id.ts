@@ -50,7 +50,8 @@ export function warnAboutIdFields(messages: readonly Readonly<Record<string, unk
     for (const message of messages) {
       if (message['id'] !== undefined) warnOnce('id');
       if (message['idempotencyKey'] !== undefined) warnOnce('idempotencyKey');
-      if (message['messageId'] !== undefined) warnOnce('messageId');
+      // A forwarded message has an id of its own, which is computed only if it is read.
+      if (message['routeEpoch'] === undefined && message['messageId'] !== undefined) warnOnce('messageId');
       if (message['deduplicationId'] !== undefined) warnOnce('deduplicationId');
       if (message['MessageDeduplicationId'] !== undefined) warnOnce('MessageDeduplicationId');
       if (message['jobId'] !== undefined) warnOnce('jobId');

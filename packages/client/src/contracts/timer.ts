@@ -1,4 +1,4 @@
-import { type Header, type MessageContent, TIMER_DUE_HEADER, TIMER_HEADER } from '@seriatim/protocol';
+import { type Header, type MessageContent, timerHeadersOf } from '@seriatim/protocol';
 import type { Duration } from './arguments.ts';
 
 /**
@@ -61,10 +61,7 @@ export interface FiredTimer {
   readonly due: number;
 }
 
-/** The last header of each name counts, because the broker adds its own behind the producer's. */
 export function firedTimerOf(headers: readonly Header[]): FiredTimer | undefined {
-  const name = headers.findLast((header) => header.name === TIMER_HEADER)?.value.toString();
-  if (name === undefined) return undefined;
-  const due = headers.findLast((header) => header.name === TIMER_DUE_HEADER)?.value.toString() ?? '';
-  return /^\d{1,15}$/.test(due) ? { name, due: Number(due) } : undefined;
+  const timer = timerHeadersOf(headers);
+  return timer && { name: timer.name.toString(), due: timer.due };
 }

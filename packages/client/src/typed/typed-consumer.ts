@@ -25,8 +25,8 @@ import { JsonStep, type TypedReplyingStep } from './typed-step.ts';
 /**
  * A consumed message whose value fits the schema of its topic.
  *
- * In a step, `{ ...message }` copies only the data, not `signal`, `token`, `settled` or the
- * methods.
+ * In a step, `{ ...message }` copies only the data, not `messageId`, `signal`, `token`, `settled`
+ * or the methods.
  */
 export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
   readonly value: Value;
@@ -194,6 +194,9 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     ...{ topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt },
     ...{ timestamp, key, value, producerTimestamp, headers },
     ...(timer && { timer }),
+    get messageId() {
+      return message.messageId;
+    },
     get token() {
       return message.token;
     },
@@ -207,7 +210,7 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     ackAndWait: () => message.ackAndWait(),
     nack: (options) => message.nack(options),
     reject: (reason) => message.reject(reason),
-    postpone: (delay, reason) => message.postpone(delay, reason),
+    postpone: (delay, reason, options) => message.postpone(delay, reason, options),
     extend: (duration) => message.extend(duration),
   };
 }
@@ -215,6 +218,7 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
 const SOURCE = Symbol('source');
 const DELEGATES = {};
 for (const name of [
+  'messageId',
   'token',
   'signal',
   'settled',

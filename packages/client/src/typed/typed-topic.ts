@@ -216,14 +216,15 @@ export class TypedTopic<Input, Output = Input> {
   async *#parsed(
     messages: AsyncIterable<StoredMessage>,
   ): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
-    for await (const message of messages) yield { ...message, value: await this.parse(message) };
+    for await (const message of messages)
+      yield Object.assign(new IdSource(message), message, { value: await this.parse(message) });
   }
 
   /**
    * Gives the value of a message from an untyped consumer or reader. Throws INVALID_MESSAGE if it
    * does not fit. The error's `details` then have the message's place and the schema's `issues`.
    */
-  async parse(stored: Omit<StoredMessage, 'life'>): Promise<Output> {
+  async parse(stored: Omit<StoredMessage, 'life' | 'messageId'>): Promise<Output> {
     object(stored, 'message');
     const { value, group, sequence, partition, offset } = stored;
     const result = await readValue(this.#schema, textOrBytes(value, 'value'));
@@ -232,5 +233,18 @@ export class TypedTopic<Input, Output = Input> {
     const message = `message ${sequence} of group "${group}" in topic ${this.name}: ${describeIssues(issues)}`;
     const details = { topic: this.name, group, sequence, partition, offset, issues };
     throw new SeriatimError('INVALID_MESSAGE', message, { details });
+  }
+}
+
+/** Gives a parsed copy the id of its message. The id of a timer depends on the stored value. */
+class IdSource {
+  readonly #stored: StoredMessage;
+
+  constructor(stored: StoredMessage) {
+    this.#stored = stored;
+  }
+
+  get messageId(): string {
+    return this.#stored.messageId;
   }
 }

@@ -1,5 +1,5 @@
 import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_REJECT } from '@seriatim/protocol';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
 import { setUp } from './consumer-setup.ts';
@@ -65,4 +65,29 @@ it.each([
   await clock.pass(500);
   expect(subscriptions.rows).toMatchObject([{ ...row, reason: 'bad state' }]);
   await clock.until(Promise.all([member.close(), running]));
+});
+
+it.each([
+  [true, SETTLEMENT_KIND_POSTPONE],
+  [false, SETTLEMENT_KIND_NACK],
+])('warns once of a node that does not know keepFailures; it can postpone: %s', async (fillsTasks, kind) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const { clock, subscriptions, consumer, publish } = setUp(1);
+  subscriptions.fillsTasks = fillsTasks;
+  publish(2, 1);
+  const member = consumer();
+  const running = member.run(() => Promise.reject(new Postpone('5s', '429', { keepFailures: true })));
+  await clock.pass(500);
+  expect(subscriptions.rows).toMatchObject(Array(2).fill({ kind, milliseconds: 5_000, reason: '429' }));
+  expect(warn.mock.calls).toMatchObject([[expect.any(String), { code: 'SERIATIM_FAILURES_NOT_KEPT' }]]);
+  await clock.until(Promise.all([member.close(), running]));
+});
+
+it('ignores an invalid keepFailures with a warning, and takes null for no options', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  for (const options of [null, { keepFailures: 'perhaps' }])
+    expect(new Postpone(1, '', options as never).keepFailures).toBe(false);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('"keepFailures"')]);
 });

@@ -1,6 +1,6 @@
 import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_REJECT } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import { signalIn } from '../../src/consumer/wrapped-signals.ts';
+import { signalIn, unwrapped } from '../../src/consumer/wrapped-signals.ts';
 import { Postpone } from '../../src/contracts/postpone.ts';
 import { RejectMessage } from '../../src/contracts/reject-message.ts';
 import { setUp } from './consumer-setup.ts';
@@ -21,6 +21,18 @@ it.each([
   ['nothing in a value that is no error', { cause: reject }, undefined],
 ])('finds %s', (_what, thrown, expected) => {
   expect(signalIn(thrown)).toBe(expected);
+});
+
+it('keeps the failures if any wrapped postponement asks for that', () => {
+  const keeping = new Postpone('1s', 'rate limit', { keepFailures: true });
+  expect(
+    [wrap(keeping), all(keeping, long), all(long, keeping), all(short, long)].map(unwrapped),
+  ).toMatchObject([
+    { delayMilliseconds: 1_000, keepFailures: true },
+    { delayMilliseconds: 3_600_000, keepFailures: true },
+    { delayMilliseconds: 3_600_000, keepFailures: true },
+    { delayMilliseconds: 3_600_000, keepFailures: false },
+  ]);
 });
 
 it('takes the outer one of two signals', () => {

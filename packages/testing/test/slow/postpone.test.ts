@@ -3,12 +3,12 @@ import { Postpone } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
-async function setUp() {
+async function setUp(settings = {}) {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   const { cluster } = broker;
   await cluster.admin.topics.create({ name: 't', partitions: 1 });
-  await cluster.admin.subscriptions.create({ topic: 't', name: 's', maxDeliveries: 1 });
+  await cluster.admin.subscriptions.create({ topic: 't', name: 's', maxDeliveries: 1, ...settings });
   const producer = cluster.producer();
   for (const value of ['1', '2', '3']) await producer.send('t', { group: 'a', value });
   const consumer = () => cluster.consumer({ topic: 't', subscription: 's' });
@@ -67,4 +67,44 @@ it('keeps the time that has passed through a restart, and counts the head as the
   expect(partitions[0]?.oldestUnsettledMs).toBeGreaterThan(500_000);
   await broker.advance('90s');
   expect(await explain()).toMatchObject({ state: 'ready' });
+});
+
+it.each([
+  { steps: false, messagesPerTask: 1 },
+  { steps: false, messagesPerTask: 3 },
+  { steps: true, messagesPerTask: 1 },
+  { steps: true, messagesPerTask: 3 },
+])('parks a group behind a circuit breaker that keeps failures: %j', async ({ steps, messagesPerTask }) => {
+  const { broker, cluster, explain } = await setUp({ steps, maxDeliveries: 3, backoff: '10ms' });
+  const worker = cluster.consumer({ topic: 't', subscription: 's', steps });
+  for (const name of ['failed', 'parked'] as const) worker.events.on(name, () => {});
+  let closesAt = 0;
+  const handler = (): void => {
+    if (broker.now < closesAt) throw new Postpone('2s', 'open', { keepFailures: true });
+    closesAt = broker.now + 3_000;
+    throw new Error('HTTP 503');
+  };
+  void worker.run(handler, { messagesPerTask });
+  await broker.advance('20s');
+  expect(await explain()).toMatchObject({ state: 'parked', failures: 3, settledSequence: 0 });
+});
+
+it.each([
+  [true, [1, 2, 2]],
+  [false, [1, 2, 1]],
+])('passes on keepFailures: %s of a typed message', async (keepFailures, expected) => {
+  const { broker, cluster } = await setUp({ maxDeliveries: 3 });
+  const schema = {
+    '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+  } as const;
+  const attempts: number[] = [];
+  void cluster
+    .topic('t', { schema })
+    .consumer({ subscription: 's' })
+    .run((message) => {
+      if (attempts.push(message.attempt) === 1) message.nack({ delay: 10 });
+      else message.postpone('2s', '429', { keepFailures });
+    });
+  await broker.advance('3s');
+  expect(attempts).toEqual(expected);
 });

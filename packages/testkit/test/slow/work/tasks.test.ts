@@ -80,6 +80,24 @@ describe('a worker', () => {
       ]);
     }));
 
+  it('can postpone a message and keep its failures', () =>
+    withWorkScene({ partitions: 1 }, async ({ worker, send, until, follower }) => {
+      await send(['a1']);
+      const one = worker(follower());
+      const postponed = { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 1 };
+      const results = [
+        { outcome: TASK_OUTCOME_FAILED },
+        { ...postponed, keepsFailures: true },
+        postponed,
+        {},
+      ];
+      for (const [at, result] of results.entries()) {
+        await until(() => one.tasks.length > at);
+        one.answer(one.tasks[at], result);
+      }
+      expect(one.tasks).toMatchObject([1, 2, 2, 1].map((attempt) => ({ attempt, canKeepFailures: true })));
+    }));
+
   it('can fail or reject a message in the middle of a task, and the node prints nothing', () =>
     withWorkScene({}, async ({ worker, send, until, sleep, cluster }) => {
       const printed = vi.spyOn(console, 'error');

@@ -1,0 +1,170 @@
+/** Consumers and readers agree on the id of a message, and no two messages share one. */
+import { type ConsumedMessage, PartitionProducer, RejectMessage, type Step } from '@seriatim/client';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { TestBroker } from '../../src/index.ts';
+
+const group = 'g';
+const idsOf = (messages: readonly { readonly messageId: string }[]) => messages.map((one) => one.messageId);
+
+async function setUp(settings: { steps?: boolean; timersInOrder?: boolean } = {}, topic = {}) {
+  const broker = await TestBroker.start();
+  onTestFinished(() => broker.close());
+  const { cluster } = broker;
+  const { admin } = cluster;
+  await admin.topics.create({ name: 't', partitions: 2, ...topic });
+  await admin.subscriptions.create({ topic: 't', name: 's', ...settings });
+  return {
+    broker,
+    cluster,
+    admin,
+    send: (value: string, more = {}) => cluster.producer().send('t', { group, value, ...more }),
+    stored: async () => idsOf(await broker.messages('t')),
+    async move() {
+      await admin.routes.move('t', [group], 1 - (await admin.routes.get('t', group)).partition);
+      await broker.advance('5s');
+    },
+    work(handler: (message: ConsumedMessage, step: Step) => void = () => {}) {
+      const seen: ConsumedMessage[] = [];
+      const consumer = cluster.consumer({ topic: 't', subscription: 's', steps: settings.steps as true });
+      for (const event of ['failed', 'parked'] as const) consumer.events.on(event, () => {});
+      void consumer.run((message, step) => {
+        seen.push(message);
+        handler(message, step);
+      });
+      return seen;
+    },
+  };
+}
+
+it('stays through a retry, a move, a restart and a reset', async () => {
+  const { admin, broker, move, send, stored, work } = await setUp();
+  await send('x');
+  const [first] = await stored();
+  await move();
+  await send('x');
+  const seen = work(() => {
+    if (seen.length === 1) throw new Error('once');
+  });
+  await broker.drain();
+  await broker.restart();
+  await admin.subscriptions.reset('t', 's', 'earliest');
+  await broker.advance('10s');
+  const [, second] = await stored();
+  expect(first).toMatch(/^[0-9a-f]{32}$/);
+  expect(second).not.toBe(first);
+  expect(seen[2]?.partition).not.toBe(seen[0]?.partition);
+  expect(idsOf(seen)).toEqual([first, first, second, first, second]);
+});
+
+it('stays when an operator replaces the message, and after a rewind', async () => {
+  const { admin, broker, send, stored, work } = await setUp();
+  await send('bad');
+  const seen = work(({ value }) => {
+    if (`${value}` === 'bad') throw new RejectMessage('no');
+  });
+  await broker.drain();
+  await admin.groups.resolve('t', 's', group, { type: 'replace', value: 'good' });
+  await broker.drain();
+  await admin.groups.rewind('t', 's', group, 1);
+  await broker.drain();
+  const [id] = await stored();
+  expect(seen.map(({ value }) => `${value}`)).toEqual(['bad', 'good', 'bad']);
+  expect(idsOf(seen)).toEqual([id, id, id]);
+});
+
+it('tells equal messages without a group apart', async () => {
+  const { broker, cluster, stored, work } = await setUp();
+  const producer = new PartitionProducer({ cluster });
+  for (const partition of [0, 1]) await producer.send('t', partition, [{ value: 'x' }, { value: 'x' }]);
+  const seen = work();
+  await broker.drain();
+  expect(new Set(idsOf(seen)).size).toBe(4);
+  expect(idsOf(seen).sort()).toEqual((await stored()).sort());
+});
+
+it('differs in another topic, and in a new topic of the same name', async () => {
+  const { admin, broker, cluster } = await setUp();
+  const ids = new Set<string>();
+  for (const name of ['a', 'b', 'b', 'b']) {
+    await admin.topics.create({ name, partitions: 1 });
+    await new PartitionProducer({ cluster }).send(name, 0, [{ value: 'x' }]);
+    await cluster.producer().send(name, { group, value: 'x' });
+    for (const id of idsOf(await broker.messages(name))) ids.add(id);
+    await admin.topics.delete(name);
+  }
+  expect(ids.size).toBe(8);
+});
+
+it.each(['is deleted', 'ends'])('differs in a group that %s, and begins again', async (how) => {
+  const { admin, broker, send, stored } = await setUp({}, { retention: '1m' });
+  await send('x');
+  const before = await stored();
+  await (how === 'ends' ? broker.advance('3d') : admin.groups.delete('t', group));
+  const { sequence } = await send('x');
+  if (how === 'ends') expect(sequence).toBe(1);
+  expect(new Set([...before, ...(await stored())]).size).toBe(2);
+});
+
+const setsTimer = ({ value, timestamp }: ConsumedMessage, step: Step): void => {
+  if (`${value}` === 'created') step.setTimer('unpaid', { at: timestamp + 60_000, value: 'expired' });
+};
+
+it.each([false, true])('stays for a timer ahead of its place; the group has moved: %s', async (hasMoved) => {
+  const { broker, move, send, work } = await setUp({ steps: true, timersInOrder: true });
+  await send('created');
+  await broker.advance('2m');
+  await send('paid');
+  if (hasMoved) await move();
+  const seen = work((message, step) => {
+    if (message.timer && message.attempt === 1) throw new Error('once');
+    setsTimer(message, step);
+  });
+  await broker.advance('20s');
+  const stored = await broker.messages('t');
+  const [created, paid, timer] = idsOf(stored);
+  expect(idsOf(seen)).toEqual([created, timer, timer, paid]);
+  expect(seen[1]?.timestamp).not.toBe(stored[2]?.timestamp);
+  expect(seen[1]?.routeEpoch !== stored[2]?.routeEpoch).toBe(hasMoved);
+});
+
+it.each([
+  [false, [0, 1, 2, 0, 1, 2]],
+  [true, [0, 1, 2, 0, 3, 2]],
+])('names the stored timer that a replay gets; timersInOrder: %s', async (timersInOrder, places) => {
+  const { admin, broker, send, stored, work } = await setUp({ steps: true, timersInOrder });
+  const seen = work(setsTimer);
+  await send('created');
+  await broker.advance('2m');
+  await send('paid');
+  await broker.drain();
+  await admin.groups.rewind('t', 's', group, 1, { state: 'clear' });
+  await broker.advance('20s');
+  const ids = await stored();
+  expect(idsOf(seen).map((id) => ids.indexOf(id))).toEqual(places);
+});
+
+it.each([false, true])('is the same for typed readers and handlers; steps: %s', async (steps) => {
+  const { broker, cluster, send, stored } = await setUp({ steps });
+  const schema = {
+    '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+  } as const;
+  const topic = cluster.topic('t', { schema });
+  await send('1', { timers: { later: { after: '1s', value: '{ "a": 1 }' } } });
+  const [handled, read]: [string[], string[]] = [[], []];
+  void topic.consumer({ subscription: 's', steps }).run(({ messageId }) => void handled.push(messageId));
+  await broker.advance('2s');
+  for await (const { messageId } of topic.read({ untilEnd: true })) read.push(messageId);
+  const ids = await stored();
+  expect(ids).toHaveLength(2);
+  expect([handled, read]).toEqual([ids, ids]);
+});
+
+it('is not read when a message is copied or forwarded', async () => {
+  const { broker, cluster, send } = await setUp();
+  await send('x');
+  const messages = await broker.messages('t');
+  const read = vi.spyOn(Object.getPrototypeOf(messages[0]), 'messageId', 'get');
+  onTestFinished(() => read.mockRestore());
+  await cluster.producer().send('t', [...messages, ...messages.map((one) => ({ ...one }))]);
+  expect(read).not.toHaveBeenCalled();
+});
