@@ -18,6 +18,7 @@ const BENCHMARKS = {
   'one-address': 'bench/one-address.ts',
   'partial-failures': 'bench/partial-failures.ts',
   peers: 'bench/peers/run.ts',
+  retrying: 'bench/retrying.ts',
   sleep: 'bench/sleep.ts',
   stalls: 'bench/peers/stalls/run-main.ts',
   steps: 'bench/steps/run.ts',

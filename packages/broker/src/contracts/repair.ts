@@ -41,13 +41,18 @@ export interface StuckGroups {
   readonly milliseconds: number;
 }
 
-/** A parked group, as a repair found it at its start. */
+/** A parked or retrying group, as a repair found it at its start. */
 export interface PlannedGroup {
   readonly group: string;
   readonly partition: number;
   readonly routeEpoch: number;
   /** Tells this parking from a later one, so that the repair resolves the group only once. */
   readonly parkedAt: number;
+  /**
+   * Only for a retrying group, whose `parkedAt` just orders the plan: the time of its last
+   * resolution, or 0. Another time shows that it was resolved since. Needs feature level 10.
+   */
+  readonly resolvedAt?: number;
   readonly headSequence: number;
   /** Its dead letters so far. One more is a failure. */
   readonly deadLetters: number;

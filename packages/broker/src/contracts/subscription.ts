@@ -165,7 +165,7 @@ export type WaitingGroupStatus = Omit<WaitingGroup, 'partition' | 'stuckSend'> &
   readonly stuckSend: UnsentToGroup | null;
 };
 /** Which waiting groups are wanted, as in ListWaitingGroupsRequest. */
-export type WaitingFilter = Pick<ListWaitingGroupsRequest, 'kind' | 'prefix' | 'after'>;
+export type WaitingFilter = Omit<ListWaitingGroupsRequest, 'topic' | 'name' | 'limit'>;
 export type PositionPreview = Omit<PartitionReset, 'partition'>;
 
 /** How a waiting group continues. `replacement` is a checked Message without tag and length. */
@@ -185,8 +185,12 @@ export type GroupAction =
   | (Actor & { readonly type: 'discard-sends' })
   /** For feature level 8. `stored` is an encoded StoredState, and the group must be parked. */
   | (Actor & { readonly type: 'set-state'; readonly stored: Uint8Array; readonly headSequence: number })
-  /** `anyWaiting` needs feature level 9. Without it, the group must be parked. */
-  | (Resolution & { readonly headSequence: number; readonly anyWaiting?: boolean });
+  /** Without `anyWaiting` (feature level 9) or `withRetrying` (10), the group must be parked. */
+  | (Resolution & {
+      readonly headSequence: number;
+      readonly anyWaiting?: boolean;
+      readonly withRetrying?: boolean;
+    });
 
 export interface GroupActionResult {
   /** Messages that were settled without delivery. After `discard-sends`, the dropped sends. */
@@ -290,8 +294,15 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
     groupsMax: number,
     deadline: number,
   ): Promise<PartitionPlan>;
+  /** As {@link plan}, for retrying groups. Needs feature level 10. */
+  planRetrying(
+    subscription: SubscriptionId,
+    cause: string,
+    groupsMax: number,
+    deadline: number,
+  ): Promise<PartitionPlan>;
   /**
-   * Resolves each group that is still parked as planned, and says what became of the others. It may
+   * Resolves each group that still waits as planned, and says what became of the others. It may
    * be repeated. Without a resolution it only looks.
    */
   repair(

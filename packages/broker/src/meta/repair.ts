@@ -78,7 +78,7 @@ export function advance(
     return {
       ...counts,
       state: 'stopped',
-      note: `Too many groups were parked again. For example, ${failure}`,
+      note: `Too many groups ${repair.retrying ? 'failed' : 'were parked'} again. For example, ${failure}`,
     };
   }
   const turnsMax = succeeded < trial ? trial - next : groupsPerSecond * PENDING_SECONDS - pending.length;

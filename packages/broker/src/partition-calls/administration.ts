@@ -58,6 +58,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   statePage: 108,
   blockages: 120,
   stepPage: 121,
+  planRetrying: 128,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'discardDamaged'];

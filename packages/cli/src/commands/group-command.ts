@@ -40,6 +40,8 @@ export interface ResolveCommandOptions extends GroupsOptions, ReplacementOptions
   readonly head?: number;
   /** The empty group need not be parked. */
   readonly anyWaiting?: boolean;
+  /** For many groups: the retrying ones, in place of the parked ones. */
+  readonly retrying?: boolean;
 }
 
 type Shown = Omit<GroupExplanation, 'headValue' | 'steps'>;
@@ -89,6 +91,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     'Next message': prose(!hasFailed && headValue.length > 0 ? `${head}: ${shortened(headValue)}` : ''),
     Reason: prose(why),
     Failures: failures === 0 ? '' : failures,
+    'First failure': found.failingSinceMs ? fromNow(found.failingSinceMs) : '',
     Next: prose(found.next),
     Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
     Memory: prose(found.memory?.why ?? UNKNOWN),
@@ -170,10 +173,15 @@ function timersText(topic: string, { group, timers }: Shown): string {
   return lines.join('\n');
 }
 
-function stateText({ state, postponed, sinceMs, untilMs }: Shown): string {
+function isRetrying({ state, failures }: Shown): boolean {
+  return failures > 0 && !['parked', 'paused', 'dead-lettering'].includes(state);
+}
+
+function stateText(found: Shown): string {
+  const { state, postponed, sinceMs, untilMs } = found;
   const since = sinceMs === 0 ? '' : ` for ${about(Date.now() - sinceMs)}`;
   const until = untilMs === 0 ? '' : `, ends ${fromNow(untilMs)}`;
-  return `${postponed ? 'postponed' : state.replaceAll('-', ' ')}${since}${until}`;
+  return `${postponed ? 'postponed' : state.replaceAll('-', ' ')}${since}${until}${isRetrying(found) ? ' (retrying)' : ''}`;
 }
 
 function blockedText(found: Shown): string {
@@ -194,11 +202,8 @@ function shortened(value: Uint8Array): string {
 }
 
 /** What an operator may do now, as commands to paste. */
-function commandsFor(
-  { topic, subscription, group }: GroupOptions,
-  { state, postponed, headSequence, lastSequence, settledSequence }: Shown,
-  isBlocked: boolean,
-): string {
+function commandsFor({ topic, subscription, group }: GroupOptions, found: Shown, isBlocked: boolean): string {
+  const { state, postponed, headSequence, lastSequence, settledSequence } = found;
   const lines: string[] = [];
   if (state === 'paused') {
     const resume = (options = {}): string =>
@@ -213,11 +218,12 @@ function commandsFor(
   const head = { head: String(headSequence) };
   const resolve = (options: Readonly<Record<string, string | true>>): string =>
     `  ${commandText('group resolve', [topic, subscription, group], options)}`;
-  const waits = (state === 'paused' || postponed || isBlocked) && lastSequence > settledSequence;
-  if (state === 'parked' || postponed) lines.push('To deliver the message again:', resolve({ retry: true }));
+  const wasDelivered = state === 'parked' || postponed || isRetrying(found);
+  const waits = (state === 'paused' || wasDelivered || isBlocked) && lastSequence > settledSequence;
+  if (wasDelivered) lines.push('To deliver the message again:', resolve({ retry: true }));
   if (state === 'parked' || waits) {
     lines.push(
-      state === 'parked' || postponed ? 'To leave it out and continue:' : 'To leave out its next message:',
+      wasDelivered ? 'To leave it out and continue:' : 'To leave out its next message:',
       resolve({ skip: true, ...head }),
       'To deliver the content of a file in its place:',
       resolve({ replace: 'FILE', ...head }),
@@ -330,6 +336,7 @@ export async function resolveGroup(
       ...actorOf(terminal, options),
       headSequence: options.head,
       parkedOnly: options.anyWaiting ? false : undefined,
+      withRetrying: group !== '' || options.anyWaiting || options.retrying,
     }),
   );
   if (options.json) return writeJson(terminal, { group, resolution: resolution.type, ...result });
@@ -363,24 +370,28 @@ async function courseText(options: GroupOptions): Promise<string> {
 
 /** `group resolve --all --retry`. It retries each group once, even if the group is parked again. */
 export async function retryAllGroups(terminal: Terminal, options: ResolveCommandOptions): Promise<void> {
-  const { topic, subscription } = options;
+  const { topic, subscription, retrying } = options;
   const resolution = await resolutionOf(terminal, options);
   if (resolution.type !== 'retry' || options.head !== undefined)
     throw new UsageError('--all works only with --retry, and without --head');
   let retried = 0;
   await withAdmin(options, async (admin, call) => {
     const groups = new Set<string>();
-    for await (const { group } of admin.groups.listParked(topic, subscription, call)) groups.add(group);
+    const listed = retrying
+      ? admin.groups.listWaiting(topic, subscription, { ...call, kind: 'retrying' })
+      : admin.groups.listParked(topic, subscription, call);
+    for await (const { group } of listed) groups.add(group);
     for (const group of groups) {
       try {
         await admin.groups.resolve(topic, subscription, group, resolution, {
           ...actorOf(terminal, options),
           parkedOnly: true,
+          withRetrying: retrying,
         });
         retried++;
       } catch (error) {
         if (!(error instanceof SeriatimError)) throw error;
-        // Somebody else has resolved it meanwhile.
+        // Somebody else has resolved it meanwhile, or an attempt has succeeded.
         if (error.code === 'GROUP_NOT_PARKED') continue;
         note(
           terminal,
@@ -390,7 +401,9 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
       }
     }
   });
-  const check = `Some may be parked again. To check: ${commandText('group parked', [topic, subscription])}`;
+  const check = retrying
+    ? `Some may fail again. To check: ${commandText('group causes', [topic, subscription])}`
+    : `Some may be parked again. To check: ${commandText('group parked', [topic, subscription])}`;
   await say(terminal, options, { retried }, `${count(retried, 'group')} retried. ${check}`);
 }
 

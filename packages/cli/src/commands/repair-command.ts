@@ -24,20 +24,21 @@ interface RepairOptions extends ResolveCommandOptions {
   readonly detach?: boolean;
 }
 
-const causeColumns = (isComplete: boolean): Columns<Cause> => ({
+const causeColumns = (isComplete: boolean, retrying: readonly Cause[]): Columns<Cause> => ({
   Id: ({ id }) => id,
   Groups: ({ groups }) => sumCell(groups, isComplete),
   Waiting: ({ waiting }) => sumCell(waiting, isComplete),
   First: ({ firstMs }) => fromNow(firstMs),
   Last: ({ lastMs }) => fromNow(lastMs),
   Example: ({ examples }) => examples[0] ?? '',
+  ...(retrying.length > 0 && { Kind: (cause: Cause) => (retrying.includes(cause) ? 'retrying' : 'parked') }),
   Cause: ({ text }) => prose(text),
 });
 
 const REPAIRS: Columns<RepairInfo> = {
   Id: ({ id }) => `${id}`,
   Subscription: ({ topic, subscription }) => `${topic} ${subscription}`,
-  Cause: ({ cause }) => cause,
+  Cause: ({ cause, retrying }) => (retrying ? `${cause} (retrying)` : cause),
   State: ({ state }) => state,
   Groups: ({ groups }) => groups,
   Succeeded: ({ succeeded }) => succeeded,
@@ -91,29 +92,53 @@ async function findStuckDrains(admin: ClusterAdmin, options: CommonOptions): Pro
 }
 
 /** `group causes` */
-export function listCauses(terminal: Terminal, options: GroupsOptions): Promise<void> {
+export function listCauses(
+  terminal: Terminal,
+  options: GroupsOptions & { readonly withRetrying?: boolean },
+): Promise<void> {
   const { topic, subscription } = options;
   return reading(terminal, options, async (admin, call, outage) => {
-    const { causes, topics } = await admin.cluster.overview({ topic, subscription }, call);
+    const {
+      causes,
+      retryingCauses = [],
+      topics,
+    } = await admin.cluster.overview({ topic, subscription }, call);
     const silent = noteSilent(terminal, topics[0]?.silentPartitions ?? 0, topics[0]?.partitions ?? 0);
-    if (options.json) return writeJson(terminal, { causes, ...unknownField(outage, silent) });
+    if (options.json)
+      return writeJson(terminal, {
+        causes,
+        ...(options.withRetrying && { retryingCauses }),
+        ...unknownField(outage, silent),
+      });
     const empty = noneText(outage, 'parked groups', 'No group waits for an operator.', silent);
-    await writeTable(terminal, causes, causeColumns(silent === 0), empty);
-    const place = [topic, subscription];
-    const lines = [
-      `\nTo list the groups of a cause: ${commandText('group parked', place, { cause: 'ID' })}`,
-      `After you have fixed a cause: ${commandText('group resolve', place, { cause: 'ID', retry: true })}`,
-    ];
-    if (causes.length > 0) note(terminal, lines.join('\n'));
+    await writeTable(
+      terminal,
+      [...causes, ...retryingCauses],
+      causeColumns(silent === 0, retryingCauses),
+      empty,
+    );
+    const command = (words: string, flags = {}): string =>
+      commandText(words, [topic, subscription], { cause: 'ID', ...flags });
+    if (causes.length > 0) {
+      note(terminal, `\nTo list the groups of a cause: ${command('group parked')}`);
+      note(terminal, `After you have fixed a cause: ${command('group resolve', { retry: true })}`);
+    }
+    if (retryingCauses.length > 0) {
+      note(
+        terminal,
+        `\nTo list the retrying groups of a cause: ${command('group waiting', { kind: 'retrying' })}`,
+      );
+      note(terminal, `To retry them now: ${command('group resolve', { retrying: true, retry: true })}`);
+    }
   });
 }
 
 /** `group resolve --cause`. Returns true if all groups have succeeded, or if it does not wait. */
 export async function repairCause(terminal: Terminal, options: RepairOptions): Promise<boolean> {
   if (options.head !== undefined) throw new UsageError('--head works only with one group');
-  const { topic, subscription, cause, trial, rate: groupsPerSecond, detach = false } = options;
+  const { topic, subscription, cause, retrying, trial, rate: groupsPerSecond, detach = false } = options;
   const resolution = await resolutionOf(terminal, options);
-  const order = { topic, subscription, cause, trial, groupsPerSecond, resolution };
+  const order = { topic, subscription, cause, retrying, trial, groupsPerSecond, resolution };
   return withAdmin(options, async (admin, call) => {
     let repair = await admin.repairs.create(order, actorOf(terminal, options));
     const { id, groups } = repair;

@@ -47,7 +47,10 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
 
 /** The figures of a subscription in the partitions that have answered. */
 interface Totals
-  extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'lost' | 'consumers'> {
+  extends Pick<
+    PartitionLag,
+    'unsettled' | 'groupsParked' | 'groupsBlocked' | 'groupsRetrying' | 'lost' | 'consumers'
+  > {
   readonly isComplete: boolean;
   /** A consumer attaches to all partitions that it reaches. Only a count of 0 needs all answers. */
   readonly knowsConsumers: boolean;
@@ -82,6 +85,12 @@ const LAG: Columns<PartitionLag> = {
   Parked: ifAnswered(({ groupsParked }) => groupsParked),
   'Groups behind': ifAnswered(({ groupsBehind }) => groupsBehind),
   Lost: ifAnswered(({ lost }) => lost),
+};
+
+/** An earlier release counts no retrying groups, so a column of zeros could be wrong. */
+const LAG_WITH_RETRYING: Columns<PartitionLag> = {
+  ...LAG,
+  Retrying: ifAnswered(({ groupsRetrying }) => groupsRetrying),
 };
 
 const GROUPS: Columns<LaggingGroup> = {
@@ -198,7 +207,7 @@ async function lacksConsumer(options: CommonOptions, row: Subscription & Totals)
 
 /** Adds up the figures of the partitions. */
 export function totalsOf(partitions: readonly PartitionLag[]): Totals {
-  const sum = (figure: 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'lost'): number =>
+  const sum = (figure: 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'groupsRetrying' | 'lost'): number =>
     partitions.reduce((total, partition) => total + partition[figure], 0);
   const consumers = Math.max(0, ...partitions.map((partition) => partition.consumers));
   const isComplete = partitions.every(({ code }) => code === '');
@@ -206,6 +215,7 @@ export function totalsOf(partitions: readonly PartitionLag[]): Totals {
     unsettled: sum('unsettled'),
     groupsParked: sum('groupsParked'),
     groupsBlocked: sum('groupsBlocked'),
+    groupsRetrying: sum('groupsRetrying'),
     lost: sum('lost'),
     consumers,
     isComplete,
@@ -216,12 +226,14 @@ export function totalsOf(partitions: readonly PartitionLag[]): Totals {
 function troublesOf({
   groupsParked,
   groupsBlocked,
+  groupsRetrying,
   lost,
   lacksConsumer,
   isComplete,
 }: OverviewRow): readonly string[] {
   return [
     groupsParked > 0 && 'parked groups',
+    groupsRetrying > 0 && sumText(groupsRetrying, 'retrying group', isComplete),
     groupsBlocked > 0 && 'stuck emits',
     lacksConsumer && 'no consumer',
     lost > 0 && 'lost messages',
@@ -378,6 +390,7 @@ async function writeSettings(
   subscription: Subscription,
 ): Promise<void> {
   const { generation, backoffMilliseconds, backoffMaxMilliseconds, retainUnread } = subscription;
+  const spread = subscription.retryForMilliseconds === undefined ? '' : ', spread at random';
   await writeFields(terminal, {
     Subscription: prose(`${subscription.name} of ${subscription.topic}`),
     State: stateText(subscription),
@@ -385,7 +398,7 @@ async function writeSettings(
     Resets: generation - 1,
     Lease: span(subscription.leaseMilliseconds),
     'A failing message': prose(poisonText(subscription)),
-    'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
+    'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}${spread}`,
     Retention: prose(
       retainUnread ? 'keeps messages at least until they are settled' : await retentionText(options),
     ),
@@ -419,26 +432,44 @@ function startText(start: SubscriptionStart): string {
   return 'offset' in start ? `offset ${start.offset}` : new Date(start.time).toISOString();
 }
 
-function poisonText({ maxDeliveries, poisonPolicy, deadLetterTopic }: Subscription): string {
+function poisonText({
+  maxDeliveries,
+  poisonPolicy,
+  deadLetterTopic,
+  retryForMilliseconds,
+}: Subscription): string {
   const then = poisonPolicy === 'park' ? 'parks its group' : `goes to ${deadLetterTopic}`;
-  return `${then} after ${count(maxDeliveries, 'failure')}`;
+  if (retryForMilliseconds === undefined) return `${then} after ${count(maxDeliveries, 'failure')}`;
+  const crashes = `if it crashes consumers ${count(maxDeliveries, 'time')}`;
+  return retryForMilliseconds === Number.MAX_SAFE_INTEGER
+    ? `is retried for ever, but ${then} ${crashes}`
+    : `${then} after ${span(retryForMilliseconds)} of failures, or ${crashes}`;
 }
 
 async function writeLag(
   terminal: Terminal,
   { partitions, groups }: Pick<SubscriptionDescription, 'partitions' | 'groups'>,
 ): Promise<void> {
-  await writeTable(terminal, partitions, LAG);
+  const {
+    unsettled,
+    groupsParked,
+    groupsBlocked,
+    groupsRetrying,
+    lost,
+    consumers,
+    isComplete,
+    knowsConsumers,
+  } = totalsOf(partitions);
+  await writeTable(terminal, partitions, groupsRetrying > 0 ? LAG_WITH_RETRYING : LAG);
   if (groups.length > 0) {
     await write(terminal.stdout, '\n');
     await writeTable(terminal, groups, GROUPS);
   }
-  const { unsettled, groupsParked, groupsBlocked, lost, consumers, isComplete, knowsConsumers } =
-    totalsOf(partitions);
   const unsent = partitions.reduce((total, partition) => total + (partition.unsent ?? 0), 0);
   const facts = [
     `${sumText(unsettled, 'message', isComplete)} waiting`,
     `${sumText(groupsParked, 'group', isComplete)} parked`,
+    ...(groupsRetrying > 0 ? [`${sumText(groupsRetrying, 'group', isComplete)} retrying`] : []),
     ...(groupsBlocked > 0 ? [`${sumText(groupsBlocked, 'group', isComplete)} blocked`] : []),
     sumText(consumers, 'consumer', knowsConsumers),
     ...(lost > 0 ? [`${sumText(lost, 'message', isComplete)} lost to retention`] : []),

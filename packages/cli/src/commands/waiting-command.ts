@@ -1,5 +1,5 @@
 /** The commands that list all waiting groups, and free those with stuck sends. */
-import type { WaitingGroup, WaitKind } from '@seriatim/client';
+import type { RetryingGroupsOptions, WaitingOrRetryingGroup } from '@seriatim/client';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { actorOf, say, withAdmin } from '../options/clients.ts';
 import { UNKNOWN } from '../output/figures.ts';
@@ -9,7 +9,7 @@ import { commandText, withoutStack } from '../output/text.ts';
 import type { GroupsOptions } from './group-command.ts';
 import { reading } from './outage.ts';
 
-const WAITING: Columns<WaitingGroup> = {
+const WAITING: Columns<WaitingOrRetryingGroup> = {
   Group: groupCell,
   Kind: ({ kind, stuckSend }) => (stuckSend !== null && kind !== 'blocked' ? `${kind}, blocked` : kind),
   Since: ({ sinceMs }) => (sinceMs === 0 ? UNKNOWN : fromNow(sinceMs)),
@@ -22,17 +22,19 @@ const WAITING: Columns<WaitingGroup> = {
 /** `group waiting`: sorted by name; with `--json` as they arrive. */
 export async function waitingGroups(
   terminal: Terminal,
-  options: GroupsOptions & { readonly kind?: WaitKind; readonly prefix?: string },
+  options: GroupsOptions & Pick<RetryingGroupsOptions, 'kind' | 'cause' | 'prefix' | 'withRetrying'>,
 ): Promise<void> {
-  const { topic, subscription, kind, prefix } = options;
+  const { topic, subscription, kind, cause, prefix, withRetrying = !options.json } = options;
+  const filter = { kind, cause, prefix, withRetrying };
   await reading(terminal, options, async (admin, call) => {
-    const all: WaitingGroup[] = [];
-    for await (const one of admin.groups.listWaiting(topic, subscription, { ...call, kind, prefix })) {
+    const all: WaitingOrRetryingGroup[] = [];
+    for await (const one of admin.groups.listWaiting(topic, subscription, { ...call, ...filter })) {
       if (options.json) await writeJson(terminal, one);
       else all.push(one);
     }
     if (options.json) return;
-    const none = `No ${prefix ? 'such ' : ''}group is ${kind ?? 'parked, paused, postponed or blocked'}.`;
+    // It says nothing of retrying groups, because an earlier release does not list them.
+    const none = `No ${prefix || cause ? 'such ' : ''}group is ${kind ?? 'parked, paused, postponed or blocked'}.`;
     await writeTable(terminal, all, WAITING, none);
     // No shell can pass a name with a NUL.
     const example = all.find(({ group }) => group !== '' && !group.includes('\0'))?.group;

@@ -40,6 +40,7 @@ function optionOf({ option, help, description, words, min = 0, max }: Setting, t
 
 /** Parses an {@link age}, and warns if its unit may be forgotten. */
 function timeOf({ long }: Option, text: string, terminal: Terminal): number {
+  if (long === '--retry-for' && text === 'forever') return Number.MAX_SAFE_INTEGER;
   const milliseconds = age(text);
   if (/^\d+$/.test(text) && milliseconds > 0 && milliseconds < BARE_MILLISECONDS_MIN) {
     note(

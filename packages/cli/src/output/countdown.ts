@@ -18,7 +18,9 @@ export async function askWithCountdown(question: string, input: Readable, output
     hasInput = true;
   };
   const show = (): void => {
-    lines.setPrompt(`Without an answer, this goes on in ${String(seconds).padStart(2)} s. ${question}`);
+    lines.setPrompt(
+      `Enter cancels. If you press no key, this goes on in ${String(seconds).padStart(2)} s. ${question}`,
+    );
     lines.prompt(true);
   };
   const timer = setInterval(() => {

@@ -42,7 +42,7 @@ export async function confirm(
 ): Promise<void> {
   if (terminal.ask === undefined || !mayAsk(terminal, options)) return;
   note(terminal, await effect());
-  if (!/^y(es)?$/i.test((await terminal.ask('Continue? [y/N] ')).trim()))
+  if (!/^y(es)?$/i.test((await terminal.ask('Continue? [y/n] ')).trim()))
     throw new Error('nothing was changed');
 }
 

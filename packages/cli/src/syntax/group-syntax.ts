@@ -16,6 +16,10 @@ const HEAD = [
   "act only if this is the group's next message; `group explain` shows its sequence",
   wholeNumber(1),
 ] as const;
+const WITH_RETRYING = [
+  '--with-retrying',
+  'with --json: include the retrying groups, as the table does',
+] as const;
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
 /** Adds the commands `group …` to the program. */
@@ -29,16 +33,23 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'list <topic> <subscription>', 'List the groups with the most waiting messages.')
     .option('--top <n>', 'number of groups to show', wholeNumber(1, 1000), 100)
     .action(run(subscriptions, 'listGroups', ({ subscription }) => ({ name: subscription })));
-  leaf(parent, 'waiting <topic> <subscription>', 'List the parked, paused, postponed and blocked groups.')
+  leaf(
+    parent,
+    'waiting <topic> <subscription>',
+    'List the parked, paused, postponed, blocked and retrying groups.',
+  )
     .addOption(
       new Option('--kind <kind>', 'only groups of this kind').choices([
         'parked',
         'paused',
         'postponed',
         'blocked',
+        'retrying',
       ]),
     )
+    .option('--cause <id>', 'only parked or retrying groups with this cause (see `group causes`)')
     .option('--prefix <text>', 'only groups that begin with this text')
+    .option(...WITH_RETRYING)
     .action(run(waiting, 'waitingGroups'));
   leaf(
     parent,
@@ -51,8 +62,10 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     parent,
     'causes <topic> <subscription>',
-    'List the errors that caused groups to be parked. Each cause has an id.',
-  ).action(run(repairs, 'listCauses'));
+    'List the errors of the parked and the retrying groups. Each cause has an id.',
+  )
+    .option(...WITH_RETRYING)
+    .action(run(repairs, 'listCauses'));
   leaf(
     parent,
     'rewind <topic> <subscription> <group> <sequence>',
@@ -98,9 +111,9 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     parent,
     'resolve <topic> <subscription> [group]',
-    'Let a parked or waiting group continue. Name a group, or give --all or --cause. Then choose one of --retry, --skip, --replace and --discard.',
+    'Let a parked, retrying or waiting group continue. Name a group, or give --all or --cause. Then choose one of --retry, --skip, --replace and --discard.',
   )
-    .option('--retry', 'deliver the failed message again')
+    .option('--retry', 'deliver the failed message again now, and forget its failures')
     .option('--skip', 'leave the failed message out, and continue')
     .option(
       '--replace <file>',
@@ -117,7 +130,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     .option(...HEAD)
     .option(
       '--any-waiting',
-      "for messages without a group (give '' and --head): also act if they are postponed or blocked",
+      "for messages without a group (give '' and --head): also act if they are postponed, blocked or retrying",
     )
     .option(...WHY)
     .optionsGroup('For many groups:')
@@ -126,6 +139,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
       '--cause <id>',
       'start a repair of the parked groups with this cause (see `group causes`); `all` means every cause',
     )
+    .option('--retrying', 'with --all or --cause: take the retrying groups in place of the parked ones')
     .option(
       '--trial <n>',
       'with --cause: how many groups must succeed before the others follow (default: 1)',
@@ -148,14 +162,14 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
 export function addRepairCommands({ root, leaf, run }: CommandLine): void {
   const parent = root
     .command('repair')
-    .description('Watch and control repairs of many parked groups. `group resolve --cause` starts a repair.');
+    .description('Watch and control repairs of many groups. `group resolve --cause` starts a repair.');
   leaf(parent, 'list', 'List running and recent repairs, with their progress.').action(
     run(repairs, 'listRepairs'),
   );
   for (const [name, state, description] of [
     ['pause', 'paused', 'Pause a repair.'],
     ['continue', 'running', 'Continue a paused repair.'],
-    ['cancel', 'cancelled', 'End a repair. Its remaining groups stay parked.'],
+    ['cancel', 'cancelled', 'End a repair. Its remaining groups stay as they are.'],
   ] as const) {
     leaf(parent, `${name} <id>`, description)
       .option(...WHY)

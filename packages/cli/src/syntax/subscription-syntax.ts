@@ -14,6 +14,7 @@ Words in the tables:
 - held: a consumer works on the group
 - behind: the group has failed, is paused or is slow, while others go on
 - delayed: a message has failed, and comes again after a pause
+- retrying: a message has failed, and its next attempt waits or runs
 - lost: retention has removed messages before they were handled`;
 
 const PAUSE = `Stop delivery, for a subscription or for one group. Running handlers can finish, but no other \

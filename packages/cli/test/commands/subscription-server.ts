@@ -46,6 +46,7 @@ export const LAG = {
   lost: 6,
   unsent: 0,
   groupsBlocked: 0,
+  groupsRetrying: 0,
   code: '',
 };
 export const UNASKED = {
@@ -62,6 +63,7 @@ export const UNASKED = {
   lost: 0,
   unsent: 0,
   groupsBlocked: 0,
+  groupsRetrying: 0,
   code: 'NO_LEADER',
 };
 export const EXPLAINED = {
@@ -74,6 +76,7 @@ export const EXPLAINED = {
   headSequence: 4,
   lastSequence: 9,
   failures: 1,
+  failingSinceMs: 0,
   consumer: 'c1',
   tokenEpoch: 4,
   tokenCounter: 6,

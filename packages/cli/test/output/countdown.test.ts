@@ -18,6 +18,7 @@ async function ask(typed: string) {
 
 it('counts down from 10 s, and then agrees', async () => {
   const { answer, output } = await ask('');
+  expect(output.text).toContain('Enter cancels. If you press no key, this goes on in 10 s.');
   vi.advanceTimersByTime(9_999);
   expect(await Promise.race([answer, turn('waits')])).toBe('waits');
   expect(output.text.match(/\d+(?= s\. Continue)/g)?.join()).toBe('10,9,8,7,6,5,4,3,2,1');

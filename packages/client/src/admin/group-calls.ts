@@ -19,7 +19,14 @@ import {
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
 import { groupIn, placeOf, topicGroup } from './places.ts';
 import { type GroupExplanation, stateName } from './subscription-info.ts';
-import { type WaitingGroup, type WaitingGroupsOptions, waitingGroups } from './waiting-groups.ts';
+import { droppingUnknown } from './unknown-field.ts';
+import {
+  type RetryingGroupsOptions,
+  type WaitingGroup,
+  type WaitingGroupsOptions,
+  type WaitingOrRetryingGroup,
+  waitingGroups,
+} from './waiting-groups.ts';
 
 /**
  * The groups of one subscription. Each call may throw UNKNOWN_TOPIC and UNKNOWN_SUBSCRIPTION.
@@ -40,6 +47,13 @@ export interface GroupCalls {
     options?: ParkedGroupsOptions,
   ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void>;
 
+  /** Gives the waiting groups with the retrying ones, or only these, sorted by name. */
+  listWaiting(
+    topic: string,
+    name: string,
+    options: RetryingGroupsOptions & ({ readonly kind: 'retrying' } | { readonly withRetrying: boolean }),
+  ): AsyncGenerator<WaitingOrRetryingGroup, void, void>;
+
   /**
    * Gives the groups that are parked, paused by name, postponed or blocked, sorted by name. The
    * timeout applies to each page of 1,000 groups. Throws UNSUPPORTED below feature level 9.
@@ -57,6 +71,7 @@ export interface GroupCalls {
    * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED. A group that is
    * neither parked nor postponed needs the `headSequence` of `get`. So does a postponed one, if the
    * call might repeat an earlier one. The empty group must be parked, unless `parkedOnly` is false.
+   * A retrying group needs `withRetrying`.
    *
    * While a group moves, a discard fails with STALE_ROUTE. If the discard of a moved group fails,
    * the group is still parked, and you can repeat the discard.
@@ -172,7 +187,9 @@ export function groupCalls(sender: RequestSender): GroupCalls {
       });
     },
 
-    listWaiting: (topic, name, options = {}) => beginNow(() => waitingGroups(sender, topic, name, options)),
+    // The broker gives the kind `retrying` only on request.
+    listWaiting: ((topic: string, name: string, options: RetryingGroupsOptions = {}) =>
+      beginNow(() => waitingGroups(sender, topic, name, options))) as GroupCalls['listWaiting'],
 
     async discardSends(topic, name, group, options = {}) {
       const { who = '', why = '', ...call } = actorOptions(options);
@@ -199,12 +216,11 @@ export function groupCalls(sender: RequestSender): GroupCalls {
         why,
         ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),
       };
-      const { settledMessages, waitingMessages } = await sender
-        .once('ResolveGroup', request, call)
-        .catch((error: unknown) => {
-          if (!request.anyWaiting || !isUnknownField(error)) throw error;
-          return sender.once('ResolveGroup', { ...request, anyWaiting: false }, call);
-        });
+      const { settledMessages, waitingMessages } = await droppingUnknown(
+        request,
+        ['withRetrying', 'anyWaiting'],
+        (known) => sender.once('ResolveGroup', known, call),
+      );
       return { settled: settledMessages, waiting: waitingMessages };
     },
 
@@ -226,13 +242,4 @@ export function groupCalls(sender: RequestSender): GroupCalls {
       return sender.once('DeleteGroup', { ...topicGroup(topic, group), who, why }, call);
     },
   };
-}
-
-/** A node of an earlier release refuses a request with a field that it does not know. */
-function isUnknownField(error: unknown): boolean {
-  return (
-    error instanceof SeriatimError &&
-    error.code === 'INVALID_REQUEST' &&
-    error.message.includes('unknown field')
-  );
 }

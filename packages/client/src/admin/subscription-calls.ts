@@ -47,6 +47,7 @@ import {
   stateName,
   subscriptionOf,
 } from './subscription-info.ts';
+import { unsupportedIf } from './unknown-field.ts';
 
 /**
  * Creates, describes and changes subscriptions. Each call may throw UNKNOWN_TOPIC and
@@ -230,7 +231,9 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
       const call = createOptions(options);
       const needsSteps = request.steps || Boolean(request.emitsTo?.length);
       if (needsSteps) await requireSteps(sender, call);
-      const answer = await sender.call('CreateSubscription', request, call);
+      const answer = await sender
+        .call('CreateSubscription', request, call)
+        .catch(unsupportedIf(Boolean(request.retryForMs), 'retryFor'));
       if (needsSteps && !answer.subscription?.steps) {
         const message = `subscription "${request.name}" has no steps, because a node of an earlier release answered; upgrade the cluster, and then use another name`;
         throw new SeriatimError('UNSUPPORTED', message, { outcome: 'unknown' });
@@ -260,7 +263,9 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
     async alter(topic, name, changes, options = {}) {
       const { who = '', why = '', ...call } = actorOptions(options);
       const request = { ...alterRequest(placeOf(topic, name), changes), who, why };
-      const answer = await sender.call('AlterSubscription', request, call);
+      const answer = await sender
+        .call('AlterSubscription', request, call)
+        .catch(unsupportedIf(Boolean(request.subscription?.retryForMs), 'retryFor'));
       return subscriptionOf(present(answer.subscription, name));
     },
 

@@ -81,6 +81,7 @@ describe('the calls for subscriptions and groups', () => {
       name: 's',
       steps: false,
       timersInOrder: false,
+      retryForMs: 0,
       emitsTo: [],
       start: 2,
       startOffset: 9,
@@ -232,4 +233,40 @@ it('resolves a parked group at a node of an earlier release, which refuses unkno
   });
   const result = await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'skip' }));
   expect(result).toEqual({ settled: 1, waiting: 2 });
+});
+
+it.each([
+  ['60d', 5_184_000_000],
+  ['forever', Number.MAX_SAFE_INTEGER],
+  [Number.POSITIVE_INFINITY, Number.MAX_SAFE_INTEGER],
+])('creates and alters with retryFor %s, and takes the result back', async (retryFor, retryForMs) => {
+  const answer = () => ({ subscription: { ...INFO, retryForMs }, hint: '' });
+  const { clock, asked, admin } = setUp({ CreateSubscription: answer, AlterSubscription: answer });
+  const made = await clock.until(admin.subscriptions.create({ topic: 't', name: 's', retryFor }));
+  await clock.until(admin.subscriptions.create(made));
+  await clock.until(admin.subscriptions.alter('t', 's', { retryFor }));
+  expect(asked.map(({ request }) => request)).toMatchObject([
+    { retryForMs },
+    { retryForMs },
+    { subscription: { retryForMs }, changed: ['retry_for_ms'] },
+  ]);
+});
+
+it('does without retrying groups at a node of an earlier release, unless the call needs them', async () => {
+  const refuse = (): never => {
+    throw new RefusalError('INVALID_REQUEST', 'unknown field 9 at byte 11');
+  };
+  const { clock, asked, admin } = setUp({
+    ResolveGroup: ({ withRetrying }) =>
+      withRetrying ? refuse() : { settledMessages: 1, waitingMessages: 2 },
+    ListWaitingGroups: ({ withRetrying }) => (withRetrying ? refuse() : { groups: [] }),
+    CreateSubscription: refuse,
+  });
+  await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'skip' }, { withRetrying: true }));
+  expect(asked.at(-1)?.request).toMatchObject({ anyWaiting: true, withRetrying: false });
+  const list = (options: object) => clock.until(admin.groups.listWaiting('t', 's', options).next());
+  expect(await list({ withRetrying: true })).toMatchObject({ done: true });
+  await expect(list({ kind: 'retrying' })).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  const created = clock.until(admin.subscriptions.create({ topic: 't', name: 's', retryFor: '1d' }));
+  await expect(created).rejects.toMatchObject({ code: 'UNSUPPORTED' });
 });

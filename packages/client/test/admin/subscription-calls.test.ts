@@ -172,6 +172,7 @@ describe('requests for subscriptions and groups', () => {
       group: 'g',
       headSequence: 0,
       anyWaiting: true,
+      withRetrying: false,
       who: '',
       why: '',
       replacement: null,

@@ -22,7 +22,7 @@ import {
   type SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
+import { RETRYING_LEVEL, SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
@@ -135,11 +135,16 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async ResolveGroup(context, request, deadline) {
     const action = { ...resolutionOf(context.limits, request), headSequence: request.headSequence };
     const takesAny = request.anyWaiting === true && context.state.featureLevel >= WAITING_GROUPS_LEVEL;
-    const widest = takesAny ? { ...action, anyWaiting: true } : action;
+    const withRetrying = request.withRetrying === true && context.state.featureLevel >= RETRYING_LEVEL;
+    const widest = {
+      ...action,
+      ...(takesAny && { anyWaiting: true }),
+      ...(withRetrying && { withRetrying }),
+    };
     // Several partitions can have the same head, so parked messages without a group come first.
     const result = await (request.group === ''
       ? actWithoutGroup(context, request, action, deadline).catch((error: unknown) => {
-          if (!takesAny || weight(error) >= OF_ALL) throw error;
+          if (!(takesAny || withRetrying) || weight(error) >= OF_ALL) throw error;
           return actWithoutGroup(context, request, widest, deadline);
         })
       : actOnGroup(context, request, widest, deadline));

@@ -2,9 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { RefusalError, type RepairInfo } from '@seriatim/protocol';
 import type { PlannedGroup } from '../../contracts/repair.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { REPAIRS_LEVEL } from '../../meta/model.ts';
+import { REPAIRS_LEVEL, RETRYING_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { Handlers } from '../context.ts';
+import { requireFeatureLevel } from '../feature-level.ts';
 import { requireTopic, throwNotApplied } from '../look-up.ts';
 import { requireSubscription, resolutionOf } from './subscription-requests.ts';
 
@@ -18,8 +19,13 @@ const REPLACEMENT_BYTES_MAX: number = 64 * 1024;
 
 /** The RPCs that start and control repairs. */
 export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
-  async StartRepair({ administration, clock, limits, state, submitChecked }, request, deadline) {
-    const { cause, resolution, trial } = request;
+  async StartRepair(context, request, deadline) {
+    const { administration, clock, limits, state, submitChecked } = context;
+    const { cause, resolution, trial, retrying = false } = request;
+    if (retrying)
+      await requireFeatureLevel(context, RETRYING_LEVEL, 'a repair of retrying groups', deadline).catch(
+        throwNotApplied,
+      );
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
     requireLevel(state);
     const groupsPerSecond = request.groupsPerSecond || GROUPS_PER_SECOND_DEFAULT;
@@ -34,7 +40,9 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
     const groupsMax = Math.min(request.groupsMax || GROUPS_MAX, GROUPS_MAX);
     const parts = await Promise.all(
       topic.partitions.map(({ shard }) =>
-        administration.at(shard).plan(subscription.id, cause, groupsMax, deadline),
+        administration
+          .at(shard)
+          [retrying ? 'planRetrying' : 'plan'](subscription.id, cause, groupsMax, deadline),
       ),
     ).catch(throwNotApplied);
     // Nobody has counted the messages without a group, so only ResolveGroup discards them.
@@ -43,7 +51,8 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
       .filter(({ group }) => group !== '' || action.type !== 'discard');
     const plan = planOf(found, groupsMax, trial);
     if (plan.length === 0) {
-      const message = `no parked group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group`;
+      const hint = retrying ? '' : '. It takes retrying groups only with `retrying`, or --retrying';
+      const message = `no ${retrying ? 'retrying' : 'parked'} group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group${hint}`;
       throw new RefusalError('GROUP_NOT_PARKED', message);
     }
     const order = {
@@ -55,6 +64,7 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
       subscriptionId: subscription.id,
       generation: subscription.generation,
       cause,
+      ...(retrying && { retrying }),
       text: parts.find(({ text }) => text !== '')?.text ?? '',
       resolution,
       replacement: action.type === 'replace' ? Buffer.from(action.replacement).toString('base64') : '',

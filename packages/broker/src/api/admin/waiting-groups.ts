@@ -2,36 +2,38 @@ import {
   type ListWaitingGroupsRequest,
   type ListWaitingGroupsResponse,
   RefusalError,
-  WAIT_KIND_BLOCKED,
+  WAIT_KIND_RETRYING,
   type WaitingGroup,
 } from '@seriatim/protocol';
 import { reasonInOneLine } from '@seriatim/protocol/words';
 import { byGroupName } from '../../contracts/causes.ts';
 import type { MetaView } from '../../contracts/cluster.ts';
 import { PARKED_PAGE_MAX, type WaitingGroupStatus } from '../../contracts/subscription.ts';
-import { WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
+import { RETRYING_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
 import { requireFeatureLevel } from '../feature-level.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
-/** One page of the groups that are parked, paused, postponed or blocked. */
+/** One page of the groups that are parked, paused, postponed, blocked or retrying. */
 export async function listWaitingGroups(
   context: ApiContext,
-  { kind, prefix, after, limit, ...place }: ListWaitingGroupsRequest,
+  { topic: topicName, name, limit, ...filter }: ListWaitingGroupsRequest,
   deadline: number,
 ): Promise<ListWaitingGroupsResponse> {
   const { administration, state } = context;
+  const { kind, cause = '' } = filter;
   requirePageLimit(limit);
-  if (kind > WAIT_KIND_BLOCKED)
-    throw new RefusalError('INVALID_REQUEST', `kind is ${kind}; known are 0 to ${WAIT_KIND_BLOCKED}`);
-  const { topic, subscription } = requireSubscription(state, place.topic, place.name);
+  if (kind > WAIT_KIND_RETRYING)
+    throw new RefusalError('INVALID_REQUEST', `kind is ${kind}; known are 0 to ${WAIT_KIND_RETRYING}`);
+  const { topic, subscription } = requireSubscription(state, topicName, name);
   await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'the list of waiting groups', deadline);
+  // A leader of an earlier release would ignore the cause, and find no retrying group.
+  if (kind === WAIT_KIND_RETRYING || cause !== '')
+    await requireFeatureLevel(context, RETRYING_LEVEL, 'this filter of waiting groups', deadline);
   const size = limit || PARKED_PAGE_MAX;
   const pages = topic.partitions.map(async ({ partition, shard }) => {
     // Ask for one more group, because the nameless group comes first and does not count.
-    const page = await administration
-      .at(shard)
-      .waiting(subscription.id, { kind, prefix, after }, size + 1, deadline);
+    const page = await administration.at(shard).waiting(subscription.id, filter, size + 1, deadline);
     return page.map((status) => ({ ...withTarget(state, status), partition }));
   });
   return { groups: firstByName((await Promise.all(pages)).flat(), size) };

@@ -26,8 +26,9 @@ export function startRepair(
   if (same !== undefined) return { type: 'repair', id: same.id };
   const open = all.filter(({ progress }) => isOpen(progress));
   const rival = open.find(
-    ({ subscriptionId, cause }) =>
+    ({ subscriptionId, cause, retrying }) =>
       subscriptionId === order.subscriptionId &&
+      retrying === order.retrying &&
       (cause === order.cause || [cause, order.cause].includes(ALL_CAUSES)),
   );
   if (rival !== undefined) {

@@ -150,7 +150,7 @@ describe('on a terminal', () => {
   ])('%s asks first, unless --yes or --json is given', async (line, effect) => {
     expect(await seriatim(line, REMOVES, '')).toMatchObject({
       code: 1,
-      err: `${effect}Continue? [y/N] error: nothing was changed\n`,
+      err: `${effect}Continue? [y/n] error: nothing was changed\n`,
       changes: [],
     });
     for (const done of [

@@ -103,6 +103,7 @@ describe('seriatim subscription', () => {
         backoffMaxMs: 0,
         steps: false,
         timersInOrder: false,
+        retryForMs: 0,
         emitsTo: [],
       },
       {
@@ -118,6 +119,7 @@ describe('seriatim subscription', () => {
         backoffMaxMs: 2_000,
         steps: false,
         timersInOrder: false,
+        retryForMs: 0,
         emitsTo: [],
       },
     ]);
@@ -287,6 +289,44 @@ describe('seriatim subscription', () => {
     expect(err).toContain('consumer c1');
   });
 
+  it.each([
+    ['3d', 259_200_000, 'after 3 days of failures'],
+    ['forever', Number.MAX_SAFE_INTEGER, 'is retried for ever'],
+  ])('takes and shows --retry-for %s', async (time, retryForMs, text) => {
+    broker.answers.set('CreateSubscription', { subscription: { ...DESCRIBED.subscription, retryForMs } });
+    expect((await seriatim('subscription', 'create', 't', 's', '--retry-for', time)).out).toContain(text);
+    expect(requests()).toMatchObject([{ retryForMs }]);
+  });
+
+  it('counts retrying groups beside other trouble', async () => {
+    broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions: [{ ...LAG, groupsRetrying: 3 }] });
+    expect((await seriatim('subscription', 'list')).out).toContain('parked groups, 3 retrying groups');
+    expect((await seriatim('subscription', 'lag', 't', 's')).out).toMatch(/\tRetrying\n.*\t3\n/);
+  });
+
+  it('shows retrying groups and their causes in tables, but in JSON only on request', async () => {
+    const retryingCauses = [
+      { id: 'c0', text: 'HTTP 503', groups: 2, waiting: 2, firstMs: 1, lastMs: 1, examples: [] },
+    ];
+    giveView('GetOverview', { overview: { topics: [], causes: [], retryingCauses } });
+    broker.answers.set('ListWaitingGroups', { groups: [] });
+    const shown = [];
+    for (const flags of [[], ['--json'], ['--json', '--with-retrying']]) {
+      shown.push((await seriatim('group', 'causes', 't', 's', ...flags)).out.includes('HTTP 503'));
+      await seriatim('group', 'waiting', 't', 's', ...flags);
+    }
+    expect(shown).toEqual([true, false, true]);
+    expect(requests()).toMatchObject(shown.map((withRetrying) => ({ withRetrying })));
+  });
+
+  it('retries all retrying groups only on request', async () => {
+    broker.answers.set('ListWaitingGroups', { groups: [{ group: 'a', kind: 5 }] });
+    await seriatim('group', 'resolve', 't', 's', '--all', '--retry', '--retrying');
+    expect(requests()).toMatchObject([{ kind: 5 }, { group: 'a', anyWaiting: false, withRetrying: true }]);
+    await seriatim('group', 'resolve', 't', 's', '--all', '--retry');
+    expect(requests().at(-1)).toMatchObject({ withRetrying: false });
+  });
+
   it('shows stuck emits as trouble', async () => {
     const partitions = [{ ...LAG, groupsParked: 0, lost: 0, groupsBlocked: 1 }];
     broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
@@ -453,6 +493,7 @@ describe('seriatim group', () => {
       group: 'g',
       resolution,
       anyWaiting: true,
+      withRetrying: true,
       headSequence: 7,
       why: 'look',
       replacement: null,

@@ -95,11 +95,12 @@ import { type DamageDiscardOptions, discardDamaged } from './damage-discard.ts';
 import { GroupDeletion, type GroupDeletionOptions } from './group-deletion.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
-import { planRepair, repairGroups } from './group-repair.ts';
+import { repairGroups } from './group-repair.ts';
 import { blockageOf, isHeadGone, keyOf } from './group-standing.ts';
 import { recallLeases } from './lease-recall.ts';
 import { eachParked, type Parking } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';
+import { planParked, planRetrying } from './repair-plan.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 import { headAhead } from './timer-ahead.ts';
 import { waitUntil } from './wait-until.ts';
@@ -296,7 +297,18 @@ export class GroupAdministration implements PartitionAdministration {
     deadline: number,
   ): Promise<PartitionPlan> {
     return this.#by(deadline, () =>
-      planRepair(this.#dispatcher(subscription), this.#options.partition, cause, groupsMax),
+      planParked(this.#dispatcher(subscription), this.#options.partition, cause, groupsMax),
+    );
+  }
+
+  planRetrying(
+    subscription: SubscriptionId,
+    cause: string,
+    groupsMax: number,
+    deadline: number,
+  ): Promise<PartitionPlan> {
+    return this.#by(deadline, () =>
+      planRetrying(this.#dispatcher(subscription), this.#options.partition, cause, groupsMax),
     );
   }
 

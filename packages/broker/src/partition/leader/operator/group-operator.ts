@@ -30,6 +30,7 @@ import {
   outcomeOf,
   outOfRange,
   removedOf,
+  takesRetrying,
   waiting,
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
@@ -289,10 +290,16 @@ export class GroupOperator {
     // one in the log.
     if (!keepsReason && reason === '') progress.rows.details.delete(key);
     else if (!keepsReason) progress.rows.details.set(key, { reason, time });
-    const restarts = type === 'rewind' || isResolution(action);
+    const restarts = type === 'rewind' || (isResolution(action) && !keepsAttempt(operation, before));
     dispatcher.takeRow(key, outcome.row, { restarts, replacement, totals });
     return whenApplied;
   }
+}
+
+/** A retry needs no new attempt if one is running. It would run beside that one. */
+function keepsAttempt({ dispatcher, key, action }: Operation, before: Row): boolean {
+  if (action.type !== 'retry' || !takesRetrying(action, before)) return false;
+  return (dispatcher.groups.active.get(key)?.lease ?? null) !== null;
 }
 
 /** True if the group still waits for the reason that its row has. */

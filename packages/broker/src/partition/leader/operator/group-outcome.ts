@@ -16,6 +16,7 @@ import {
   FLAG_REPLACED,
   FLAG_REWOUND,
   FLAG_TIMER_AHEAD,
+  FLAGS_BLOCKING,
   FLAGS_OF_HEAD,
   type Row,
 } from '../../state/subscription-rows.ts';
@@ -148,35 +149,58 @@ function isLeftOut({ dispatcher: { state }, key }: Operation, { flags }: Row): b
   return state.former.has(groupOfKey(key)) && state.records.lastOffset(groupOfKey(key)) < 0;
 }
 
-/** Null if the group is parked, or has a head and is paused, postponed or blocked. */
-function whyNotResolvable(
+/** True if the action may take the group because it is retrying. */
+export function takesRetrying({ withRetrying }: ResolvingAction, { failures, flags }: Row): boolean {
+  return withRetrying === true && failures > 0 && (flags & FLAGS_BLOCKING) === 0;
+}
+
+/** Null if the group is parked, or has a head and is paused, postponed, blocked or retrying. */
+function whyNotResolvable(operation: Operation, action: ResolvingAction, row: Row): string | null {
+  const { dispatcher, key } = operation;
+  const { headSequence, type } = action;
+  const { flags, settled } = row;
+  if ((flags & FLAG_PARKED) !== 0) return null;
+  const refusal = whyNotWaiting(operation, action, row);
+  if (refusal !== null) {
+    if (!takesRetrying(action, row)) return refusal;
+    // The head can succeed at any time, and the next message is retrying after one failure.
+    if (headSequence === 0 && type !== 'retry')
+      return `the group is retrying, and not parked; to ${type} anyway, name its head (headSequence, or --head)`;
+  }
+  const hasMoved = dispatcher.state.former.has(groupOfKey(key));
+  // Its later stays are discarded first, and the group must not continue here meanwhile.
+  if (hasMoved && type === 'discard' && !isPausedIn(dispatcher, key, row))
+    return 'the group has moved; to discard it, pause it first';
+  if (settled < dispatcher.state.lastSequenceOf(key)) return null;
+  if (!hasMoved) return 'the group has no message that waits';
+  // A discard reaches the later stays too.
+  return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
+}
+
+/** Null if the action may take the group because it is paused, postponed or blocked. */
+function whyNotWaiting(
   { dispatcher, key, isRepeat, isStuck }: Operation,
   { anyWaiting, headSequence, type }: ResolvingAction,
   row: Row,
 ): string | null {
-  const { flags, settled } = row;
-  if ((flags & FLAG_PARKED) !== 0) return null;
+  const { failures, flags } = row;
   if (anyWaiting !== true) return 'the group is not parked';
   // The letter in progress would settle the wrong message.
   if ((flags & FLAG_DEAD_LETTERING) !== 0) return "the group's head is on its way to the dead-letter topic";
   const isPaused = isPausedIn(dispatcher, key, row);
   const isPostponed = (flags & FLAG_POSTPONED) !== 0;
-  if (!isPaused && !isPostponed && !isStuck())
-    return 'the group is not parked, paused, postponed or blocked; to resolve it anyway, pause it first';
+  if (!isPaused && !isPostponed && !isStuck()) {
+    const hint =
+      failures > 0 ? '. It is retrying, so from feature level 10 on `withRetrying` also works' : '';
+    return `the group is not parked, paused, postponed or blocked; to resolve it anyway, pause it first${hint}`;
+  }
   // A pause or a block outlasts the action, so a repeated call would hit the next message. And a
   // call for the messages without a group goes to all partitions.
   if (headSequence === 0 && (!isPostponed || key === UNGROUPED_KEY))
     return 'the group is not parked; to resolve it anyway, name its head (headSequence, or --head)';
   if (isRepeat)
     return `the group is not parked, and this call might repeat an earlier ${type}; to resolve it anyway, name its head (headSequence, or --head)`;
-  const hasMoved = dispatcher.state.former.has(groupOfKey(key));
-  // Its later stays are discarded first, and the group must not continue here meanwhile.
-  if (hasMoved && type === 'discard' && !isPaused)
-    return 'the group has moved; to discard it, pause it first';
-  if (settled < dispatcher.state.lastSequenceOf(key)) return null;
-  if (!hasMoved) return 'the group has no message that waits';
-  // A discard reaches the later stays too.
-  return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
+  return null;
 }
 
 function isPausedIn(dispatcher: SubscriptionDispatcher, key: GroupKey, { flags }: Row): boolean {

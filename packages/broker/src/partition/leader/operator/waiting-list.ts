@@ -1,10 +1,11 @@
-/** Lists the groups of a partition that are parked, paused, postponed or blocked. */
+/** Lists the groups of a partition that are parked, paused, postponed, blocked or retrying. */
 import {
   GROUP_STATE_DELAYED,
   WAIT_KIND_BLOCKED,
   WAIT_KIND_PARKED,
   WAIT_KIND_PAUSED,
   WAIT_KIND_POSTPONED,
+  WAIT_KIND_RETRYING,
   WAIT_KIND_UNSPECIFIED,
 } from '@seriatim/protocol';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
@@ -22,6 +23,7 @@ import { Walk } from '../term/walk.ts';
 import { untilOf } from './group-explanation.ts';
 import { waiting } from './group-outcome.ts';
 import { standingOf } from './group-standing.ts';
+import { eachParked, eachRetrying, type Parking } from './parked-groups.ts';
 import { headSequenceOf, timerAhead } from './timer-ahead.ts';
 
 export interface WaitingListOptions {
@@ -69,17 +71,21 @@ export async function waitingList(
 }
 
 async function firstGroups(
-  { applied: { rows }, clock, groups, state, term }: SubscriptionDispatcher,
+  dispatcher: SubscriptionDispatcher,
   blocked: ReadonlySet<GroupKey>,
   filter: WaitingFilter,
   limit: number,
 ): Promise<Found[]> {
+  const { applied, groups, state } = dispatcher;
+  const { rows } = applied;
+  const withRetrying = filter.withRetrying === true || filter.kind === WAIT_KIND_RETRYING;
+  const isRetrying = (row: number): boolean => withRetrying && row >= 0 && rows.isRetrying(row);
   const first = new FirstItems<Found>(limit, byGroupName);
   const byName = { ...filter, cause: '' };
   const take = (key: GroupKey): void => {
     // The flag outlasts the delay, until a consumer takes the group.
     const over = groups.delays.get(key) === undefined ? FLAG_POSTPONED : 0;
-    const kinds = kindsOf(rows.flagsOf(key) & ~over, blocked.has(key));
+    const kinds = kindsOf(rows.flagsOf(key) & ~over, blocked.has(key), isRetrying(rows.find(key)));
     const [kind] = kinds;
     if (kind === undefined || (filter.kind !== WAIT_KIND_UNSPECIFIED && !kinds.includes(filter.kind))) return;
     // After a reset these rows are old, and the group may have left memory.
@@ -87,23 +93,34 @@ async function firstGroups(
     const group = state.nameOf(key);
     if (selects(byName, group, () => '')) first.add({ ref: new GroupRef(state, key), group, kind });
   };
+  if (filter.cause) {
+    const byCause = { ...filter, cause: filter.cause };
+    const takeOfCause = ({ key, group, cause }: Parking): void => {
+      if (selects(byCause, group, () => cause.id)) take(key);
+    };
+    await eachParked(dispatcher, takeOfCause);
+    if (withRetrying) await eachRetrying(dispatcher, takeOfCause);
+    return first.take();
+  }
   for (const key of blocked) take(key);
-  await new Walk({ clock, term }).each(
+  await new Walk(dispatcher).each(
     () => rows.count,
     (row) => {
-      if ((rows.flags(row) & FLAGS_WAITING) !== 0 && !blocked.has(rows.key(row))) take(rows.key(row));
+      const waits = (rows.flags(row) & FLAGS_WAITING) !== 0 || isRetrying(row);
+      if (waits && !blocked.has(rows.key(row))) take(rows.key(row));
     },
   );
   return first.take();
 }
 
 /** The kinds of waiting that apply to a group. The first one counts. */
-function kindsOf(flags: number, isBlocked: boolean): number[] {
+function kindsOf(flags: number, isBlocked: boolean, isRetrying: boolean): number[] {
   return [
     (flags & FLAG_PARKED) !== 0 && WAIT_KIND_PARKED,
     (flags & FLAG_PAUSED) !== 0 && WAIT_KIND_PAUSED,
     (flags & FLAG_POSTPONED) !== 0 && WAIT_KIND_POSTPONED,
     isBlocked && WAIT_KIND_BLOCKED,
+    isRetrying && WAIT_KIND_RETRYING,
   ].filter((kind) => kind !== false);
 }
 

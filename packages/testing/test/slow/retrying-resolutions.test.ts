@@ -1,0 +1,152 @@
+/** What operators can do with retrying groups, against the code of a real node. */
+import type { GroupResolution, NewSubscription } from '@seriatim/client';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { TestBroker } from '../../src/index.ts';
+
+const NOT_PARKED = { code: 'GROUP_NOT_PARKED' };
+const RESOLUTIONS = [
+  [{ type: 'retry' }, ['a1', 'a2']],
+  [{ type: 'skip' }, ['a2']],
+  [{ type: 'replace', value: 'new' }, ['new', 'a2']],
+  [{ type: 'discard' }, []],
+] as const;
+
+/** Each group has failed once, and waits an hour. The letter of each value is its group. */
+async function setUp(values: string, settings: Partial<NewSubscription> = {}) {
+  const broker = await TestBroker.start();
+  onTestFinished(() => broker.close());
+  const { cluster } = broker;
+  const { topics, subscriptions, groups, repairs } = cluster.admin;
+  await topics.create({ name: 't', partitions: 1 });
+  await subscriptions.create({ topic: 't', name: 's', backoff: '1h', ...settings });
+  const partner = {
+    isDown: true,
+    answer: Promise.resolve(),
+    attempts: [] as string[],
+    handled: [] as string[],
+  };
+  const consumer = cluster.consumer({ topic: 't', subscription: 's' });
+  for (const name of ['connected', 'disconnected', 'failed', 'parked'] as const)
+    consumer.events.on(name, () => {});
+  void consumer.run(async (message) => {
+    const { group, value, signal } = message;
+    partner.attempts.push(`${value}`);
+    if (partner.isDown) return message.nack({ reason: { x: 'HTTP 404', y: '' }[group] ?? 'HTTP 503' });
+    await partner.answer;
+    if (!signal.aborted) partner.handled.push(`${value}`);
+  });
+  await cluster.producer().send(
+    't',
+    values.split(' ').map((value) => ({ group: value.slice(0, -1), value })),
+  );
+  await broker.advance('1s');
+  partner.attempts.length = 0;
+  const waiting = async (options = {}) => {
+    const all = [];
+    for await (const { group, kind } of groups.listWaiting('t', 's', options)) all.push(`${group} ${kind}`);
+    return all;
+  };
+  const resolve = (resolution: GroupResolution, headSequence?: number, group = 'a') =>
+    groups.resolve('t', 's', group, resolution, { withRetrying: true, headSequence });
+  const repair = (resolution: GroupResolution, more = {}) =>
+    repairs.create({ topic: 't', subscription: 's', cause: 'all', retrying: true, resolution, ...more });
+  return { broker, admin: cluster.admin, partner, waiting, resolve, repair };
+}
+
+it('lists retrying groups only on request, and by their cause', async () => {
+  const { admin, waiting } = await setUp('a1 b1 c1 x1 y1');
+  await admin.subscriptions.pause('t', 's', { group: 'c' });
+  expect(await waiting()).toEqual(['c paused']);
+  expect(await waiting({ withRetrying: true, after: 'a', limit: 2 })).toEqual(['b retrying', 'c paused']);
+  const all = ['a retrying', 'b retrying', 'x retrying', 'y retrying'];
+  expect(await waiting({ kind: 'retrying' })).toEqual(all);
+  expect(await waiting({ kind: 'retrying', cause: 'all' })).toEqual(all);
+  expect((await admin.subscriptions.get('t', 's')).partitions).toMatchObject([{ groupsRetrying: 4 }]);
+  const cause = (await admin.cluster.overview()).retryingCauses[0]?.id;
+  expect(await waiting({ withRetrying: true, cause })).toEqual(['a retrying', 'b retrying']);
+  expect(await waiting({ cause })).toEqual([]);
+});
+
+describe.each(RESOLUTIONS)('%j', (resolution, expected) => {
+  it('takes a retrying group only on request, and only at its head', async () => {
+    const { broker, admin, partner, resolve } = await setUp('a1 a2');
+    partner.isDown = false;
+    await expect(admin.groups.resolve('t', 's', 'a', resolution, { headSequence: 1 })).rejects.toMatchObject(
+      NOT_PARKED,
+    );
+    await expect(resolve(resolution, 2)).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
+    if (resolution.type !== 'retry') await expect(resolve(resolution)).rejects.toMatchObject(NOT_PARKED);
+    await resolve(resolution, resolution.type === 'retry' ? undefined : 1);
+    await broker.advance('1s');
+    expect(partner.handled).toEqual(expected);
+    await expect(resolve(resolution, 1)).rejects.toMatchObject(NOT_PARKED);
+  });
+
+  it('works while an attempt runs, and does not begin that attempt again', async () => {
+    const { broker, admin, partner, resolve } = await setUp('a1 a2');
+    let answer = (): void => {};
+    partner.answer = new Promise((resolve) => {
+      answer = resolve;
+    });
+    partner.isDown = false;
+    const advanced = broker.advance('1h');
+    await vi.waitFor(() => expect(partner.attempts).toEqual(['a1']), 20_000);
+    await resolve(resolution, 1);
+    answer();
+    await advanced;
+    await broker.drain();
+    expect(partner.handled).toEqual(expected);
+    expect(partner.attempts.lastIndexOf('a1')).toBe(0);
+    expect((await admin.subscriptions.get('t', 's')).partitions).toMatchObject([
+      { unsettled: 0, groupsRetrying: 0 },
+    ]);
+  });
+
+  it('works as a repair, only on request', async () => {
+    const { broker, admin, partner, repair } = await setUp('a1 a2');
+    partner.isDown = false;
+    await expect(repair(resolution, { retrying: false })).rejects.toMatchObject(NOT_PARKED);
+    await repair(resolution);
+    await broker.advance('5s');
+    expect(partner.handled).toEqual(expected);
+    expect(await admin.repairs.list()).toMatchObject([{ retrying: true, state: 'done', succeeded: 1 }]);
+  });
+});
+
+it.each(['a', ''])('a repeated skip in the group %j spares the next failing message', async (group) => {
+  const { broker, partner, resolve } = await setUp(`${group}1 ${group}2`);
+  await resolve({ type: 'skip' }, 1, group);
+  await broker.advance('1s');
+  expect(partner.attempts).toEqual([`${group}2`]);
+  await expect(resolve({ type: 'skip' }, 1, group)).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
+});
+
+it.each([
+  ['retry', ['a1', 'b1']],
+  ['skip', ['a2', 'b2']],
+] as const)('a repair with %s resolves groups that fail again once, and ends', async (type, expected) => {
+  const { broker, admin, partner, repair } = await setUp('a1 a2 b1 b2');
+  // The second repair takes groups that the first one has resolved.
+  for (const resolution of [{ type: 'retry' }, { type }] as const) {
+    partner.attempts.length = 0;
+    await repair(resolution, { trial: 0 });
+    await broker.advance('5s');
+  }
+  expect(partner.attempts.sort()).toEqual(expected);
+  expect(await admin.repairs.list()).toMatchObject(Array(2).fill({ state: 'done', failed: 2 }));
+});
+
+it.each([2, 5])(
+  'a repair takes a group that has failed again before its turn (limit %i)',
+  async (maxDeliveries) => {
+    const { broker, admin, partner, repair, waiting } = await setUp('a1 b1 c1', { maxDeliveries });
+    const started = await repair({ type: 'skip' }, { groupsPerSecond: 1 });
+    await admin.repairs.alter(started, 'paused');
+    await broker.advance('1h');
+    expect(partner.attempts.length).toBeGreaterThan(0);
+    await admin.repairs.alter(started, 'running');
+    await broker.advance('10s');
+    expect(await admin.repairs.list()).toMatchObject([{ state: 'done', succeeded: 3 }]);
+    expect(await waiting({ withRetrying: true })).toEqual([]);
+  },
+);
