@@ -49,10 +49,10 @@ export interface PlannedGroup {
   /** Tells this parking from a later one, so that the repair resolves the group only once. */
   readonly parkedAt: number;
   /**
-   * Only for a retrying group, whose `parkedAt` just orders the plan: the time of its last
-   * resolution, or 0. Another time shows that it was resolved since. Needs feature level 10.
+   * Only for a retrying group: when its head first failed. That time stays until a resolution. If
+   * it is 0 for unknown, `parkedAt` counts, which is the last failure. Needs feature level 10.
    */
-  readonly resolvedAt?: number;
+  readonly failingSince?: number;
   readonly headSequence: number;
   /** Its dead letters so far. One more is a failure. */
   readonly deadLetters: number;

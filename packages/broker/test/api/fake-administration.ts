@@ -161,6 +161,8 @@ export class FakeAdministration implements PartitionAdministration {
   }
   quickLag = this.lag;
 
+  planRetrying = this.plan;
+
   async plan() {
     return { text: '', groups: [] };
   }

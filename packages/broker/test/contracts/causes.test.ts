@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { causeOf } from '../../src/contracts/causes.ts';
+import { causeFinder, causeOf } from '../../src/contracts/causes.ts';
 
 test.each([
   ['no customer 0b9e6c1a-ffff-4a11-abcd-0123456789ab', 'no customer *'],
@@ -27,4 +27,10 @@ test.each([
 test('long reasons that differ only at their end have different causes', () => {
   const [first, second] = ['red', 'green'].map((end) => causeOf('word '.repeat(100) + end, '').id);
   expect(first).not.toBe(second);
+});
+
+test('a walk finds the cause of each group, also if another group has the same reason', () => {
+  const find = causeFinder();
+  const texts = ['anna', 'bert', 'anna'].map((group) => find('anna is away\n  at x.js:1', group).text);
+  expect(texts).toEqual(['* is away', 'anna is away', '* is away']);
 });

@@ -83,6 +83,7 @@ export class FakeAdministration implements AdministrationCaller {
       discardStay: refuse,
       quickLag: refuse,
       plan: refuse,
+      planRetrying: refuse,
       repair: refuse,
       offsetAt: refuse,
       traffic: async () => this.trafficOf?.(shard) ?? refuse(),

@@ -48,6 +48,7 @@ class NotingAdministration implements PartitionAdministration {
   discardStay = (...all: unknown[]) => this.#note(0, all);
   quickLag = this.lag;
   plan = (...all: unknown[]) => this.#note({ text: '', groups: [] }, all);
+  planRetrying = this.plan;
   repair = (...all: unknown[]) => this.#note([], all);
   offsetAt = (...all: unknown[]) => this.#note(0, all);
   awakeGroups = (...all: unknown[]) => this.#note({ reasons: [], isExact: true }, all);

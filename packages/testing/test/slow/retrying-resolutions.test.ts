@@ -65,6 +65,8 @@ it('lists retrying groups only on request, and by their cause', async () => {
   const cause = (await admin.cluster.overview()).retryingCauses[0]?.id;
   expect(await waiting({ withRetrying: true, cause })).toEqual(['a retrying', 'b retrying']);
   expect(await waiting({ cause })).toEqual([]);
+  await admin.subscriptions.resume('t', 's', { group: 'c' });
+  expect(await waiting({ kind: 'retrying', cause: 'all' })).toContain('c retrying');
 });
 
 describe.each(RESOLUTIONS)('%j', (resolution, expected) => {

@@ -22,7 +22,7 @@ import {
   type SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { RETRYING_LEVEL, SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
+import { RETRY_FOR_LEVEL, SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
@@ -135,7 +135,7 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async ResolveGroup(context, request, deadline) {
     const action = { ...resolutionOf(context.limits, request), headSequence: request.headSequence };
     const takesAny = request.anyWaiting === true && context.state.featureLevel >= WAITING_GROUPS_LEVEL;
-    const withRetrying = request.withRetrying === true && context.state.featureLevel >= RETRYING_LEVEL;
+    const withRetrying = request.withRetrying === true && context.state.featureLevel >= RETRY_FOR_LEVEL;
     const widest = {
       ...action,
       ...(takesAny && { anyWaiting: true }),

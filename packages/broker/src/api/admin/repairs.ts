@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { RefusalError, type RepairInfo } from '@seriatim/protocol';
 import type { PlannedGroup } from '../../contracts/repair.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { REPAIRS_LEVEL, RETRYING_LEVEL } from '../../meta/model.ts';
+import { REPAIRS_LEVEL, RETRY_FOR_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { Handlers } from '../context.ts';
 import { requireFeatureLevel } from '../feature-level.ts';
@@ -23,7 +23,7 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
     const { administration, clock, limits, state, submitChecked } = context;
     const { cause, resolution, trial, retrying = false } = request;
     if (retrying)
-      await requireFeatureLevel(context, RETRYING_LEVEL, 'a repair of retrying groups', deadline).catch(
+      await requireFeatureLevel(context, RETRY_FOR_LEVEL, 'a repair of retrying groups', deadline).catch(
         throwNotApplied,
       );
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);

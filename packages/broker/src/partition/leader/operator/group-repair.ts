@@ -11,7 +11,6 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { forCaller } from '../term/refusals.ts';
 import type { GroupOperator } from './group-operator.ts';
 import { keyOf, knownRow, standingOf, stateOf } from './group-standing.ts';
-import { resolutionTimes } from './repair-plan.ts';
 import { headSequenceOf, timerAhead } from './timer-ahead.ts';
 
 /** Groups that a call does not reach in this time stay pending. */
@@ -33,8 +32,7 @@ export async function repairGroups(
   const results: GroupResult[] = [];
   while (results.length < groups.length && clock.now() < end && !dispatcher.ended) {
     const some = groups.slice(results.length, results.length + SIZES.repairedGroups);
-    const resolved = resolutionTimes(dispatcher);
-    const repairs = some.map((one) => repairGroup(operator, dispatcher, one, resolved, resolution, deadline));
+    const repairs = some.map((one) => repairGroup(operator, dispatcher, one, resolution, deadline));
     results.push(...(await Promise.all(repairs)));
   }
   return groups.map((_, at) => results[at] ?? PENDING);
@@ -44,7 +42,6 @@ async function repairGroup(
   operator: GroupOperator,
   dispatcher: SubscriptionDispatcher,
   planned: PlannedGroup,
-  resolved: ReadonlyMap<GroupKey, number>,
   resolution: Resolution | null,
   deadline: number,
 ): Promise<GroupResult> {
@@ -54,11 +51,8 @@ async function repairGroup(
   if (key < 0 || dispatcher.state.routeEpochOf(key) !== planned.routeEpoch) return SUCCEEDED;
   // An action that is not committed may still be lost. Neither repeat it nor count on it.
   if (operator.isActing(dispatcher, key)) return PENDING;
-  const withRetrying = planned.resolvedAt !== undefined;
-  const isResolved = resolved.has(key) && resolved.get(key) !== planned.resolvedAt;
-  const isUntouched = withRetrying
-    ? !isResolved && failsAt(dispatcher, key, headSequence)
-    : isParkedSince(dispatcher, key, planned.parkedAt);
+  const withRetrying = planned.failingSince !== undefined;
+  const isUntouched = (withRetrying ? failsAsPlanned : isParkedAsPlanned)(dispatcher, key, planned);
   try {
     if (!isUntouched) return await forCaller(resultOf(dispatcher, key, planned));
     if (resolution !== null)
@@ -75,22 +69,34 @@ async function repairGroup(
     if (!(error instanceof RefusalError)) throw error;
     // The next round finds out what became of a group that has continued meanwhile.
     const hasContinued = withRetrying
-      ? isUntouched && !failsAt(dispatcher, key, headSequence)
+      ? isUntouched && !failsAsPlanned(dispatcher, key, planned)
       : error.code === 'GROUP_NOT_PARKED';
     const goesOn = ERRORS[error.code].retryable || hasContinued;
     return { type: goesOn ? 'pending' : 'failed', reason: error.message };
   }
 }
 
-function isParkedSince({ applied: { rows } }: SubscriptionDispatcher, key: GroupKey, time: number): boolean {
-  return (rows.flagsOf(key) & FLAG_PARKED) !== 0 && rows.details.get(key)?.time === time;
+function isParkedAsPlanned(
+  { applied: { rows } }: SubscriptionDispatcher,
+  key: GroupKey,
+  { parkedAt }: PlannedGroup,
+): boolean {
+  return (rows.flagsOf(key) & FLAG_PARKED) !== 0 && rows.details.get(key)?.time === parkedAt;
 }
 
-/** True if the group retries this head, or its retries have ended with the group parked. */
-function failsAt(dispatcher: SubscriptionDispatcher, key: GroupKey, headSequence: number): boolean {
+/** True if the group still retries the planned head, or these retries have parked it. */
+function failsAsPlanned(
+  dispatcher: SubscriptionDispatcher,
+  key: GroupKey,
+  { failingSince, headSequence, parkedAt }: PlannedGroup,
+): boolean {
   const row = knownRow(dispatcher, key);
   if (row === null || row.failures === 0 || (row.flags & (FLAG_PAUSED | FLAG_DEAD_LETTERING)) !== 0)
     return false;
+  const isSameStreak = failingSince
+    ? row.streak?.since === failingSince
+    : (dispatcher.applied.rows.details.get(key)?.time ?? 0) === parkedAt;
+  if (!isSameStreak) return false;
   // If the head is not known now, the action reads and checks it.
   return (
     timerAhead(dispatcher, key, row) === undefined || headSequenceOf(dispatcher, key, row) === headSequence
@@ -114,7 +120,7 @@ async function resultOf(
   const reason = reasonInOneLine(dispatcher.progress.rows.details.get(key)?.reason ?? '');
   if ((row.flags & FLAG_PARKED) !== 0) return { type: 'failed', reason };
   // A group that was retrying might not be parked for days, so its next failure is its result.
-  if (row.failures > 0) return { type: planned.resolvedAt === undefined ? 'failing' : 'failed', reason };
+  if (row.failures > 0) return { type: planned.failingSince === undefined ? 'failing' : 'failed', reason };
   if (stateOf(dispatcher, key, row) === GROUP_STATE_PAUSED)
     return { ...PENDING, reason: 'delivery is paused' };
   return dispatcher.consumers.length === 0 ? { ...PENDING, reason: 'no consumer is connected' } : PENDING;

@@ -2,7 +2,7 @@
 
 import { ALL_CAUSES, type PartitionPlan, type PlannedGroup } from '../../../contracts/repair.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
+import { UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PAUSED, FLAG_TIMER_AHEAD } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { Walk } from '../term/walk.ts';
@@ -30,7 +30,6 @@ export async function planRetrying(
   causeId: string,
   groupsMax: number,
 ): Promise<PartitionPlan> {
-  const resolved = resolutionTimes(dispatcher);
   const oldest = await oldestOf(eachRetrying, dispatcher, partition, causeId, groupsMax);
   const slices = new Walk(dispatcher);
   const groups: PlannedGroup[] = [];
@@ -44,16 +43,10 @@ export async function planRetrying(
     groups.push({
       ...one,
       headSequence: timer?.sequence ?? one.headSequence,
-      resolvedAt: resolved.get(key) ?? 0,
+      failingSince: row.streak?.since ?? 0,
     });
   }
   return { ...oldest, groups };
-}
-
-/** The time of each group's last resolution, as far as the list of actions goes back. */
-export function resolutionTimes({ applied }: SubscriptionDispatcher): ReadonlyMap<GroupKey, number> {
-  const resolutions = applied.actions.filter(({ action }) => action.startsWith('resolve-'));
-  return new Map(resolutions.map(({ key, time }) => [key, time]));
 }
 
 async function oldestOf(
