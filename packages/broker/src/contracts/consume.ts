@@ -5,6 +5,7 @@
  */
 
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
+import type { BacklogSurvey } from './backlog-survey.ts';
 import type { TopicId } from './cluster.ts';
 import type { KeptMessages, SubscriptionFigures } from './repair.ts';
 import type { CheckedStep, OutboxFigures, StepFigures } from './steps.ts';
@@ -237,6 +238,15 @@ export interface SubscriptionStanding {
   readonly lost: number;
   /** Groups that wait for an operator. */
   readonly parked: number;
+  /** Groups whose head has failed, and gets another attempt without an operator. */
+  readonly retrying: number;
+  /** Groups that a consumer has. */
+  readonly running: number;
+  readonly consumers: number;
+  /** Failed attempts. The count begins at 0 with each term and each reset. */
+  readonly failures: number;
+  /** Absent if there is no recent one. See {@link PartitionDispatch.survey}. */
+  readonly survey?: BacklogSurvey | undefined;
   /** Absent for a subscription without steps. */
   readonly steps?: StepFigures | undefined;
   /** Absent if retention keeps nothing for an operator. */
@@ -269,7 +279,9 @@ export interface PartitionDispatch {
   readonly recordsRead: number;
   /** Progress of each subscription while this replica leads. Only reads counters. */
   standings(): Iterable<SubscriptionStanding>;
-  /** The same with rates and causes, for an overview. Empty if the term ends meanwhile. */
+  /** Renews the surveys in {@link standings} and {@link figures}. Null: they are recent. */
+  survey(): Promise<void> | null;
+  /** The standings with rates and causes, for an overview. Empty if the term ends meanwhile. */
   figures(): Promise<readonly SubscriptionFigures[]>;
   /** Each outbox while this replica leads, also if its subscription is deleted. */
   outboxFigures(): readonly OutboxFigures[];

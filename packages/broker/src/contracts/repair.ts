@@ -1,5 +1,6 @@
 /** What a repair needs of partitions. */
 import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
+import type { OldestMessages } from './backlog-survey.ts';
 import type { StuckSend } from './steps.ts';
 
 /** Stands for every cause. */
@@ -8,14 +9,21 @@ export const ALL_CAUSES = 'all';
 /** A cause within one subscription. */
 export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
 
+/** The reports of older nodes lack these figures. */
+type LaterFigure = 'groupsBlocked' | 'groupsReady' | 'groupsRetrying' | 'groupsRunning';
+
 /** A subscription in one partition, or in several together. */
 export interface SubscriptionFigures
-  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown' | 'groupsBlocked'> {
+  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown' | LaterFigure>,
+    Partial<Pick<SubscriptionSummary, LaterFigure>> {
   readonly id: number;
   /** Absent in the reports of older nodes. */
   readonly ratesUnknown?: boolean | undefined;
+  /** As in BacklogSurvey. Both are absent without a survey, and in the reports of older nodes. */
+  readonly oldest?: OldestMessages | undefined;
+  readonly failuresMax?: number | undefined;
   /** Absent in the reports of older nodes. */
-  readonly groupsBlocked?: number | undefined;
+  readonly retryingCauses?: readonly CauseFigures[] | undefined;
   readonly causes: readonly CauseFigures[];
   /** Absent if no group is stuck, and in the reports of older nodes. */
   readonly stuck?: StuckGroups | undefined;

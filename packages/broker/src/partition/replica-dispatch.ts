@@ -43,6 +43,10 @@ export class ReplicaDispatch implements PartitionDispatch {
     return this.#leader?.reports.standings() ?? [];
   }
 
+  survey(): Promise<void> | null {
+    return this.#leader?.reports.surveys.renew() ?? null;
+  }
+
   async figures(): Promise<readonly SubscriptionFigures[]> {
     const leader = this.#leader;
     return leader === null ? [] : unlessRefused(() => forCaller(leader.reports.figures()), []);

@@ -152,6 +152,7 @@ export class FakePartition {
       previewRetention: () => Promise.reject(new Error('this fake has no retention')),
       sleepingCount: () => 0,
       sleepDamage: () => null,
+      timerFigures: () => ({ pending: 0, bytes: 0, fired: 0, overdueMilliseconds: 0 }),
       idHolders: () => [],
       screenGroups: () => [],
       findGroups: async () => ({ applied: 1, groups: [] }),

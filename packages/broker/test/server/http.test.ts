@@ -51,7 +51,7 @@ function metrics(): NodeMetrics {
     pauses: () => ({ count: 2 }),
     cachedBytes: () => 10,
   } as unknown as ShardHost;
-  const standings = () => [{ subscription: 6, unsettled: 40, lost: 0, parked: 2 }];
+  const standings = () => [{ subscription: 6, unsettled: 40, lost: 0, parked: 2, failures: 0 }];
   const partition = {
     shard,
     timerFigures: () => ({ pending: 3, bytes: 30, fired: 1, overdueMilliseconds: 1_500 }),
@@ -61,7 +61,7 @@ function metrics(): NodeMetrics {
     appendedBytes: 500,
     highWatermark: 90,
     lowWatermark: 10,
-    dispatch: { leads: true, recordsRead: 11, standings },
+    dispatch: { leads: true, recordsRead: 11, standings, survey: () => null },
   } as unknown as Partition;
   const definitions = new FakeDefinitions();
   definitions.set(definition(6, { name: 'billing' }));

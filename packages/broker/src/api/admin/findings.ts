@@ -6,14 +6,14 @@ import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@s
 import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../../contracts/node-time.ts';
-import type { KeptMessages, StuckGroups } from '../../contracts/repair.ts';
+import type { KeptMessages } from '../../contracts/repair.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
 
 const SLOW_SYNC_MILLISECONDS = 500;
 const CERTIFICATE_MILLISECONDS: number = 14 * 24 * 60 * 60_000;
-const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
+const OVERDUE_TIMER_MILLISECONDS = 60_000;
 /** A disk is nearly full with this many times the free space that the node needs. */
 const DISK_FACTOR = 4;
 const GROUPS_PART = 0.95;
@@ -27,6 +27,7 @@ export const finding = (runbook: number, problem: string, advice: string, critic
   advice,
   runbook,
   topic: '',
+  subscription: '',
 });
 
 export function* clusterFindings(nodes: readonly NodeSummary[], state: MetaState): Generator<Finding> {
@@ -174,56 +175,14 @@ export function* topicFindings(
   }
 }
 
-/** `isPartial`: the figures leave out silent partitions. */
-export function* subscriptionFindings(
-  summary: SubscriptionSummary,
-  stuck: StuckGroups | undefined,
-  isPartial: boolean,
-): Generator<Finding> {
-  const some = (number: number, noun: string): string =>
-    `${isPartial ? 'at least ' : ''}${count(number, noun)}`;
-  const { topic, name, groupsParked, parkedMessages, oldestUnsettledMs, lost } = summary;
-  const subject = `Subscription ${name} of ${topic}`;
-  const waiting = summary.unsettled - parkedMessages;
-  if (groupsParked > 0) {
-    const problem = `${subject} has ${some(groupsParked, 'parked group')} with ${count(parkedMessages, 'message')}.`;
-    yield finding(
-      7,
-      problem,
-      `The first screen of the console says why, and so does: npx seriatim group causes ${topic} ${name}`,
-    );
-  }
-  if (lost > 0) {
-    yield finding(
-      6,
-      `${subject} has lost ${some(lost, 'message')} to retention.`,
-      'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
-    );
-  }
-  if (stuck !== undefined) {
-    yield finding(
-      6,
-      `${subject} has ${some(stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
-      'Its handler may hang. Restart that consumer, and set handlerTimeoutMilliseconds. If handlers need that long, raise the lease time of the subscription.',
-    );
-  }
-  if (waiting <= 0) return;
-  const backlog = `${subject} has ${some(waiting, 'waiting message')}`;
-  if (summary.paused) {
-    yield finding(
-      6,
-      `${backlog} and is paused.`,
-      `To go on: npx seriatim subscription resume ${topic} ${name}`,
-    );
-  } else if (summary.consumers === 0) {
-    yield finding(6, `${backlog} and no consumer.`, 'Start a consumer, or delete the subscription.');
-  } else if (groupsParked === 0 && oldestUnsettledMs > OLD_MESSAGE_MILLISECONDS) {
-    yield finding(
-      6,
-      `${backlog}. The oldest has waited ${about(oldestUnsettledMs)}.`,
-      'Look at its slowest groups, or add consumers.',
-    );
-  }
+/** `overdue`: milliseconds since the due time of the topic's earliest timer. */
+export function* timerFindings({ name, holdTimers }: TopicView, overdue: number): Generator<Finding> {
+  if (overdue <= OVERDUE_TIMER_MILLISECONDS) return;
+  const problem = `A timer of topic ${name} has been due for ${about(overdue)}.`;
+  const advice = holdTimers
+    ? `The topic holds its timers. To let them fire: npx seriatim topic alter ${name} --hold-timers 0`
+    : 'Check the clocks and the disks. If many timers are due together, wait.';
+  yield { ...finding(19, problem, advice), topic: name };
 }
 
 /** Warns before the size limit or a full disk removes messages that wait for an operator. */
@@ -233,7 +192,8 @@ export function* retentionFindings(
 ): Generator<Finding> {
   const { overdue = 0, sizeRatio = 0 } = kept ?? {};
   const subject = `Subscription ${name} of ${topic}`;
-  const advice = 'Resolve its parked and postponed groups, end its pauses, and let its consumers catch up.';
+  const advice =
+    'Resolve its parked, retrying and postponed groups, end its pauses, and let its consumers catch up.';
   if (sizeRatio >= SIZE_RATIO_WARNING) {
     yield finding(
       7,

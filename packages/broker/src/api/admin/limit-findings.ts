@@ -23,7 +23,7 @@ export function* heldIdFindings(holders: readonly IdHolder[], state: MetaState):
     const { name } = subscription;
     const problem = `Subscription ${name} of ${topic} holds ids whose steps have not run: ${Math.floor(ratio * 100)} % of the limit of a partition or group. At the limit, all calls and sends with an id fail there.`;
     const advice = `Start its workers, and resolve its parked groups. If nobody needs it: npx seriatim subscription delete ${topic} ${name}`;
-    yield { ...finding(24, problem, advice), topic };
+    yield { ...finding(24, problem, advice), topic, subscription: name };
   }
 }
 

@@ -1,10 +1,11 @@
 import type { NodeId } from '@seriatim/multiraft';
+import { BACKLOG_STATES, type OldestMessages, renewSurveys } from '../../contracts/backlog-survey.ts';
 import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { PathReport } from '../../contracts/cluster.ts';
 import type { MemoryReport } from '../../contracts/memory.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { IdHolder } from '../../contracts/partition.ts';
-import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import type { CauseFigures, KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SleepDamage } from '../../contracts/sleep-damage.ts';
 import type { RecentStalls } from '../../contracts/stalls.ts';
 import type { OutboxFigures } from '../../contracts/steps.ts';
@@ -57,6 +58,8 @@ export interface NodeReport extends NodeHealth {
     readonly outboxes?: readonly OutboxFigures[];
     /** Nodes of earlier releases do not report them. */
     readonly idHolders?: readonly IdHolder[];
+    /** Nodes of earlier releases do not report it. */
+    readonly timerOverdueMs?: number;
     /** Nodes whose replica is not in sync. */
     readonly behind: readonly number[];
   }[];
@@ -78,6 +81,7 @@ export async function reportOf(
   health: NodeHealth,
 ): Promise<NodeReport> {
   const slices = timeSlices(clock);
+  await renewSurveys(clock, slices, partitions.all());
   const led: NodeReport['partitions'][number][] = [];
   const figures: SubscriptionFigures[] = [];
   const sleepDamage: (SleepDamage & { shard: number })[] = [];
@@ -103,6 +107,7 @@ export async function reportOf(
       sleepingGroups: partition.sleepingCount(),
       outboxes: partition.dispatch.outboxFigures(),
       idHolders: partition.idHolders(),
+      timerOverdueMs: partition.timerFigures().overdueMilliseconds,
       behind,
     });
     figures.push(...measured);
@@ -110,45 +115,93 @@ export async function reportOf(
   return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()], sleepDamage };
 }
 
-/** Adds up the figures of each subscription. */
-export function sumFigures(parts: readonly SubscriptionFigures[]): Map<number, SubscriptionFigures> {
+/** How the counts of two parts give the count of both. */
+type Plus = (a: number, b: number) => number;
+
+/**
+ * Adds up the figures of each subscription. If the parts may have a partition in common, pass
+ * `Math.max`, which gives lower bounds.
+ */
+export function sumFigures(
+  parts: readonly SubscriptionFigures[],
+  plus: Plus = (a, b) => a + b,
+): Map<number, SubscriptionFigures> {
   const sums = new Map<number, SubscriptionFigures>();
   for (const part of parts) {
     const sum = sums.get(part.id);
-    sums.set(part.id, sum === undefined ? part : add(sum, part));
+    sums.set(part.id, sum === undefined ? part : add(sum, part, plus));
   }
   return sums;
 }
 
-function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigures {
-  const causes = new Map(a.causes.map((cause) => [cause.id, cause]));
-  for (const cause of b.causes) addCause(causes, cause);
+/** Older nodes report one age for all states. With parked groups, it says nothing of the others. */
+export const oldestOf = ({ groupsParked, oldest, oldestUnsettledMs }: SubscriptionFigures): OldestMessages =>
+  oldest ?? (groupsParked === 0 ? { ready: oldestUnsettledMs } : {});
+
+function add(a: SubscriptionFigures, b: SubscriptionFigures, plus: Plus): SubscriptionFigures {
   return {
     id: a.id,
-    unsettled: a.unsettled + b.unsettled,
-    lost: a.lost + b.lost,
-    groupsParked: a.groupsParked + b.groupsParked,
-    groupsBlocked: (a.groupsBlocked ?? 0) + (b.groupsBlocked ?? 0),
-    parkedMessages: a.parkedMessages + b.parkedMessages,
+    unsettled: plus(a.unsettled, b.unsettled),
+    lost: plus(a.lost, b.lost),
+    groupsParked: plus(a.groupsParked, b.groupsParked),
+    groupsBlocked: plus(a.groupsBlocked ?? 0, b.groupsBlocked ?? 0),
+    groupsReady: plus(a.groupsReady ?? 0, b.groupsReady ?? 0),
+    groupsRetrying: plus(a.groupsRetrying ?? 0, b.groupsRetrying ?? 0),
+    groupsRunning: plus(a.groupsRunning ?? 0, b.groupsRunning ?? 0),
+    parkedMessages: plus(a.parkedMessages, b.parkedMessages),
     oldestUnsettledMs: Math.max(a.oldestUnsettledMs, b.oldestUnsettledMs),
+    oldest: addOldest(oldestOf(a), oldestOf(b)),
+    failuresMax: Math.max(a.failuresMax ?? 0, b.failuresMax ?? 0),
     // Each consumer is attached to all partitions.
     consumers: Math.max(a.consumers, b.consumers),
-    storedPerSecond: a.storedPerSecond + b.storedPerSecond,
-    settledPerSecond: a.settledPerSecond + b.settledPerSecond,
+    storedPerSecond: plus(a.storedPerSecond, b.storedPerSecond),
+    settledPerSecond: plus(a.settledPerSecond, b.settledPerSecond),
     ratesUnknown: a.ratesUnknown || b.ratesUnknown,
-    causes: largestCauses(causes.values(), CAUSES_MAX),
-    stuck: addStuck(a.stuck, b.stuck),
-    kept: addKept(a.kept, b.kept),
+    causes: addCauses(a.causes, b.causes, plus),
+    retryingCauses: addCauses(a.retryingCauses ?? [], b.retryingCauses ?? [], plus),
+    stuck: addStuck(a.stuck, b.stuck, plus),
+    kept: addKept(a.kept, b.kept, plus),
     stuckSend: a.stuckSend ?? b.stuckSend,
   };
 }
 
-function addStuck(a: StuckGroups | undefined, b: StuckGroups | undefined): StuckGroups | undefined {
-  if (a === undefined || b === undefined) return a ?? b;
-  return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: a.groups + b.groups };
+function addOldest(a: OldestMessages, b: OldestMessages): OldestMessages {
+  const oldest = { ...a };
+  for (const state of BACKLOG_STATES) {
+    const age = b[state];
+    if (age !== undefined) oldest[state] = Math.max(a[state] ?? 0, age);
+  }
+  return oldest;
 }
 
-function addKept(a: KeptMessages | undefined, b: KeptMessages | undefined): KeptMessages | undefined {
+function addCauses(a: readonly CauseFigures[], b: readonly CauseFigures[], plus: Plus): CauseFigures[] {
+  const causes = new Map(a.map((cause) => [cause.id, cause]));
+  for (const cause of b) {
+    const { groups = 0, waiting = 0, examples } = causes.get(cause.id) ?? {};
+    addCause(causes, {
+      ...cause,
+      groups: plus(groups, cause.groups) - groups,
+      waiting: plus(waiting, cause.waiting) - waiting,
+      examples: cause.examples.filter((group) => !examples?.includes(group)),
+    });
+  }
+  return largestCauses(causes.values(), CAUSES_MAX);
+}
+
+function addStuck(
+  a: StuckGroups | undefined,
+  b: StuckGroups | undefined,
+  plus: Plus,
+): StuckGroups | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  return { overdue: a.overdue + b.overdue, sizeRatio: Math.max(a.sizeRatio, b.sizeRatio) };
+  return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: plus(a.groups, b.groups) };
+}
+
+function addKept(
+  a: KeptMessages | undefined,
+  b: KeptMessages | undefined,
+  plus: Plus,
+): KeptMessages | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return { overdue: plus(a.overdue, b.overdue), sizeRatio: Math.max(a.sizeRatio, b.sizeRatio) };
 }

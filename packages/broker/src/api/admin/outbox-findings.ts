@@ -14,7 +14,7 @@ const REMOVE_CAUSE = 'Remove the cause. The broker keeps trying.';
 type Led = ReadonlyMap<number, { readonly outboxes?: readonly OutboxFigures[] }>;
 
 export function* outboxFindings(
-  { topic, name }: SubscriptionSummary,
+  { topic, name }: Pick<SubscriptionSummary, 'topic' | 'name'>,
   send: StuckSend | undefined,
   state: MetaState,
 ): Generator<Finding> {

@@ -1,3 +1,4 @@
+import type { ShardId } from '@seriatim/multiraft';
 import type {
   Cause,
   Finding,
@@ -8,6 +9,7 @@ import type {
 } from '@seriatim/protocol';
 import type { TopicId } from '../../contracts/cluster.ts';
 import type { SubscriptionFigures } from '../../contracts/repair.ts';
+import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { authorityFindings } from './authority-findings.ts';
@@ -16,7 +18,7 @@ import {
   nodeFindings,
   retentionFindings,
   silentNodeFinding,
-  subscriptionFindings,
+  timerFindings,
   topicFindings,
 } from './findings.ts';
 import { heldIdFindings, producerNameFindings } from './limit-findings.ts';
@@ -26,6 +28,11 @@ import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
 import { stallFindings } from './stall-findings.ts';
+import {
+  type ReportedSubscription,
+  subscriptionFindings,
+  subscriptionNotes,
+} from './subscription-findings.ts';
 
 const NO_FIGURES: SubscriptionFigures = {
   id: 0,
@@ -51,7 +58,7 @@ export function overviewOf(
   const led = new Map(
     reports.flatMap(({ partitions }) => partitions.map((one) => [one.shard, one] as const)),
   );
-  const figures = sumFigures(reports.flatMap((report) => report.subscriptions));
+  const { figures, overlapping } = figuresOf(reports, state);
   const lacksLeader =
     !reports.some(({ node }) => node === metaLeader) ||
     state.topics().some(({ partitions }) => partitions.some(({ shard }) => !led.has(shard)));
@@ -77,6 +84,8 @@ export function overviewOf(
   findings.push(...clusterFindings(nodes, state), ...sendingTopicFindings(led, state));
   const subscriptions: SubscriptionSummary[] = [];
   const causes: Cause[] = [];
+  const retryingCauses: Cause[] = [];
+  const notes: Finding[] = [];
   const topics = state.topics().map((record): TopicSummary => {
     const { id, name: topic, partitions } = record;
     const summary = {
@@ -92,22 +101,21 @@ export function overviewOf(
       ...sleepFindings(record, reports),
       ...leftOutboxFindings(record, led, state),
     ];
+    const overdue = Math.max(...partitions.map(({ shard }) => led.get(shard)?.timerOverdueMs ?? 0));
+    notes.push(...timerFindings(record, overdue));
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {
-      const { stuck, kept, stuckSend, ...sum } = figures.get(subscription) ?? NO_FIGURES;
-      const rates = {
-        storedPerSecond: Math.round(sum.storedPerSecond),
-        settledPerSecond: Math.round(sum.settledPerSecond),
-        ratesUnknown: sum.ratesUnknown === true,
-      };
-      const one = Object.assign({ topic, name, paused }, sum, rates, {
-        groupsBlocked: sum.groupsBlocked ?? 0,
-      });
-      subscriptions.push(one);
-      causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
+      const isPartial = summary.silentPartitions > 0 || overlapping.has(subscription);
+      const one = Object.assign({ topic, name, paused, isPartial }, figures.get(subscription) ?? NO_FIGURES);
+      const placed = <Item>(items: Iterable<Item>): (Item & Pick<Cause, 'topic' | 'subscription'>)[] =>
+        Array.from(items, (item) => ({ ...item, topic, subscription: name }));
+      subscriptions.push(summaryOf(one));
+      causes.push(...placed(one.causes));
+      retryingCauses.push(...placed(one.retryingCauses ?? []));
+      notes.push(...placed(subscriptionNotes(one)));
       found.push(
-        ...outboxFindings(one, stuckSend, state),
-        ...subscriptionFindings(one, stuck, summary.silentPartitions > 0),
-        ...retentionFindings(one, kept),
+        ...placed(outboxFindings(one, one.stuckSend, state)),
+        ...placed(subscriptionFindings(one)),
+        ...placed(retentionFindings(one, one.kept)),
       );
     }
     findings.push(...found.map((one) => ({ ...one, topic })));
@@ -115,10 +123,54 @@ export function overviewOf(
   });
   findings.sort((a, b) => Number(b.critical) - Number(a.critical));
   // Scripts take any finding for a fault, but an ordinary import can cause a stall.
-  const notes = reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls));
+  notes.push(...reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls)));
   notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
   const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
   notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
   notes.push(...reports.flatMap((report) => authorityFindings(report, timeMs)));
-  return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
+  return { timeMs, findings, notes, nodes, topics, subscriptions, causes, retryingCauses };
 }
+
+/**
+ * The reports are not of one moment, so the old and the new leader can both report a partition. A
+ * report has only sums. The subscriptions in `overlapping` therefore get the larger of the two.
+ */
+function figuresOf(
+  reports: readonly NodeReport[],
+  state: MetaState,
+): Record<'figures' | 'overlapping', ReadonlyMap<number, SubscriptionFigures>> {
+  const leaders = new Map<number, number>();
+  for (const { shard } of reports.flatMap(({ partitions }) => partitions))
+    leaders.set(shard, (leaders.get(shard) ?? 0) + 1);
+  const separate: SubscriptionFigures[] = [];
+  const shared: SubscriptionFigures[] = [];
+  for (const { partitions, subscriptions } of reports) {
+    const twice = partitions.filter(({ shard }) => leaders.get(shard) !== 1);
+    const topics = new Set(twice.map(({ shard }) => state.shardOwner(shard as ShardId)?.topic.id));
+    for (const part of subscriptions) {
+      if (topics.has(state.subscriptionById(part.id as SubscriptionId)?.topic)) shared.push(part);
+      else separate.push(part);
+    }
+  }
+  const overlapping = sumFigures(shared, Math.max);
+  return { figures: sumFigures([...separate, ...overlapping.values()]), overlapping };
+}
+
+const summaryOf = (one: ReportedSubscription): SubscriptionSummary => ({
+  topic: one.topic,
+  name: one.name,
+  paused: one.paused,
+  unsettled: one.unsettled,
+  oldestUnsettledMs: one.oldestUnsettledMs,
+  lost: one.lost,
+  consumers: one.consumers,
+  storedPerSecond: Math.round(one.storedPerSecond),
+  settledPerSecond: Math.round(one.settledPerSecond),
+  ratesUnknown: one.ratesUnknown === true,
+  parkedMessages: one.parkedMessages,
+  groupsParked: one.groupsParked,
+  groupsBlocked: one.groupsBlocked ?? 0,
+  groupsRetrying: one.groupsRetrying ?? 0,
+  groupsReady: one.groupsReady ?? 0,
+  groupsRunning: one.groupsRunning ?? 0,
+});

@@ -6,6 +6,7 @@
 import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
+import { renewSurveys } from '../../contracts/backlog-survey.ts';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { TROUBLES } from '../../contracts/fitness.ts';
 import type { Partition } from '../../contracts/partition.ts';
@@ -47,12 +48,14 @@ export class NodeMetrics {
   readonly #registry = new Registry();
   readonly #pulled: readonly PulledMetric[];
   readonly #clock: Clock;
+  readonly #partitions: OpenNode['partitions'];
   readonly #refused: Counter<'method' | 'code'>;
   readonly #fsync: Durations;
   readonly #produce: Durations;
 
   constructor(sources: MetricSources, clock: Clock) {
     this.#clock = clock;
+    this.#partitions = sources.partitions;
     collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: LOOP_MILLISECONDS });
     this.#refused = new Counter({
       name: 'seriatim_refused_requests_total',
@@ -107,6 +110,8 @@ export class NodeMetrics {
 
   async scrape(): Promise<{ readonly contentType: string; readonly body: string }> {
     const slices = timeSlices(this.#clock, 'metrics');
+    this.#clock.work?.begin('admin');
+    await renewSurveys(this.#clock, slices, this.#partitions.all());
     let body = '';
     for (const { name } of this.#registry.getMetricsAsArray()) {
       this.#clock.work?.begin('admin');

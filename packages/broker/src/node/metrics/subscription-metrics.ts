@@ -1,7 +1,16 @@
 import type { SubscriptionStanding } from '../../contracts/consume.ts';
+import type { Partition } from '../../contracts/partition.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { OpenNode } from '../wiring.ts';
-import { by, counter, gauge, type PulledMetric, type Sample, type Series } from './pulled-metrics.ts';
+import {
+  by,
+  counter,
+  gauge,
+  type Labels,
+  type PulledMetric,
+  type Sample,
+  type Series,
+} from './pulled-metrics.ts';
 
 /** The metrics of subscriptions and their consumers. */
 export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
@@ -28,13 +37,48 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       bySubscription(node, ({ parked }) => parked),
     ),
     gauge(
+      'seriatim_subscription_groups',
+      'Message groups by `state`, in partitions led here: ready for the next consumer, running at a consumer, retrying after a failure, or parked. A retrying group also counts as ready when its attempt is due, and as running during it.',
+      byState(node, ({ parked, retrying, running, survey }) => ({
+        ready: survey?.ready,
+        running,
+        retrying,
+        parked,
+      })),
+    ),
+    gauge(
+      'seriatim_subscription_oldest_message_seconds',
+      'Age of the oldest unsettled message in partitions led here, by the `state` of its group: ready, running, retrying, postponed, blocked, paused or parked. A state without groups has no series, but ready is then 0.',
+      byState(
+        node,
+        ({ survey }) => (survey === undefined ? {} : { ready: 0, ...survey.oldest }),
+        Math.max,
+        1_000,
+      ),
+    ),
+    gauge(
+      'seriatim_subscription_stuck_groups',
+      'Running groups whose consumer has acknowledged nothing for a minute and for two lease times, in partitions led here.',
+      bySubscription(node, ({ survey }) => survey?.stuck),
+    ),
+    gauge(
+      'seriatim_subscription_consumers',
+      'Consumers that are attached to a partition led here. Each consumer attaches to all partitions, so take the maximum of the nodes.',
+      bySubscription(node, ({ consumers }) => consumers, Math.max),
+    ),
+    counter(
+      'seriatim_subscription_failures_total',
+      'Failed attempts to handle a message since the start, in partitions led here.',
+      failuresOf(node),
+    ),
+    gauge(
       'seriatim_retention_overdue',
-      'Messages kept beyond the retention time because they wait for an operator, in partitions led here.',
+      'Messages kept beyond the retention time because they wait for an operator or a retry, in partitions led here.',
       bySubscription(node, ({ kept }) => kept?.overdue ?? 0),
     ),
     gauge(
       'seriatim_retention_size_ratio',
-      'How close retention is to removing a message that waits for an operator. It is the size of the oldest such message and all later ones, divided by the size limit of the partition. From 1 on, retention can remove the message. The node reports the highest value of the partitions that it leads.',
+      'How close retention is to removing a message that waits for an operator or a retry. It is the size of the oldest such message and all later ones, divided by the size limit of the partition. From 1 on, retention can remove the message. The node reports the highest value of the partitions that it leads.',
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
     ),
     gauge(
@@ -118,11 +162,68 @@ function bySubscription(
       }
       yield null;
     }
-    for (const [id, sum] of sums) {
-      const subscription = state.subscriptionById(id);
-      const topic = subscription === undefined ? undefined : state.topicById(subscription.topic);
-      if (subscription === undefined || topic === undefined) continue;
-      yield [{ topic: topic.name, subscription: subscription.name }, sum];
-    }
+    yield* samplesOf(state, sums);
   });
+}
+
+/** Like {@link bySubscription}, with a figure for each state. The results are divided by `unit`. */
+function byState(
+  { partitions, state: meta }: OpenNode,
+  figures: (standing: SubscriptionStanding) => Readonly<Record<string, number | undefined>>,
+  combine = (a: number, b: number): number => a + b,
+  unit = 1,
+): Series {
+  return by(['topic', 'subscription', 'state'], function* () {
+    const states = new Map<string, Map<SubscriptionId, number>>();
+    for (const partition of [...partitions.all()]) {
+      for (const standing of partition.dispatch.standings()) {
+        for (const [state, value] of Object.entries(figures(standing))) {
+          if (value === undefined) continue;
+          const sums = states.get(state) ?? new Map<SubscriptionId, number>();
+          sums.set(standing.subscription, combine(sums.get(standing.subscription) ?? 0, value / unit));
+          states.set(state, sums);
+        }
+      }
+      yield null;
+    }
+    for (const [state, sums] of states) yield* samplesOf(meta, sums, { state });
+  });
+}
+
+/**
+ * Adds up what the leaders have counted between scrapes. A plain sum would fall when a leadership
+ * ends, and Prometheus would take all that is left for new failures.
+ */
+function failuresOf({ partitions, state }: OpenNode): Series {
+  const totals = new Map<SubscriptionId, number>();
+  const scraped = new WeakMap<Partition, ReadonlyMap<SubscriptionId, number>>();
+  return by(['topic', 'subscription'], function* () {
+    for (const partition of [...partitions.all()]) {
+      const counts = new Map<SubscriptionId, number>();
+      for (const { failures, subscription } of partition.dispatch.standings()) {
+        const before = scraped.get(partition)?.get(subscription) ?? 0;
+        const added = failures >= before ? failures - before : failures;
+        totals.set(subscription, (totals.get(subscription) ?? 0) + added);
+        if (failures > 0) counts.set(subscription, failures);
+      }
+      if (counts.size > 0) scraped.set(partition, counts);
+      else scraped.delete(partition);
+      yield null;
+    }
+    for (const id of totals.keys()) if (state.subscriptionById(id) === undefined) totals.delete(id);
+    yield* samplesOf(state, totals);
+  });
+}
+
+function* samplesOf(
+  state: OpenNode['state'],
+  values: ReadonlyMap<SubscriptionId, number>,
+  labels: Labels = {},
+): Generator<Sample> {
+  for (const [id, value] of values) {
+    const subscription = state.subscriptionById(id);
+    const topic = subscription === undefined ? undefined : state.topicById(subscription.topic);
+    if (subscription === undefined || topic === undefined) continue;
+    yield [{ topic: topic.name, subscription: subscription.name, ...labels }, value];
+  }
 }

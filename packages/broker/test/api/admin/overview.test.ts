@@ -1,5 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
+import { fairCauses, fairFindings } from '../../../src/api/admin/fair-share.ts';
+import { finding } from '../../../src/api/admin/findings.ts';
 import { type NodeReport, sumFigures } from '../../../src/api/admin/node-report.ts';
 import { overviewOf } from '../../../src/api/admin/overview.ts';
 import type { TopicView } from '../../../src/contracts/cluster.ts';
@@ -22,6 +24,11 @@ const PARKED: SubscriptionFigures = {
 
 /** The overview when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
 function overviewWith(led: number, metaLeader: number | undefined, more: Partial<NodeReport> = {}) {
+  const { state, report } = clusterWith(led, more);
+  return overviewOf(state, [report], metaLeader, 0);
+}
+
+function clusterWith(led: number, more: Partial<NodeReport> = {}) {
   const meta = new FakeMetaShard(3);
   registerNodes(meta, 3);
   meta.apply(topicCommand('t', 2, 3));
@@ -42,7 +49,7 @@ function overviewWith(led: number, metaLeader: number | undefined, more: Partial
     partitions: topic.partitions.slice(0, led).map(({ shard }) => ({ shard, messages: 0, behind: [] })),
     subscriptions: [...state.subscriptions(topic.id)].map(({ id }) => ({ ...PARKED, id })),
   };
-  return overviewOf(state, [report], metaLeader, 0);
+  return { state, report };
 }
 
 function findingsWith(...cluster: Parameters<typeof overviewWith>): string[] {
@@ -101,4 +108,60 @@ test.each([
   const { findings, notes } = overviewWith(2, 1, { authorityExpiresAt: days * 86_400_000 });
   expect(notes.map(({ problem }) => problem)).toEqual(problems);
   expect(findings).toEqual(overviewWith(2, 1).findings);
+});
+
+const HOUR = 3_600_000;
+const CAUSE = { id: 'c', text: 'HTTP 503', groups: 2, waiting: 2, firstMs: 0, lastMs: 0, examples: ['a'] };
+
+/** The findings and notes of a subscription with parked groups, and with these figures. */
+function troublesWith(...parts: Partial<SubscriptionFigures>[]) {
+  const { state, report } = clusterWith(2);
+  const subscriptions = parts.map((part) => ({ ...PARKED, unsettled: 60, ...part }));
+  const { findings, notes } = overviewOf(state, [{ ...report, subscriptions }], 1, 0);
+  return { findings: findings.filter(({ subscription }) => subscription === 's'), notes };
+}
+
+test('counts a partition once if its old and its new leader both report it', () => {
+  const { state, report } = clusterWith(2);
+  const old = { ...report, subscriptions: [{ ...PARKED, causes: [CAUSE] }] };
+  expect(overviewOf(state, [old, { ...old, node: 2 as NodeId }], 1, 0)).toMatchObject({
+    subscriptions: [{ unsettled: 53, groupsParked: 53 }],
+    causes: [CAUSE],
+  });
+});
+
+test('names each trouble of a subscription beside all others', () => {
+  const oldest = { ready: HOUR, retrying: HOUR, paused: HOUR, postponed: HOUR, blocked: HOUR };
+  const { findings } = troublesWith({ oldest, lost: 1, groupsRetrying: 2 });
+  expect(findings.map(({ runbook }) => runbook)).toEqual([7, 27, 28, 6, 29, 29, 29]);
+});
+
+test('uses the age that an older node reports, unless it may be that of a parked group', () => {
+  const runbooks = (groupsParked: number) =>
+    troublesWith({ oldest: {} }, { groupsParked, oldestUnsettledMs: HOUR }).findings.map(
+      (one) => one.runbook,
+    );
+  expect([runbooks(0), runbooks(1)]).toEqual([[7, 6], [7]]);
+});
+
+test.each([
+  [2, 1_000, 0, 0],
+  [3, 1_000, 1, 0],
+  [1, 60_000, 1, 0],
+  [1, HOUR, 0, 1],
+])(
+  'after %i failures in %i ms, retries have %i notes and %i findings',
+  (failuresMax, retrying, ...counts) => {
+    const figures = { failuresMax, oldest: { retrying }, groupsRetrying: 2, retryingCauses: [CAUSE] };
+    const { findings, notes } = troublesWith(figures);
+    const named = [notes, findings].map((all) => all.filter(({ problem }) => problem.includes('HTTP 503')));
+    expect(named.map(({ length }) => length)).toEqual(counts);
+  },
+);
+
+test('keeps each kind of finding, and a cause of each subscription, when it cuts the lists', () => {
+  const findings = ['Resume: a', 'Resume: b', 'Resume: c', 'Start one.'].map((text) => finding(6, '', text));
+  expect(fairFindings(findings, 3)).toEqual([findings[0], findings[1], findings[3]]);
+  const causes = [...'abbb'].map((subscription, groups) => ({ ...CAUSE, topic: 't', subscription, groups }));
+  expect(fairCauses(causes, 2)).toEqual([causes[3], causes[0]]);
 });

@@ -66,6 +66,7 @@ export class FakeDispatch implements PartitionDispatch {
   leads = true;
   recordsRead = 0;
   *standings(): IterableIterator<never> {}
+  survey = () => null;
   figures = async () => [];
   outboxFigures = () => [];
   /** Refuses whoever attaches. */

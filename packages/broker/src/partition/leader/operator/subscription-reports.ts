@@ -3,10 +3,11 @@ import type { KeptMessages, SubscriptionFigures } from '../../../contracts/repai
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { BacklogSurveys } from './backlog-surveys.ts';
 import { appliedFigures, SubscriptionMeter } from './subscription-meter.ts';
 
 export interface SubscriptionReportsOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
-  readonly outboxes: Pick<Outboxes, 'figures' | 'stuckGroups' | 'stuckSend'>;
+  readonly outboxes: Pick<Outboxes, 'figures' | 'isBlocked' | 'isStuck' | 'stuckGroups' | 'stuckSend'>;
   /** It knows the messages that it keeps because a subscription waits for an operator. */
   readonly retention: { keptFor(subscription: number): KeptMessages | undefined };
   readonly subscriptions: Pick<PartitionSubscriptions, 'dispatchers'>;
@@ -14,21 +15,34 @@ export interface SubscriptionReportsOptions extends Pick<LeaderContext, 'clock' 
 
 /** Collects what the leader's parts know of each subscription, for metrics and the overview. */
 export class SubscriptionReports {
+  readonly surveys: BacklogSurveys;
   readonly #options: SubscriptionReportsOptions;
-  readonly #meter: SubscriptionMeter;
+  readonly #meter = new SubscriptionMeter();
 
   constructor(options: SubscriptionReportsOptions) {
     this.#options = options;
-    this.#meter = new SubscriptionMeter(options.term);
+    this.surveys = new BacklogSurveys(options);
   }
 
   /** See PartitionDispatch.standings. */
   *standings(): IterableIterator<SubscriptionStanding> {
     const { outboxes, retention, subscriptions } = this.#options;
     for (const [id, dispatcher] of subscriptions.dispatchers) {
-      const { parked } = dispatcher.progress.rows;
-      const steps = dispatcher.settings().steps ? outboxes.figures(id) : undefined;
-      yield { subscription: id, ...dispatcher.totals, parked, steps, kept: retention.keptFor(id) };
+      const { consumers, groups, progress, settlements, totals } = dispatcher;
+      const survey = this.surveys.of(dispatcher);
+      yield {
+        subscription: id,
+        unsettled: totals.unsettled,
+        lost: Math.max(totals.lost, survey?.lost ?? 0),
+        parked: progress.rows.parked,
+        retrying: progress.rows.retrying,
+        running: groups.leases.size,
+        consumers: consumers.length,
+        failures: settlements.failures,
+        survey,
+        steps: dispatcher.settings().steps ? outboxes.figures(id) : undefined,
+        kept: retention.keptFor(id),
+      };
     }
   }
 
@@ -45,8 +59,14 @@ export class SubscriptionReports {
           ? appliedFigures({ applied, clock, state, term })
           : this.#meter.figures(dispatcher),
       );
+      const survey = dispatcher && this.surveys.of(dispatcher);
       figures.push({
         ...measured,
+        lost: Math.max(measured.lost, survey?.lost ?? 0),
+        oldest: survey?.oldest,
+        oldestUnsettledMs: Math.max(0, ...Object.values(survey?.oldest ?? {})),
+        failuresMax: survey?.failuresMax,
+        groupsReady: survey?.ready ?? 0,
         groupsBlocked: outboxes.stuckGroups(id).length,
         kept: retention.keptFor(id),
         stuckSend: outboxes.stuckSend(id),

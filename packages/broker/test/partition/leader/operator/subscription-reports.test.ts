@@ -1,6 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SubscriptionMeter } from '../../../../src/partition/leader/operator/subscription-meter.ts';
-import { Scope } from '../../../../src/runtime/tasks/scope.ts';
 import { definition } from '../../fake-definitions.ts';
 import { consumer, nextLeader, pin, produce, progress, subscribed } from '../dispatch/subscribed.ts';
 
@@ -24,7 +23,7 @@ it('reports a subscription once if it is reset while another is measured', async
   const setup = await subscribed({});
   setup.definitions.set(definition(2));
   await pin(setup, 2);
-  const measure = SubscriptionMeter.prototype.figures.bind(new SubscriptionMeter(new Scope(setup.clock)));
+  const measure = SubscriptionMeter.prototype.figures.bind(new SubscriptionMeter());
   const measuring = vi
     .spyOn(SubscriptionMeter.prototype, 'figures')
     .mockImplementation(async (dispatcher) => {

@@ -1,0 +1,111 @@
+/** Says in words why a subscription's messages are not handled. Each trouble has its own finding. */
+import type { Finding, SubscriptionSummary } from '@seriatim/protocol';
+import { about, count } from '@seriatim/protocol/words';
+import type { CauseFigures, SubscriptionFigures } from '../../contracts/repair.ts';
+import { finding } from './findings.ts';
+import { oldestOf } from './node-report.ts';
+
+/** As in cluster/prometheus/alerts.yml. */
+const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
+/** Single failures are normal. Retries get a note from this many failures on, or from this age. */
+const NOTED_FAILURES = 3;
+const NOTED_MILLISECONDS = 60_000;
+
+/** A subscription in all partitions. */
+export interface ReportedSubscription
+  extends SubscriptionFigures,
+    Pick<SubscriptionSummary, 'topic' | 'name' | 'paused'> {
+  /** True if the figures leave out partitions. */
+  readonly isPartial: boolean;
+}
+
+export function* subscriptionFindings(one: ReportedSubscription): Generator<Finding> {
+  const { topic, name, groupsParked, groupsRetrying = 0, parkedMessages, lost, stuck } = one;
+  if (groupsParked > 0) {
+    yield finding(
+      7,
+      `${has(one, groupsParked, 'parked group')} with ${count(parkedMessages, 'message')}.${causeText(one.causes)}`,
+      `Fix the cause, and then retry the groups. To list the causes: npx seriatim group causes ${topic} ${name}`,
+    );
+  }
+  if (groupsRetrying > 0 && isOld(one.oldest?.retrying)) yield retryingFinding(one);
+  if (lost > 0) {
+    yield finding(
+      28,
+      `Subscription ${name} of ${topic} has lost ${some(one, lost, 'message')} to retention.`,
+      'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
+    );
+  }
+  if (stuck !== undefined) {
+    yield finding(
+      6,
+      `${has(one, stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
+      'Its handler may hang. Restart that consumer, and set handlerTimeoutMilliseconds. If handlers need that long, raise the lease time of the subscription.',
+    );
+  }
+  yield* backlogFindings(one);
+  if (!one.paused) yield* waitingGroupFindings(one);
+}
+
+/** Retries that have not lasted long. Scripts take any finding for a fault, so these are notes. */
+export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding> {
+  const { failuresMax = 0, groupsRetrying = 0 } = one;
+  const age = one.oldest?.retrying ?? 0;
+  if (groupsRetrying === 0 || isOld(age)) return;
+  if (failuresMax >= NOTED_FAILURES || age >= NOTED_MILLISECONDS) yield retryingFinding(one);
+}
+
+function retryingFinding(one: ReportedSubscription): Finding {
+  const { topic, name, groupsRetrying = 0, oldest, retryingCauses = [] } = one;
+  return finding(
+    27,
+    `${has(one, groupsRetrying, 'retrying group')}. The oldest message has waited ${about(oldest?.retrying ?? 0)}.${causeText(retryingCauses)}`,
+    `Fix the cause. The groups then continue with their next attempt. To list the causes: npx seriatim group causes ${topic} ${name}`,
+  );
+}
+
+function* backlogFindings(one: ReportedSubscription): Generator<Finding> {
+  const waiting = one.unsettled - one.parkedMessages;
+  if (waiting <= 0) return;
+  const backlog = has(one, waiting, 'waiting message');
+  const { ready = 0, running = 0 } = oldestOf(one);
+  const age = Math.max(ready, running);
+  if (one.paused) {
+    const advice = `To go on: npx seriatim subscription resume ${one.topic} ${one.name}`;
+    yield finding(6, `${backlog} and is paused.`, advice);
+  } else if (one.consumers === 0) {
+    yield finding(6, `${backlog} and no consumer.`, 'Start a consumer, or delete the subscription.');
+  } else if (isOld(age)) {
+    const advice = 'Look at its slowest groups, or add consumers.';
+    yield finding(6, `${backlog}. The oldest has waited ${about(age)}.`, advice);
+  }
+}
+
+function* waitingGroupFindings({ topic, name, oldest }: ReportedSubscription): Generator<Finding> {
+  const advice = {
+    paused: 'Resume the groups when you can. To list them: npx seriatim group waiting',
+    postponed: 'Check why the handler postpones. To list the reasons: npx seriatim group waiting',
+    blocked:
+      'It waits for an emit, a dead letter, or its messages in another partition. To find it: npx seriatim subscription lag',
+  };
+  for (const state of ['paused', 'postponed', 'blocked'] as const) {
+    const age = oldest?.[state] ?? 0;
+    if (!isOld(age)) continue;
+    const problem = `Subscription ${name} of ${topic} has a ${state} group whose message has waited ${about(age)}.`;
+    yield finding(29, problem, `${advice[state]} ${topic} ${name}`);
+  }
+}
+
+const isOld = (milliseconds = 0): boolean => milliseconds > OLD_MESSAGE_MILLISECONDS;
+
+const some = ({ isPartial }: ReportedSubscription, number: number, noun: string): string =>
+  `${isPartial ? 'at least ' : ''}${count(number, noun)}`;
+
+const has = (one: ReportedSubscription, number: number, noun: string): string =>
+  `Subscription ${one.name} of ${one.topic} has ${some(one, number, noun)}`;
+
+/** The largest cause comes first in `causes`. */
+function causeText([largest, second]: readonly CauseFigures[]): string {
+  if (largest === undefined) return '';
+  return ` The ${second === undefined ? '' : 'most frequent '}cause is ${JSON.stringify(largest.text)}.`;
+}
