@@ -3,7 +3,8 @@
  *
  * Measures the rate of healthy groups in one subscription, alternately without and with retrying
  * groups, and the time of the lists by cause. Each retrying group fails once in each pause. With
- * 100,000 groups and a pause of 5 minutes, 333 retries a second come due.
+ * 100,000 groups and a pause of 5 minutes, 333 retries a second come due. Due retries give way to
+ * healthy groups, so the output also has the retries that have run.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
