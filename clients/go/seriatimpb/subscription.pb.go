@@ -3870,7 +3870,8 @@ type ListWaitingGroupsRequest struct {
 	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect.
+	// Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
+	// can be missing.
 	WithRetrying bool `protobuf:"varint,7,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
 	// level 10.
@@ -4273,8 +4274,8 @@ type ResolveGroupRequest struct {
 	// below feature level 9. For the empty group, parked ones with that head come first, so a repeat
 	// of the call can hit another partition.
 	AnyWaiting bool `protobuf:"varint,8,opt,name=any_waiting,json=anyWaiting,proto3" json:"any_waiting,omitempty"`
-	// The group may also be retrying. All but RETRY of a named group then need `head_sequence`. Below
-	// feature level 10 it has no effect.
+	// The group may also be retrying. All but RETRY then need `head_sequence`. Below feature level 10
+	// it has no effect.
 	WithRetrying bool `protobuf:"varint,9,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`

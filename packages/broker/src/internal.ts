@@ -8,6 +8,7 @@ export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export type { Offset } from './contracts/cluster.ts';
 export type { LocalPartitions, Partition } from './contracts/partition.ts';
+export { RETRY_FOREVER } from './contracts/subscription.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';

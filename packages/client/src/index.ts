@@ -79,7 +79,13 @@ export type {
   TopicCalls,
   TopicChanges,
 } from './admin/topic-calls.ts';
-export type { WaitingGroup, WaitingGroupsOptions, WaitKind } from './admin/waiting-groups.ts';
+export type {
+  RetryingGroupsOptions,
+  WaitingGroup,
+  WaitingGroupsOptions,
+  WaitingOrRetryingGroup,
+  WaitKind,
+} from './admin/waiting-groups.ts';
 export { type AwaitedReceipt, CallError, type CallReceipt } from './calls/call-error.ts';
 export type { MessageCallOptions, ReplyOptions } from './calls/call-options.ts';
 export { Cluster } from './cluster.ts';

@@ -5,6 +5,7 @@ import {
   delaysOf,
   groupName,
   type OpenPartition,
+  RETRY_FOREVER,
   type SubscriptionDispatcher,
   waitingGroup,
   waitingSend,
@@ -143,7 +144,7 @@ export class Pacer {
     const failures = new Map<string, number>();
     for (const dispatcher of this.#served()) {
       const { progress, settings, state } = dispatcher;
-      if (settings().retryForMilliseconds !== Number.MAX_SAFE_INTEGER) continue;
+      if (settings().retryForMilliseconds !== RETRY_FOREVER) continue;
       for (const [key] of delaysOf(dispatcher, 'failed'))
         failures.set(
           groupName(dispatcher, state.nameOf(key)),

@@ -274,12 +274,17 @@ it('restores equal topics and subscriptions on four other nodes, one of them for
 it('restores one topic with its dead letters, and tells two restores of it apart', async () => {
   const [{ orders, letters }, again] = [await checksums(origin.cluster), `${backup}-again`];
   let generation = 1_000;
+  const ids = new Set((await messagesOf(origin.cluster, 'orders')).map(({ messageId }) => messageId));
   for (const waves of [1, 20]) {
     const { answerToStranger, cluster, nodes, restore, start } = await newCluster([7]);
     await start([backup, '--topic', 'orders']);
     expect(await checksums(cluster)).toEqual({ orders, letters });
     expect(await answerToStranger()).toContain('NEW_CLUSTER');
     await send(cluster, 'orders', waves);
+    // Both restores give the same sequences to their new messages.
+    const idsBefore = ids.size;
+    for (const { messageId } of await messagesOf(cluster, 'orders')) ids.add(messageId);
+    expect(ids.size - idsBefore).toBe(20 * waves);
     const [first] = await consume(cluster, 'skips', 20 * (1 + waves));
     expect(first?.token.generation).toBeGreaterThan(generation);
     generation = first?.token.generation ?? 0;

@@ -2,6 +2,7 @@ import { OrderedProducer, PartitionProducer } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { ProcessCluster, type ProcessClusterOptions } from '../../support/process-cluster.ts';
+import { messagesOf } from '../../support/restored-cluster.ts';
 import { check, groupNames, Load } from '../failover/load.ts';
 import { attempt, command } from './operator.ts';
 
@@ -49,6 +50,8 @@ test('one survivor recovers the cluster, also after its own restart', async () =
   const cluster = await start({ settings: { withoutMajority: true } });
   const before = await fill(cluster, 'a');
   await command(cluster, 'status --wait');
+  const ids = async () => (await messagesOf(cluster.cluster, 'orders')).map(({ messageId }) => messageId);
+  const idsBefore = await ids();
   expect((await attempt(cluster, 'cluster recover --lost 2')).stderr).toContain('it is not lost');
   await cluster.killAll();
   cluster.launch(cluster.node(1));
@@ -57,6 +60,7 @@ test('one survivor recovers the cluster, also after its own restart', async () =
   expect(trial).toMatchObject({ code: 1, stderr: expect.stringContaining('NOTHING WAS CHANGED') });
   expect(await command(cluster, 'cluster recover --lost 2,3 --accept-data-loss')).toContain('orders/7');
   const after = await fill(cluster, 'b');
+  expect(await ids()).toEqual(expect.arrayContaining(idsBefore));
   for (const line of ['doctor', 'status'])
     expect(await attempt(cluster, line)).toMatchObject({
       code: 1,

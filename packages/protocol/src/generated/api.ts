@@ -2851,7 +2851,10 @@ export interface ListWaitingGroupsRequest {
   readonly after: string;
   /** As in ListParkedGroupsRequest, but 0 means 1,000. */
   readonly limit: number;
-  /** Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect. */
+  /**
+   * Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
+   * can be missing.
+   */
   readonly withRetrying?: boolean;
   /**
    * Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
@@ -2923,8 +2926,8 @@ export interface ResolveGroupRequest {
    */
   readonly anyWaiting?: boolean;
   /**
-   * The group may also be retrying. All but RETRY of a named group then need `head_sequence`. Below
-   * feature level 10 it has no effect.
+   * The group may also be retrying. All but RETRY then need `head_sequence`. Below feature level 10
+   * it has no effect.
    */
   readonly withRetrying?: boolean;
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */

@@ -108,3 +108,20 @@ it.each([
   await broker.advance('3s');
   expect(attempts).toEqual(expected);
 });
+
+it.each([
+  [false, 0],
+  [true, 1],
+])(
+  'counts no failure for a postponement between two streams; keepFailures: %s',
+  async (keepFailures, failures) => {
+    const { broker, consumer, explain } = await setUp({ maxDeliveries: 2 });
+    const messages = consumer()[Symbol.asyncIterator]();
+    (await messages.next()).value?.nack({ delay: 0 });
+    const { value: message } = await messages.next();
+    await broker.restart();
+    expect(message?.postpone('1m', '429', { keepFailures })).toBe(true);
+    await broker.advance('5s');
+    expect(await explain()).toMatchObject({ state: 'delayed', failures });
+  },
+);

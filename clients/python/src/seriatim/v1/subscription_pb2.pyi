@@ -1880,7 +1880,9 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     limit: builtins.int
     """As in ListParkedGroupsRequest, but 0 means 1,000."""
     with_retrying: builtins.bool
-    """Without a `kind`: also list the retrying groups. Below feature level 10 it has no effect."""
+    """Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
+    can be missing.
+    """
     cause: builtins.str
     """Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
     level 10.
@@ -2047,8 +2049,8 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     of the call can hit another partition.
     """
     with_retrying: builtins.bool
-    """The group may also be retrying. All but RETRY of a named group then need `head_sequence`. Below
-    feature level 10 it has no effect.
+    """The group may also be retrying. All but RETRY then need `head_sequence`. Below feature level 10
+    it has no effect.
     """
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
