@@ -91,6 +91,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     'Next message': prose(!hasFailed && headValue.length > 0 ? `${head}: ${shortened(headValue)}` : ''),
     Reason: prose(why),
     Failures: failures === 0 ? '' : failures,
+    Retrying: isRetrying(found) ? 'yes' : '',
     'First failure': found.failingSinceMs ? fromNow(found.failingSinceMs) : '',
     Next: prose(found.next),
     Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
@@ -177,11 +178,10 @@ function isRetrying({ state, failures }: Shown): boolean {
   return failures > 0 && !['parked', 'paused', 'dead-lettering'].includes(state);
 }
 
-function stateText(found: Shown): string {
-  const { state, postponed, sinceMs, untilMs } = found;
+function stateText({ state, postponed, sinceMs, untilMs }: Shown): string {
   const since = sinceMs === 0 ? '' : ` for ${about(Date.now() - sinceMs)}`;
   const until = untilMs === 0 ? '' : `, ends ${fromNow(untilMs)}`;
-  return `${postponed ? 'postponed' : state.replaceAll('-', ' ')}${since}${until}${isRetrying(found) ? ' (retrying)' : ''}`;
+  return `${postponed ? 'postponed' : state.replaceAll('-', ' ')}${since}${until}`;
 }
 
 function blockedText(found: Shown): string {

@@ -18,5 +18,6 @@ export function stuckDrains({ nodes, settled }: ListNodesResponse): readonly Fin
       advice: `Start the nodes that are down, or add a node. To keep node ${id}: npx seriatim node drain ${id} --cancel`,
       runbook: RUNBOOK,
       topic: '',
+      subscription: '',
     }));
 }

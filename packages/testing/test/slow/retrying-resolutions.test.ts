@@ -1,4 +1,5 @@
 /** What operators can do with retrying groups, against the code of a real node. */
+import { once } from 'node:events';
 import type { GroupResolution, NewSubscription } from '@seriatim/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
@@ -24,6 +25,7 @@ async function setUp(values: string, settings: Partial<NewSubscription> = {}) {
     answer: Promise.resolve(),
     attempts: [] as string[],
     handled: [] as string[],
+    aborted: [] as string[],
   };
   const consumer = cluster.consumer({ topic: 't', subscription: 's' });
   for (const name of ['connected', 'disconnected', 'failed', 'parked'] as const)
@@ -32,13 +34,14 @@ async function setUp(values: string, settings: Partial<NewSubscription> = {}) {
     const { group, value, signal } = message;
     partner.attempts.push(`${value}`);
     if (partner.isDown) return message.nack({ reason: { x: 'HTTP 404', y: '' }[group] ?? 'HTTP 503' });
-    await partner.answer;
-    if (!signal.aborted) partner.handled.push(`${value}`);
+    await Promise.race([partner.answer, once(signal, 'abort')]);
+    (signal.aborted ? partner.aborted : partner.handled).push(`${value}`);
   });
-  await cluster.producer().send(
-    't',
-    values.split(' ').map((value) => ({ group: value.slice(0, -1), value })),
-  );
+  const producer = cluster.producer();
+  for (const value of values.split(' ')) {
+    if (value.length > 1) await producer.send('t', { group: value.charAt(0), value });
+    else await cluster.partitionProducer().send('t', 0, [{ value }]);
+  }
   await broker.advance('1s');
   partner.attempts.length = 0;
   const waiting = async (options = {}) => {
@@ -94,6 +97,8 @@ describe.each(RESOLUTIONS)('%j', (resolution, expected) => {
     const advanced = broker.advance('1h');
     await vi.waitFor(() => expect(partner.attempts).toEqual(['a1']), 20_000);
     await resolve(resolution, 1);
+    const aborted = resolution.type === 'retry' ? [] : ['a1'];
+    await vi.waitFor(() => expect(partner.aborted).toEqual(aborted), 20_000);
     answer();
     await advanced;
     await broker.drain();

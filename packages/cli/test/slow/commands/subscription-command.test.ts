@@ -385,6 +385,7 @@ describe('seriatim group', () => {
   it('explains', async () => {
     const { out } = await seriatim('group', 'explain', 't', 's', 'g');
     expect(out).toMatch(/^State\theld for [\d,]+ days$/m);
+    expect(out).toMatch(/^Retrying\tyes$/m);
     expect(out).toMatch(/^Progress\t3 of 9 messages settled$/m);
     expect(out).toMatch(/^Held by\tc1, which has it up to message 7$/m);
     expect((await seriatim('group', 'explain', 't', 's', 'g', '--json')).json).toEqual([
