@@ -64,6 +64,48 @@ groups:
             or label_replace(seriatim:retention_size_ratio:last_known, "earlier", "1", "", "")
             and on (job, topic) seriatim:silent_partitions:count > 0
           )
+      - record: seriatim:groups:last_known
+        expr: |
+          max by (job, topic, subscription, state) (
+            sum by (job, topic, subscription, state) (seriatim_subscription_groups)
+            or label_replace(seriatim:groups:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:oldest_message_seconds:last_known
+        expr: |
+          max by (job, topic, subscription, state) (
+            max by (job, topic, subscription, state) (seriatim_subscription_oldest_message_seconds)
+            or label_replace(seriatim:oldest_message_seconds:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:stuck_groups:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_subscription_stuck_groups)
+            or label_replace(seriatim:stuck_groups:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:consumers:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            max by (job, topic, subscription) (seriatim_subscription_consumers)
+            or label_replace(seriatim:consumers:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      # Nodes are scraped at different moments, so two of them can report the same partition.
+      - record: seriatim:lost:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_subscription_lost)
+            unless on (job, topic) sum by (job, topic, partition) (seriatim_is_leader) > 1
+            or label_replace(seriatim:lost:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      # A leader can also change during a scrape. These two rules remove short peaks and dips.
+      - record: seriatim:lost:min2m
+        expr: min_over_time(seriatim:lost:last_known[2m])
+      - record: seriatim:lost:steady
+        expr: max_over_time(seriatim:lost:min2m[10m])
 
   - name: seriatim-alerts
     rules:
@@ -193,9 +235,22 @@ groups:
             the average.
           runbook_url: docs/operating/runbooks/topics.md#12-a-partition-has-too-much-load
 
-      # More messages wait than came in 10 minutes, so the oldest waits longer than that.
+      # Messages wait longer than 10 minutes, and consumers don't catch up. There are three signs.
       - alert: SeriatimSubscriptionBehind
         expr: |
+          # An old message waits only for a consumer, and the backlog would last for over an hour.
+          seriatim:unsettled:last_known
+          and ignoring (state) seriatim:oldest_message_seconds:last_known{state=~"ready|running"} > 600
+          and max_over_time(seriatim:unsettled:last_known[5m]) * 13 / 12
+          > min_over_time(seriatim:unsettled:last_known[5m] offset 10m)
+          or
+          # Nodes of earlier releases report no age. There, the backlog has only grown for an hour.
+          seriatim:unsettled:last_known > (seriatim:unsettled:last_known offset 1h > 0)
+          and resets(seriatim:unsettled:last_known[1h]) == 0
+          unless seriatim:parked_groups:last_known > 0
+          unless ignoring (state) seriatim:oldest_message_seconds:last_known
+          or
+          # More messages wait than came in 10 minutes, so the oldest waits longer than that.
           seriatim:unsettled:last_known
           > on (job, topic) group_left () seriatim:new_messages:increase10m
           and (
@@ -216,6 +271,64 @@ groups:
             wait: {{ $value | humanize }}.
           runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
+      # Workers that scale from zero have 5 minutes to start.
+      - alert: SeriatimNoConsumer
+        expr: |
+          sum without (state) (seriatim:groups:last_known{state="ready"}) > 0
+          and seriatim:consumers:last_known == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has no consumer. Ready groups: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+
+      # A new leader needs a minute to see that a group is stuck. The range covers that.
+      - alert: SeriatimHandlersStuck
+        expr: max_over_time(seriatim:stuck_groups:last_known[3m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has handlers that hang. Stuck groups: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+
+      # A busy subscription always has some retrying groups. So the age counts, not the number.
+      - alert: SeriatimGroupsRetrying
+        expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has groups that keep failing. A message has waited {{ $value | humanizeDuration }}.
+          runbook_url: docs/operating/runbooks/topics.md#27-groups-are-retrying
+
+      # Each state has its own alert. The range covers the attempts of a postponed group.
+      - alert: SeriatimMessagesWait
+        expr: |
+          max_over_time(seriatim:oldest_message_seconds:last_known{state=~"paused|postponed|blocked"}[2m])
+          > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has {{ $labels.state }} groups. A message has waited {{ $value | humanizeDuration }}.
+          runbook_url: docs/operating/runbooks/topics.md#29-messages-wait-in-a-group
+
+      # The count of losses stays until a reset, so only its rise fires.
+      - alert: SeriatimMessagesLost
+        expr: seriatim:lost:steady - min_over_time(seriatim:lost:steady[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has lost messages to retention. In the last hour: {{ $value | humanize }}.
+          runbook_url: docs/operating/runbooks/topics.md#28-messages-were-lost
+
       # A parked group waits until somebody decides, so there is no reason to wait.
       - alert: SeriatimGroupsParked
         expr: seriatim:parked_groups:last_known > 0
@@ -227,7 +340,7 @@ groups:
             {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
-      # Retention by age waits for parked and paused groups, so the topic grows. A full disk ends that.
+      # Retention by age waits for parked, retrying and paused groups, until a disk is full.
       - alert: SeriatimRetentionWaits
         expr: seriatim:retention_overdue:last_known > 0
         for: 10m

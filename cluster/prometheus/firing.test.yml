@@ -274,6 +274,101 @@ tests:
               summary: "Subscription billing of topic quiet is behind. Messages that wait: 1."
               runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
+  - name: one group stands in a busy topic, on nodes that report no age
+    interval: 1m
+    input_series:
+      - series: 'seriatim_high_watermark{job="seriatim", instance="1", topic="t", partition="0"}'
+        values: "0+100x80"
+      - series: 'seriatim_subscription_unsettled{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "0+1x80"
+    alert_rule_test:
+      - alertname: SeriatimSubscriptionBehind
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Subscription s of topic t is behind. Messages that wait: 80."
+              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+
+  - name: many troubles at once beside a parked group, in a busy topic
+    interval: 1m
+    input_series:
+      - series: 'seriatim_high_watermark{job="seriatim", instance="1", topic="t", partition="0"}'
+        values: "0+100x80"
+      - series: 'seriatim_subscription_unsettled{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "9+1x30"
+      - series: 'seriatim_parked_groups{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "1x30"
+      - series: 'seriatim_subscription_oldest_message_seconds{job="seriatim", instance="1", topic="t", subscription="s", state="ready"}'
+        values: "0+60x30"
+      - series: 'seriatim_subscription_oldest_message_seconds{job="seriatim", instance="1", topic="t", subscription="s", state="retrying"}'
+        values: "0+60x30"
+      - series: 'seriatim_subscription_oldest_message_seconds{job="seriatim", instance="1", topic="t", subscription="s", state="postponed"}'
+        values: "0+60x30"
+      - series: 'seriatim_subscription_groups{job="seriatim", instance="1", topic="t", subscription="s", state="ready"}'
+        values: "4x30"
+      - series: 'seriatim_subscription_consumers{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "1x19 0x10"
+      # The leader changes in minute 8.
+      - series: 'seriatim_subscription_stuck_groups{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "2x7 0 2x10 0x10"
+    alert_rule_test:
+      - alertname: SeriatimSubscriptionBehind
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Subscription s of topic t is behind. Messages that wait: 39."
+              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - { alertname: SeriatimNoConsumer, eval_time: 24m, exp_alerts: [] }
+      - alertname: SeriatimNoConsumer
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Subscription s of topic t has no consumer. Ready groups: 4."
+              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - alertname: SeriatimHandlersStuck
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Subscription s of topic t has handlers that hang. Stuck groups: 2."
+              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - { alertname: SeriatimGroupsRetrying, eval_time: 9m, exp_alerts: [] }
+      - alertname: SeriatimGroupsRetrying
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s, state: retrying }
+            exp_annotations:
+              summary: "Subscription s of topic t has groups that keep failing. A message has waited 12m 0s."
+              runbook_url: docs/operating/runbooks/topics.md#27-groups-are-retrying
+      - alertname: SeriatimMessagesWait
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s, state: postponed }
+            exp_annotations:
+              summary: "Subscription s of topic t has postponed groups. A message has waited 12m 0s."
+              runbook_url: docs/operating/runbooks/topics.md#29-messages-wait-in-a-group
+
+  - name: a few more losses while the leader changes, and both leaders report
+    interval: 1m
+    input_series:
+      - series: 'seriatim_subscription_lost{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "500x10 stale"
+      - series: 'seriatim_subscription_lost{job="seriatim", instance="2", topic="t", subscription="s"}'
+        values: "_x10 503x70"
+    alert_rule_test:
+      - { alertname: SeriatimMessagesLost, eval_time: 9m, exp_alerts: [] }
+      - alertname: SeriatimMessagesLost
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Subscription s of topic t has lost messages to retention. In the last hour: 3."
+              runbook_url: docs/operating/runbooks/topics.md#28-messages-were-lost
+      - { alertname: SeriatimMessagesLost, eval_time: 80m, exp_alerts: [] }
+
   - name: groups that are parked in partitions of two nodes
     interval: 1m
     input_series:

@@ -104,3 +104,15 @@ tests:
           - { labels: '{alertname="SeriatimRoutingFailures"}', value: 1 }
           - { labels: '{alertname="SeriatimLoadImbalance"}', value: 1 }
           - { labels: '{alertname="SeriatimSlowSync"}', value: 1 }
+
+  - name: a subscription that catches up with an import of yesterday
+    interval: 1m
+    input_series:
+      - series: 'seriatim_subscription_unsettled{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "1e6-20000x50 0x9"
+      - series: 'seriatim_subscription_oldest_message_seconds{job="seriatim", instance="1", topic="t", subscription="s", state="ready"}'
+        values: "86400+60x49 0x10"
+    promql_expr_test:
+      - expr: max_over_time(ALERTS{subscription="s", alertstate="firing"}[60m])
+        eval_time: 60m
+        exp_samples: []

@@ -68,3 +68,24 @@ tests:
         eval_time: 29m
         exp_samples: *firing
       - { expr: 'ALERTS{subscription!=""}', eval_time: 37m, exp_samples: [] }
+
+  # Node 2 is away for 20 minutes. In minute 40 it leads, but does not report its subscription.
+  - name: old losses in a partition that has no leader for a time
+    interval: 1m
+    input_series:
+      - series: 'seriatim_partition_leader{job="seriatim", instance="1", topic="t", partition="0"}'
+        values: "1x60"
+      - series: 'seriatim_partition_leader{job="seriatim", instance="1", topic="t", partition="1"}'
+        values: "2x9 0x19 2x30"
+      - series: 'seriatim_is_leader{job="seriatim", instance="1", topic="t", partition="0"}'
+        values: "1x60"
+      - series: 'seriatim_is_leader{job="seriatim", instance="2", topic="t", partition="1"}'
+        values: "1x9 stale _x19 1x30"
+      - series: 'seriatim_subscription_lost{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "7x60"
+      - series: 'seriatim_subscription_lost{job="seriatim", instance="2", topic="t", subscription="s"}'
+        values: "80x9 stale _x19 80x9 stale 80x19"
+    promql_expr_test:
+      - expr: max_over_time(ALERTS{subscription="s", alertstate="firing"}[60m])
+        eval_time: 60m
+        exp_samples: []
