@@ -49,13 +49,18 @@ export interface StuckGroups {
   readonly milliseconds: number;
 }
 
-/** A parked group, as a repair found it at its start. */
+/** A parked or retrying group, as a repair found it at its start. */
 export interface PlannedGroup {
   readonly group: string;
   readonly partition: number;
   readonly routeEpoch: number;
   /** Tells this parking from a later one, so that the repair resolves the group only once. */
   readonly parkedAt: number;
+  /**
+   * Only for a retrying group: when its head first failed. That time stays until a resolution. If
+   * it is 0 for unknown, `parkedAt` counts, which is the last failure. Needs feature level 10.
+   */
+  readonly failingSince?: number;
   readonly headSequence: number;
   /** Its dead letters so far. One more is a failure. */
   readonly deadLetters: number;
