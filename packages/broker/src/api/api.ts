@@ -8,6 +8,7 @@ import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
+import { TrendRecorder } from './admin/trend-recorder.ts';
 import { CallHandler } from './call/call-handler.ts';
 import { CALL_TABLE, type CallRule } from './call-table.ts';
 import {
@@ -58,6 +59,8 @@ export class Api {
   readonly memory: ApiContext['memory'];
   /** The callers that wait for a reply. */
   readonly callHandler: CallHandler;
+  /** Only a node that serves the console starts it. */
+  readonly trends: TrendRecorder;
   readonly #context: ApiContext;
   readonly #produce: ProduceHandler;
   readonly #answers: Answers;
@@ -79,7 +82,13 @@ export class Api {
     this.callHandler = new CallHandler(context, (caller, request, deadline, attempt) =>
       this.produce('Call', caller, request, deadline, attempt),
     );
-    ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup, this.callHandler));
+    this.trends = new TrendRecorder(context);
+    ({ answers: this.#answers, streams: this.#streams } = callsOf(
+      context,
+      backup,
+      this.callHandler,
+      this.trends,
+    ));
     servePartitionCalls(context);
     servePeer(context.calls, FORWARDED_PRODUCE, async ({ origin, request, attempt }, deadline) =>
       this.produce(

@@ -160,6 +160,7 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListSubscriptionActions: harmless(onTopic('consume', 'resolve')),
 
   GetOverview: harmless(({ topic }) => (topic === '' ? [] : need(topic, 'consume', 'resolve'))),
+  GetTrend: harmless(({ topic }) => (topic === '' ? [] : need(topic, 'consume', 'resolve'))),
   WatchOverview: harmless(nothing),
   StartRepair: action(onTopic('resolve')),
   ControlRepair: action(onTopic('resolve')),

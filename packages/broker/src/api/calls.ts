@@ -22,6 +22,8 @@ import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
 import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
+import type { TrendRecorder } from './admin/trend-recorder.ts';
+import { TrendService } from './admin/trend-service.ts';
 import type { CallControls, CallHandler } from './call/call-handler.ts';
 import { CALL_TABLE, requestTypesAt } from './call-table.ts';
 import type { ApiContext, Handlers } from './context.ts';
@@ -69,8 +71,10 @@ export function callsOf(
   context: ApiContext,
   backup: BackupAnswers,
   replies: CallHandler,
+  recorder: TrendRecorder,
 ): { answers: Answers; streams: Streams } {
   const overviews = new OverviewService(context);
+  const trends = new TrendService(context, recorder);
   const followers = new Followers(context);
   serveLeader(context, RETENTION_PREVIEW);
   serveCatchUp(context);
@@ -81,6 +85,7 @@ export function callsOf(
       ...bind(context, HANDLERS),
       Call: (...all) => replies.call(...all),
       ListSteps: (request, deadline, caller) => listSteps({ context, followers }, request, deadline, caller),
+      GetTrend: (request, _deadline, { identity }) => trends.trend(request, identity),
       GetOverview: async (request, _deadline, { identity }) => ({
         overview: await overviews.overview(request, identity),
       }),
@@ -112,7 +117,7 @@ function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Hand
 
 /** The unary calls that keep no state of their own. */
 const HANDLERS: Handlers<
-  Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'Call' | 'ListSteps'>
+  Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'GetTrend' | 'Call' | 'ListSteps'>
 > = {
   // The service Broker.
   ...TOPIC_HANDLERS,

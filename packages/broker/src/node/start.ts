@@ -188,6 +188,7 @@ async function serve(
   security.guard.lookUpIn({ identities: () => state.access, catchUp: context.catchUp });
   security.audit.storeWith((batch, events) => meta.access.record(batch, events));
   stops.add('readiness', watchReadiness(context, meta, node.isReplaying, page, log));
+  stops.add('trends', api.trends.start());
   grpc.serve(true);
   log.info({ client: config.listen.client, bootNumber: storage.bootNumber, clusterId }, 'ready');
 }

@@ -46,6 +46,7 @@ export const CALL_KINDS = {
   fencedCancelTimer: 125,
   shareFences: 126,
   tellMemory: 127,
+  trend: 136,
 } as const;
 
 /** The kind of work of the calls that serve only one purpose. */
@@ -66,6 +67,7 @@ export const WORK_OF_PEER_CALL: Readonly<Record<number, WorkKind>> = {
   [CALL_KINDS.partitionStatus]: 'admin',
   [CALL_KINDS.administration]: 'admin',
   [CALL_KINDS.fencedAdministration]: 'admin',
+  [CALL_KINDS.trend]: 'admin',
   [CALL_KINDS.report]: 'admin',
   [CALL_KINDS.retentionPreview]: 'admin',
   [CALL_KINDS.listGroups]: 'admin',

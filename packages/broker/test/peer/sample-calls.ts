@@ -6,6 +6,7 @@
 import { CATCH_UP } from '../../src/api/admin/catch-up-all.ts';
 import { REPORT } from '../../src/api/admin/node-report.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
+import { TREND } from '../../src/api/admin/trend-service.ts';
 import { LATER_STREAM } from '../../src/api/consume/worker-succession.ts';
 import { stamped } from '../../src/api/fenced-calls.ts';
 import { FORWARDED_LIST, FORWARDED_PRODUCE } from '../../src/api/forwarding.ts';
@@ -437,6 +438,16 @@ const withStamp = ({ call, requests, answers }) =>
 /** The calls by their numbers on the wire. */
 export const SAMPLE_CALLS = {
   ...PLAIN_CALLS,
+  136: samples(
+    TREND,
+    [[{ subscriptions: [7, 8], firstSlot: 9 }, hex('0102070809')]],
+    [
+      [
+        [{ partitions: 8, measured: 2, unsettled: 3, stored: 4, settled: 5, failures: 6 }],
+        hex('0101080203040506'),
+      ],
+    ],
+  ),
   123: withStamp(PLAIN_CALLS[1]),
   124: withStamp(PLAIN_CALLS[7]),
   125: withStamp(PLAIN_CALLS[67]),
