@@ -1,5 +1,7 @@
 import { type Clock, META_SHARD } from '@seriatim/multiraft';
 import {
+  type Cause,
+  type Finding,
   type GetOverviewRequest,
   type Overview,
   RefusalError,
@@ -7,11 +9,11 @@ import {
 } from '@seriatim/protocol';
 import { allows } from '@seriatim/protocol/grants';
 import type { Identity } from '../../access/identity.ts';
-import { largestCauses } from '../../contracts/causes.ts';
 import type { NodeView } from '../../contracts/cluster.ts';
 import { callPeer, servePeer } from '../../peer/call.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
+import { fairCauses, fairFindings } from './fair-share.ts';
 import { isNearlyFull } from './findings.ts';
 import { type NodeReport, REPORT, reportOf } from './node-report.ts';
 import { overviewOf } from './overview.ts';
@@ -71,17 +73,25 @@ export class OverviewService {
       names.has(topic) && name === (request.name || name);
     // A finding can also be about a deleted topic.
     const isAbout = (topic: string): boolean => maySee(identity, topic) && topic === (request.topic || topic);
+    const findings = (found: readonly Finding[]) =>
+      fairFindings(
+        found.filter(({ topic }) => topic === '' || isAbout(topic)),
+        ITEMS_MAX,
+      );
+    const causes = (found: readonly Cause[]) =>
+      fairCauses(
+        found.filter(({ topic, subscription }) => isShown(topic, subscription)),
+        ITEMS_MAX,
+      );
     return {
       ...all,
       node,
       topics,
-      findings: all.findings.filter(({ topic }) => topic === '' || isAbout(topic)).slice(0, ITEMS_MAX),
-      notes: all.notes.filter(({ topic }) => topic === '' || isAbout(topic)).slice(0, ITEMS_MAX),
+      findings: findings(all.findings),
+      notes: findings(all.notes),
       subscriptions: all.subscriptions.filter(({ topic, name }) => isShown(topic, name)),
-      causes: largestCauses(
-        all.causes.filter(({ topic, subscription }) => isShown(topic, subscription)),
-        ITEMS_MAX,
-      ),
+      causes: causes(all.causes),
+      retryingCauses: causes(all.retryingCauses),
       repairs: listRepairs(state).filter(({ topic, subscription }) => isShown(topic, subscription)),
     };
   }
