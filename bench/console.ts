@@ -11,6 +11,7 @@ import { ProcessCluster } from '../test/support/process-cluster.ts';
 
 const CPU_SECONDS = 20;
 const SCREENS = [
+  '/',
   'parked',
   'group/orders/billing/order-12',
   'subscriptions/orders/billing',
@@ -19,6 +20,7 @@ const SCREENS = [
 ];
 /** What to click, and a text that shows the result. */
 const ACTIONS = [
+  ['See why', 'Failed message'],
   ['Retry 3,000', 'Groups in the trial'],
   ['Retry 3,000 groups$', 'Cancel repair'],
   ['Pause', 'Continue'],
@@ -70,7 +72,7 @@ try {
   const address = `http://127.0.0.1:${nodes.ports[0]?.http}/`;
   const page = await browser.newPage();
   await page.goto(address, { waitUntil: 'commit' });
-  console.log(`first screen: ${(await page.evaluate<number[]>(timed('$', 'Failed message')))[1]} ms`);
+  console.log(`first screen: ${(await page.evaluate<number[]>(timed('$', 'See why')))[1]} ms`);
   for (let at = 1; at < 10; at++)
     await (await browser.newPage()).goto(`${address}#${SCREENS[at % SCREENS.length]}`);
   console.log(`CPU with ten pages, all on node 1: ${await cpuPercents()}`);

@@ -6,6 +6,7 @@ import { ConsoleLink } from './cluster-screen.tsx';
 import { coverageOf, hasLeader, isOutage, isUnavailable, silentNodes } from './coverage.ts';
 import { failure, isStale, overview } from './live.ts';
 import { clockTime, number, RunbookLink, sentence } from './parts.tsx';
+import { verdictOf } from './verdict.ts';
 
 const [DEAD_NODE_RUNBOOK, NO_QUORUM_RUNBOOK] = [1, 5];
 const TOPICS_NAMED_MAX = 3;
@@ -22,15 +23,15 @@ export function Banner() {
   return shown && (isOutage(shown) || silentNodes(shown).length > 0) ? <Degraded overview={shown} /> : null;
 }
 
-/** The state in a few words. It is green only if all nodes answer and no finding is critical. */
+/** The state in a few words. It is green only if all is well. */
 export function StatusBadge() {
   const shown = overview.value;
   if (failure.value !== null) return <span class="badge bad">not live</span>;
   if (shown === null || isStale.value) return <span class="badge">connecting</span>;
-  const { nodes, findings } = shown;
+  const { nodes } = shown;
   const silent = silentNodes(shown).length;
   if (silent === 0 && !isOutage(shown)) {
-    const tone = findings.some(({ critical }) => critical) ? '' : 'good';
+    const tone = verdictOf(shown, false) === 'well' ? 'good' : '';
     return <span class={`badge ${tone}`}>live from node {shown.node}</span>;
   }
   return (

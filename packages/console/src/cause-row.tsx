@@ -12,9 +12,12 @@ import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
 
+/** A cause of parked groups, or of retrying ones. One error can be both. */
+export type ListedCause = Cause & { readonly retrying: boolean };
+
 interface CauseProps {
   readonly overview: Overview;
-  readonly cause: Cause;
+  readonly cause: ListedCause;
   /** The newest overview lacks the cause, so `cause` is from an earlier overview. */
   readonly isGone: boolean;
   readonly repair: RepairInfo | undefined;
@@ -26,7 +29,7 @@ export const CauseHeadings = () => (
     <span>Subscription</span>
     <span class="number">Groups</span>
     <span class="number">Messages</span>
-    <span class="number">Last parked</span>
+    <span class="number">Last failure</span>
   </div>
 );
 
@@ -49,6 +52,9 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
       <details open={isShown} onToggle={({ currentTarget }) => setShown(currentTarget.open)}>
         <summary class="cause-line">
           <span title={text}>
+            <span class={cause.retrying ? 'badge warning' : 'badge bad'}>
+              {cause.retrying ? 'retrying' : 'parked'}
+            </span>{' '}
             {repair && !isShown && (
               <span class={repair.state === 'stopped' ? 'badge bad' : 'badge'}>
                 repair {isUnknown(repair) ? 'unknown' : repair.state}
@@ -80,7 +86,7 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
 }
 
 function Details({ overview, cause, repair }: CauseProps) {
-  const { topic, subscription, groups } = cause;
+  const { topic, subscription, groups, retrying } = cause;
   const isRepaired = repair !== undefined && isOpen(repair);
   const isIncomplete = isPartial(overview, topic);
   const summary = overview.subscriptions.find((one) => one.topic === topic && one.name === subscription);
@@ -91,11 +97,14 @@ function Details({ overview, cause, repair }: CauseProps) {
         <a href={href('subscriptions', topic, subscription)}>
           {topic} / {subscription}
         </a>{' '}
-        · cause id {cause.id} · first parked <Time at={cause.firstMs} />
+        · cause id {cause.id} · {retrying ? 'last failure' : 'first parked'}{' '}
+        <Time at={retrying ? cause.lastMs : cause.firstMs} />
         {groups > 1 && !isIncomplete && (
           <>
             {' · '}
-            <a href={href('parked', topic, subscription, cause.id)}>List all {count(groups, 'group')}</a>
+            <a href={href(retrying ? 'retrying' : 'parked', topic, subscription, cause.id)}>
+              List all {count(groups, 'group')}
+            </a>
           </>
         )}
       </p>
@@ -113,7 +122,7 @@ function Details({ overview, cause, repair }: CauseProps) {
       {!isRepaired && !isIncomplete && (
         <ResolveButtons
           topic={topic}
-          retry={`Retry ${count(groups, 'group')}`}
+          retry={`Retry ${count(groups, 'group')}${retrying ? ' now' : ''}`}
           isOneGroup={groups === 1}
           ask={(resolution) => askForCause(cause, resolution)}
         />

@@ -1,22 +1,24 @@
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
+import { now } from './live.ts';
+import type { LineValues } from './trend-lines.ts';
 
-const HEIGHT = 170;
-const SECONDS_MIN = 60;
-/** These can be read on a light and on a dark background. */
-const COLOURS = ['#4f7fe8', '#1f9d68'];
+const HEIGHT = 150;
+const MINUTE = 60_000;
+/** A chart grows from this length to an hour. */
+const SHOWN_MILLISECONDS_MIN = 3 * MINUTE;
+const TICKS = [1, 2, 5, 10, 15, 20, 30, 60].map((minutes) => minutes * MINUTE);
 const AXIS = { stroke: '#7d8594', grid: { stroke: '#7d859426', width: 1 }, ticks: { show: false } };
 
 const compact = new Intl.NumberFormat('en', { notation: 'compact' });
 
 interface ChartProps {
-  /** Seconds since 1970. */
+  /** Milliseconds since 1970. */
   readonly times: number[];
-  /** A line has a gap where its value is null, which means unknown. */
-  readonly lines: Readonly<Record<string, (number | null)[]>>;
+  readonly lines: readonly (LineValues & { readonly label: string; readonly colour: string })[];
 }
 
-/** Lines over time. */
+/** Lines over time, up to now. */
 export function Chart({ times, lines }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -25,25 +27,24 @@ export function Chart({ times, lines }: ChartProps) {
     const options: uPlot.Options = {
       width: element.clientWidth,
       height: HEIGHT,
+      ms: 1,
       cursor: { show: false },
-      legend: { live: false, markers: { fill: (_plot, at) => COLOURS[at - 1] ?? '' } },
-      padding: [10, 26, 0, 0],
+      legend: { show: false },
+      padding: [10, 18, 0, 0],
       scales: {
-        x: { range: (_plot, min, max) => [Math.min(min, max - SECONDS_MIN), max] },
-        y: { range: (_plot, _min, max) => [0, Math.max(10, max * 1.1)] },
+        x: { range: ({ data }) => [Math.min(data[0]?.[0] ?? now(), now() - SHOWN_MILLISECONDS_MIN), now()] },
+        y: { range: (_plot, _min, max) => [0, Math.max(3, max * 1.1)] },
       },
       axes: [
-        { ...AXIS, size: 28, space: 80, values: '{HH}:{mm}:{ss}' },
-        { ...AXIS, values: (_plot, values) => values.map(compact.format) },
+        { ...AXIS, size: 28, space: 55, incrs: TICKS, values: '{HH}:{mm}' },
+        { ...AXIS, size: 42, values: (_plot, values) => values.map(compact.format) },
       ],
       series: [
         {},
-        ...Object.keys(lines).map((label, at) => ({
-          label,
-          stroke: COLOURS[at] ?? '',
-          width: 2,
-          points: { show: false },
-        })),
+        ...lines.flatMap(({ colour: stroke }) => [
+          { stroke, width: 1.5, dash: [4, 4], points: { size: 4, fill: stroke } },
+          { stroke, width: 2, points: { show: false } },
+        ]),
       ],
     };
     const chart = new uPlot(options, [], element);
@@ -55,6 +56,19 @@ export function Chart({ times, lines }: ChartProps) {
       chart.destroy();
     };
   }, []);
-  useEffect(() => plot.current?.setData([times, ...Object.values(lines)]));
-  return <div ref={box} class="chart" />;
+  useEffect(() => plot.current?.setData([times, ...lines.flatMap(({ atLeast, exact }) => [atLeast, exact])]));
+  const peaks = lines.map(({ atLeast, label }) => {
+    const known = atLeast.filter((value) => value !== null);
+    return `${label}: ${known.length === 0 ? 'unknown' : `peak ${compact.format(Math.max(...known))}`}`;
+  });
+  return (
+    <div>
+      <p class="legend muted">
+        {lines.map(({ colour, label }) => (
+          <span style={{ borderColor: colour }}>{label}</span>
+        ))}
+      </p>
+      <div ref={box} class="chart" role="img" aria-label={peaks.join(', ')} />
+    </div>
+  );
 }

@@ -1,10 +1,11 @@
 /** Lists of groups: the parked or waiting groups of a subscription, and the groups of a topic. */
 import type { Overview, Route } from '@seriatim/protocol';
-import { reasonInOneLine } from '@seriatim/protocol/words';
+import { about, reasonInOneLine } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call, stream } from './api.ts';
 import { byName, visible, visibleName } from './bytes.ts';
 import { hasLeader, isPartial } from './coverage.ts';
+import { now } from './live.ts';
 import { Loaded, number, Table, Time, UnknownValue } from './parts.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
@@ -63,11 +64,17 @@ const groupLink = (topic: string, name: string, { group, partition }: Listed) =>
 const since = ({ sinceMs }: { sinceMs: number }) => (sinceMs > 0 ? <Time at={sinceMs} /> : <UnknownValue />);
 
 /** By their numbers as a WaitKind. */
-export const WAIT_KINDS = ['all', 'parked', 'paused', 'postponed', 'blocked'];
+export const WAIT_KINDS = ['all', 'parked', 'paused', 'postponed', 'blocked', 'retrying'];
 
 /** Give it a new `key` for another kind, so that it returns to the first page. */
-export function WaitingGroups({ topic, name, kind }: Omit<Search, 'prefix'> & { kind: number }) {
-  const search = { topic, name, kind };
+export function WaitingGroups({
+  topic,
+  name,
+  kind,
+  prefix,
+  cause = '',
+}: Search & { kind: number; cause?: string }) {
+  const search = { topic, name, kind, prefix, cause, withRetrying: kind === 0 };
   const { rows, error, pager, further } = usePages(
     async (page, signal) => (await call('ListWaitingGroups', { ...search, ...page }, signal)).groups,
     search,
@@ -81,13 +88,17 @@ export function WaitingGroups({ topic, name, kind }: Omit<Search, 'prefix'> & { 
         <div class="dense">
           <Table
             rows={rows}
-            empty={`No ${further}group is ${kind === 0 ? 'parked, paused, postponed or blocked' : WAIT_KINDS[kind]}.`}
+            empty={`No ${further}group${cause && ' with this cause'}${beginning(prefix)} is ${kind === 0 ? 'parked, retrying, paused, postponed or blocked' : WAIT_KINDS[kind]}.`}
             columns={{
               'Waiting group': (row) => groupLink(topic, name, row),
               Kind: (row) =>
                 [...new Set([WAIT_KINDS[row.kind], ...(row.stuckSend ? ['blocked'] : [])])].join(', '),
               'Messages waiting': ({ waiting }) => waiting,
               Since: since,
+              ...(rows.some(({ untilMs }) => untilMs > 0) && {
+                'Next attempt': ({ untilMs }) =>
+                  untilMs === 0 ? '-' : untilMs > now() ? `in ${about(untilMs - now())}` : 'now',
+              }),
               Reason: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
             }}
           />

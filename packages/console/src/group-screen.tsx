@@ -1,5 +1,6 @@
 import type { ExplainGroupResponse, GroupSteps, Overview } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
@@ -19,6 +20,9 @@ import { type Answer, useAnswer } from './use-answer.ts';
 
 type Explanation = Json<ExplainGroupResponse>;
 type Place = { topic: string; name: string; group: string };
+
+/** In these states, a failed message gets another attempt without an operator. */
+const RETRYING_STATES = ['ready', 'leased', 'waits for a retry', 'waits for its consumer'];
 
 /**
  * Explains the group with this name. If there is none, or the address ends with `/list`, it lists
@@ -42,31 +46,44 @@ export function GroupScreen({ overview, topic, name, group }: Place & { overview
     isSearch ? 0 : 1_000,
   );
   const isList = isSearch || answer.error?.code === 'UNKNOWN_GROUP';
+  const form = (
+    <form class="row" onSubmit={find}>
+      <label>
+        Subscription
+        <select name="subscription" required>
+          {names
+            .sort((a, b) => Number(b === first) - Number(a === first))
+            .map((one) => (
+              <option key={one}>{one}</option>
+            ))}
+        </select>
+      </label>
+      <label class="wide">
+        Name of the group, or the start of its name (empty: all parked groups)
+        <input name="group" defaultValue={group} />
+      </label>
+      <button type="submit">Find</button>
+    </form>
+  );
   return (
     <>
       <h1>{isList ? 'Find a group' : `Group ${visibleName(group)}`}</h1>
-      <form class="row" onSubmit={find}>
-        <label>
-          Subscription
-          <select name="subscription" required>
-            {names
-              .sort((a, b) => Number(b === first) - Number(a === first))
-              .map((one) => (
-                <option key={one}>{one}</option>
-              ))}
-          </select>
-        </label>
-        <label class="wide">
-          Name of the group, or the start of its name (empty: all parked groups)
-          <input name="group" defaultValue={group} />
-        </label>
-        <button type="submit">Find</button>
-      </form>
+      {isList && form}
       {isList && !isSearch && <p>No group has exactly the name "{visibleName(group)}".</p>}
       {isList ? (
         topic !== '' && <Matches overview={overview} {...place} />
       ) : (
-        <Group overview={overview} place={place} answer={answer} />
+        <>
+          <p class="lead">
+            Subscription{' '}
+            <a href={href('subscriptions', topic, name)}>
+              {visibleName(topic)} / {visibleName(name)}
+            </a>
+          </p>
+          <Group overview={overview} place={place} answer={answer} />
+          <h2>Find another group</h2>
+          {form}
+        </>
       )}
     </>
   );
@@ -130,19 +147,25 @@ function Group({
   const isParked = state === 'parked';
   const isBlocked = Boolean(found.steps?.stuckSend);
   const waits = state === 'paused' || found.postponed || isBlocked;
-  const isResolvable = isParked || (waits && found.lastSequence > found.settledSequence);
+  const isFailing = isParked || found.failures > 0;
+  const isRetrying = isFailing && RETRYING_STATES.includes(GROUP_STATES[found.state] ?? '');
+  const isResolvable = isParked || isRetrying || (waits && found.lastSequence > found.settledSequence);
   // A state that can't be read for now may be sound, so only a damaged one is replaced unseen.
   const isCorrectable = found.steps?.stateCode === '' || found.steps?.stateCode === 'RECORDS_DAMAGED';
   // A node counts lost messages per subscription. It does not store which groups they were of.
   const lost = overview.subscriptions.find((one) => one.topic === topic && one.name === name)?.lost ?? 0;
   const mayHaveLost = lost > 0 && found.settledSequence > 0;
   const settledTone = mayHaveLost ? '' : 'good';
-  const since = found.sinceMs > 0 ? { 'State began': <Time at={found.sinceMs} /> } : {};
+  const details = <Details overview={overview} place={place} found={found} />;
   return (
     <>
       <section class="card">
         <p>
-          <span class={`badge ${isParked ? 'bad' : found.state === 0 ? settledTone : ''}`}>{state}</span>{' '}
+          <span
+            class={`badge ${isParked ? 'bad' : isFailing ? 'warning' : found.state === 0 ? settledTone : ''}`}
+          >
+            {state}
+          </span>{' '}
           {isBlocked && (
             <>
               <span class="badge bad">blocked</span>{' '}
@@ -155,6 +178,9 @@ function Group({
           )}
           {visible(found.next)}
         </p>
+        {isFailing && <Attempts found={found} />}
+        {!found.postponed && <Head of={found} />}
+        {(found.failures === 0 || found.postponed) && found.why && <pre>{visible(found.why)}</pre>}
         <Strip found={found} isParked={isParked} settledTone={settledTone} />
         {mayHaveLost && (
           <p class="notice warning">
@@ -163,24 +189,7 @@ function Group({
             group: they count as settled too.
           </p>
         )}
-        <p class="muted">
-          A settled message is not delivered again. A consumer has handled it, or it was left out: by an
-          action below, as a dead letter, by retention, or because the subscription starts after it.
-        </p>
-        <Facts
-          facts={{
-            'Consumer that has it': visibleName(found.consumer) || 'none',
-            'Failures of its next message': found.failures,
-            Partition: found.partition,
-            'Awake or asleep': <SleepState topic={topic} group={group} />,
-            ...since,
-            ...(found.postponed && { 'Postponed until': <Time at={found.untilMs} /> }),
-          }}
-        />
-        <p class="muted">Memory: {found.memory?.why ?? <UnknownValue />}</p>
-        {!found.postponed && <Head of={found} />}
-        {(found.failures === 0 || found.postponed) && found.why && <pre>{visible(found.why)}</pre>}
-        {found.failures === 0 && found.headValue && (
+        {(found.failures === 0 || found.postponed) && found.headValue && (
           <>
             <p class="muted">The beginning of its first waiting message:</p>
             <pre>{indented(decoded(found.headValue))}</pre>
@@ -190,10 +199,10 @@ function Group({
           {isResolvable && (
             <ResolveButtons
               topic={topic}
-              retry="Retry"
+              retry={isRetrying ? 'Retry now' : 'Retry'}
               isOneGroup
               hasFailed={found.failures > 0}
-              ask={(resolution) => askForGroup(place, found, resolution)}
+              ask={(resolution) => askForGroup(place, found, resolution, isRetrying && !waits)}
             />
           )}
           {isBlocked && may('resolve', topic) && (
@@ -215,16 +224,79 @@ function Group({
           {may('read', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
         </div>
       </section>
-      {found.steps && <Steps {...found.steps} />}
-      {(found.timers.length > 0 || found.timersUnknown) && (
-        <Timers overview={overview} topic={topic} group={group} />
-      )}
+      {!isFailing && details}
       {timeline}
-      {similar}
       <ActionLog {...place} />
+      {isFailing && details}
+      {similar}
     </>
   );
 }
+
+function Attempts({ found }: { found: Explanation }) {
+  const { failingSinceMs = 0, failures } = found;
+  return (
+    <Facts
+      facts={{
+        'Next attempt': nextAttemptOf(found),
+        'Failed attempts': failures,
+        ...(failingSinceMs > 0 && { 'Failing since': <Time at={failingSinceMs} /> }),
+      }}
+    />
+  );
+}
+
+function nextAttemptOf({ state, steps, untilMs }: Explanation): ComponentChildren {
+  switch (GROUP_STATES[state]) {
+    case 'parked':
+      return 'when you resolve it';
+    case 'paused':
+      return 'after the pause';
+    case 'goes to the dead-letter topic':
+      return 'none';
+    case 'leased':
+      return 'runs now';
+    case 'moving':
+      return 'after the move';
+    default:
+      if (steps?.stuckSend) return 'after its stuck sends';
+      return untilMs > 0 ? <Time at={untilMs} /> : 'when a consumer is free';
+  }
+}
+
+const Details = ({
+  overview,
+  place: { topic, group },
+  found,
+}: {
+  overview: Overview;
+  place: Place;
+  found: Explanation;
+}) => (
+  <>
+    <h2>Details</h2>
+    <section class="card">
+      <Facts
+        facts={{
+          'Consumer that has it': visibleName(found.consumer) || 'none',
+          Partition: found.partition,
+          'Awake or asleep': <SleepState topic={topic} group={group} />,
+          ...(found.sinceMs > 0 && { 'State began': <Time at={found.sinceMs} /> }),
+          ...(found.postponed && { 'Postponed until': <Time at={found.untilMs} /> }),
+        }}
+      />
+      <p class="muted">Memory: {found.memory?.why ?? <UnknownValue />}</p>
+      <p class="muted">
+        A settled message is not delivered again. A consumer has handled it, or it was left out: by an
+        operator, as a dead letter, by retention, or because the subscription starts after it.
+      </p>
+    </section>
+    {found.steps && <Steps {...found.steps} />}
+    {(found.timers.length > 0 || found.timersUnknown) && (
+      <Timers overview={overview} topic={topic} group={group} />
+    )}
+  </>
+);
 
 const Steps = ({ state, stateCode, unsent }: Json<GroupSteps>) => (
   <>

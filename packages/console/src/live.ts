@@ -10,8 +10,6 @@ import { coverageOf, hasLeader, isOutage } from './coverage.ts';
 const RETRY_MILLISECONDS = 1_000;
 /** A node that sends nothing for this long counts as lost. */
 const SILENCE_MILLISECONDS = 8_000;
-/** Overviews that charts can show. */
-const HISTORY_MAX = 300;
 
 export const overview = signal<Overview | null>(null);
 export const caller = signal<DescribeCallerResponse>({ name: '', grants: [] });
@@ -26,8 +24,6 @@ export const outage = computed(() => {
   if (shown === null || !isOutage(shown)) return '';
   return `${hasLeader(shown)} ${coverageOf(shown.topics).silentPartitions}`;
 });
-/** The oldest first. An entry with empty lists stands for a time without overviews. */
-export const history: Pick<Overview, 'timeMs' | 'topics' | 'subscriptions'>[] = [];
 
 export const may = (right: Right, topic: string): boolean =>
   allows(caller.value.grants, { rights: [right], topic });
@@ -91,14 +87,6 @@ const sorted = (next: Overview): Overview => ({
 });
 
 function show(next: Overview): void {
-  const { timeMs, topics, subscriptions } = next;
-  const lastMs = history.at(-1)?.timeMs ?? 0;
-  if (timeMs > lastMs) {
-    if (isStale.value && lastMs > 0)
-      history.push({ timeMs: (lastMs + timeMs) / 2, topics: [], subscriptions: [] });
-    history.push({ timeMs, topics, subscriptions });
-    while (history.length > HISTORY_MAX) history.shift();
-  }
   batch(() => {
     overview.value = next;
     isStale.value = false;

@@ -7,26 +7,36 @@ import { ClusterScreen } from './cluster-screen.tsx';
 import { Dialog, question, toast } from './dialog.tsx';
 import { GroupScreen } from './group-screen.tsx';
 import { caller, failure, overview, refresh, signIn } from './live.ts';
+import { OverviewScreen } from './overview-screen.tsx';
 import { ParkedScreen } from './parked-screen.tsx';
 import { onFields, sentence } from './parts.tsx';
 import { href, route } from './route.ts';
 import { SubscriptionScreen, SubscriptionsScreen } from './subscription-screens.tsx';
 import { TopicScreen, TopicsScreen } from './topic-screens.tsx';
 
-const TABS = ['parked', 'group', 'subscriptions', 'cluster', 'topics'];
+/** The label of each screen, by the first part of its address. */
+const TABS: Readonly<Record<string, string>> = {
+  '': 'Overview',
+  parked: 'Failing',
+  group: 'Group',
+  subscriptions: 'Subscriptions',
+  cluster: 'Cluster',
+  topics: 'Topics',
+};
 
 function App() {
   const [shown, broken] = [overview.value, failure.value];
-  const current = TABS.find((tab) => tab === route.value[0]) ?? 'parked';
+  const screen = route.value[0] === 'retrying' ? 'parked' : route.value[0];
+  const current = Object.keys(TABS).find((tab) => tab === screen) ?? '';
   if (broken?.code === 'UNAUTHENTICATED') return <SignIn reason={token.value && broken.message} />;
   return (
     <>
       <header>
         <strong>Seriatim</strong>
         <nav>
-          {TABS.map((tab) => (
-            <a href={href(tab)} aria-current={tab === current && 'page'}>
-              {sentence(tab)}
+          {Object.entries(TABS).map(([tab, label]) => (
+            <a href={tab === '' ? '#/' : href(tab)} aria-current={tab === current && 'page'}>
+              {label}
             </a>
           ))}
         </nav>
@@ -71,8 +81,11 @@ function Screen(props: { overview: Overview }) {
       ) : (
         <TopicScreen {...props} topic={topic} group={name} />
       );
-    default:
+    case 'parked':
+    case 'retrying':
       return <ParkedScreen {...props} />;
+    default:
+      return <OverviewScreen {...props} />;
   }
 }
 

@@ -1,12 +1,12 @@
-import type { Cause, Overview, RepairInfo } from '@seriatim/protocol';
+import type { Overview, RepairInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { useRef } from 'preact/hooks';
 import { visible } from './bytes.ts';
-import { CauseHeadings, CauseRow } from './cause-row.tsx';
+import { CauseHeadings, CauseRow, type ListedCause } from './cause-row.tsx';
 import { hasLeader, isPartial } from './coverage.ts';
-import { ParkedGroups } from './group-lists.tsx';
+import { ParkedGroups, WAIT_KINDS, WaitingGroups } from './group-lists.tsx';
 import { isStale } from './live.ts';
-import { FindingNotice, onFields } from './parts.tsx';
+import { onFields } from './parts.tsx';
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { href, route } from './route.ts';
 
@@ -16,21 +16,27 @@ const REPAIRS_SHOWN = 5;
 /** A repair that has ended stays beside its cause for this long after its start. */
 const RECENT_MILLISECONDS = 60 * 60_000;
 
-const keyOf = ({ topic, subscription }: Cause | RepairInfo, cause: string): string =>
-  `${topic}/${subscription}/${cause}`;
+const keyOf = ({ topic, subscription, retrying = false }: ListedCause | RepairInfo, cause: string): string =>
+  `${topic}/${subscription}/${cause}/${retrying}`;
 
-/** The first screen: parked groups by cause. `#parked/topic/name/cause/prefix` lists the groups. */
+/**
+ * Parked and retrying groups by cause. `#parked/topic/name/cause/prefix` lists the parked groups
+ * of a cause, and `#retrying/…` the retrying ones.
+ */
 export function ParkedScreen({ overview }: { overview: Overview }) {
-  const [, topic = '', name = '', id = 'all', prefix = ''] = route.value;
+  const [kind = 'parked', topic = '', name = '', id = 'all', prefix = ''] = route.value;
   if (topic === '') return <Causes overview={overview} />;
-  const cause = overview.causes.find((one) => keyOf(one, one.id) === `${topic}/${name}/${id}`);
+  const cause = (kind === 'retrying' ? overview.retryingCauses : overview.causes)?.find(
+    (one) => one.topic === topic && one.subscription === name && one.id === id,
+  );
+  const search = { topic, name, prefix, cause: id === 'all' ? '' : id };
   return (
     <>
-      <h1>{id === 'all' ? 'All parked groups' : `Groups with the cause: ${visible(cause?.text ?? id)}`}</h1>
+      <h1>{id === 'all' ? `All ${kind} groups` : `Groups with the cause: ${visible(cause?.text ?? id)}`}</h1>
       <p class="lead">
         {cause &&
           !isStale.value &&
-          `${isPartial(overview, topic) ? 'At least ' : ''}${count(cause.groups, 'parked group')}. `}
+          `${isPartial(overview, topic) ? 'At least ' : ''}${count(cause.groups, `${kind} group`)}. `}
         Subscription{' '}
         <a href={href('subscriptions', topic, name)}>
           {topic} / {name}
@@ -39,7 +45,7 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
       </p>
       <form
         class="row"
-        onSubmit={onFields((field) => location.assign(href('parked', topic, name, id, field('prefix'))))}
+        onSubmit={onFields((field) => location.assign(href(kind, topic, name, id, field('prefix'))))}
       >
         <label class="wide">
           Start of the group's name
@@ -47,20 +53,28 @@ export function ParkedScreen({ overview }: { overview: Overview }) {
         </label>
         <button type="submit">Find</button>
       </form>
-      <ParkedGroups topic={topic} name={name} cause={id === 'all' ? '' : id} prefix={prefix} />
+      {kind === 'retrying' ? (
+        <WaitingGroups {...search} kind={WAIT_KINDS.indexOf(kind)} />
+      ) : (
+        <ParkedGroups {...search} />
+      )}
     </>
   );
 }
 
 function Causes({ overview }: { overview: Overview }) {
-  const { subscriptions, repairs, findings, timeMs } = overview;
+  const { subscriptions, repairs, retryingCauses = [], timeMs } = overview;
+  const causes = [
+    ...overview.causes.map((cause) => ({ ...cause, retrying: false })),
+    ...retryingCauses.map((cause) => ({ ...cause, retrying: true })),
+  ].sort((a, b) => b.groups - a.groups);
   const list = useRef<HTMLDivElement>(null);
-  const rows = useRef(new Map<string, Cause>()).current;
+  const rows = useRef(new Map<string, ListedCause>()).current;
   const repairOf = (key: string) =>
     repairs.find(
       (one) => keyOf(one, one.cause) === key && (isOpen(one) || timeMs - one.startedMs < RECENT_MILLISECONDS),
     );
-  const present = new Map(overview.causes.map((cause) => [keyOf(cause, cause.id), cause]));
+  const present = new Map(causes.map((cause) => [keyOf(cause, cause.id), cause]));
   // While the list is in use, rows keep their places. So no button moves under the pointer.
   const isInUse = list.current?.matches(':hover, :has(details[open], :focus-visible)');
   const gone = [...rows].filter(([key]) => !present.has(key));
@@ -76,7 +90,8 @@ function Causes({ overview }: { overview: Overview }) {
     isOpen(one) || (one === repairs[0] && timeMs - one.startedMs < RECENT_MILLISECONDS);
   const parked = subscriptions.reduce((sum, one) => sum + one.groupsParked, 0);
   const waiting = subscriptions.reduce((sum, one) => sum + one.parkedMessages, 0);
-  const unlisted = overview.causes.reduce((left, { groups }) => left - groups, parked);
+  const retrying = subscriptions.reduce((sum, one) => sum + (one.groupsRetrying ?? 0), 0);
+  const unlisted = causes.reduce((left, { groups }) => left - groups, parked + retrying);
   // Without a leader, this node might not know all subscriptions.
   const isKnown = hasLeader(overview) && !subscriptions.some(({ topic }) => isPartial(overview, topic));
   return (
@@ -85,27 +100,25 @@ function Causes({ overview }: { overview: Overview }) {
         {isStale.value || (parked === 0 && !isKnown)
           ? 'Parked groups: unknown'
           : `${isKnown ? '' : 'At least '}${count(parked, 'parked group')}`}
-        {parked > 0 && !isStale.value && `, ${count(present.size, 'cause')}`}
+        {retrying > 0 &&
+          !isStale.value &&
+          `, ${isKnown ? '' : 'at least '}${count(retrying, 'retrying group')}`}
+        {parked + retrying > 0 && !isStale.value && `, ${count(present.size, 'cause')}`}
       </h1>
       <p class="lead">
-        A group holds messages that must stay in order, such as those of one customer. When one of them can't
-        be handled, its group is parked: the later messages wait, and all other groups go on.
+        A group holds messages that must stay in order, such as those of one customer. When one of them fails,
+        the later ones wait, and all other groups go on. A retrying group gets another attempt by itself. A
+        parked group waits for you.
         {parked > 0 && !isStale.value && (
           <>
             {' '}
             <strong class="whole">
-              Waiting now: {!isKnown && 'at least '}
+              In parked groups: {!isKnown && 'at least '}
               {count(waiting, 'message')}.
             </strong>
           </>
         )}
       </p>
-      {findings
-        .filter(({ critical, topic }) => critical || topic === '')
-        .slice(0, 3)
-        .map((one) => (
-          <FindingNotice {...one} />
-        ))}
       {others.filter(isOnTop).map((one) => (
         <RepairCard key={one.id} repair={one} hasTitle />
       ))}
@@ -126,9 +139,8 @@ function Causes({ overview }: { overview: Overview }) {
       )}
       {unlisted > 0 && !isStale.value && (
         <p class="muted">
-          Not listed: {count(unlisted, 'group')} with rare causes. The screen{' '}
-          <a href={href('group')}>Group</a> lists all parked groups of a subscription, and the subscription's
-          page can repair them.
+          Not listed: {count(unlisted, 'group')} with rare causes. The page of their{' '}
+          <a href={href('subscriptions')}>subscription</a> lists them, and can repair them.
         </p>
       )}
       {!others.every(isOnTop) && <h2>Earlier repairs</h2>}

@@ -182,8 +182,15 @@ export const Failure = ({ of: { why, headValue, headSequence } }: { of: Json<Exp
   </div>
 );
 
-export const FindingNotice = ({ critical, problem, advice, runbook }: Finding) => (
-  <p class={critical ? 'notice bad' : 'notice warning'}>
+/** `children`: more links. */
+export const FindingNotice = ({
+  critical,
+  problem,
+  advice,
+  runbook,
+  children,
+}: Finding & { children?: ComponentChildren }) => (
+  <p class={`finding notice ${critical ? 'bad' : 'warning'}`}>
     <strong>
       {critical && 'Critical: '}
       {visible(problem)}
@@ -191,7 +198,10 @@ export const FindingNotice = ({ critical, problem, advice, runbook }: Finding) =
     {visible(advice)
       .split(/(npx .*)/)
       .map((part, at) => (at === 1 ? <code>{part}</code> : part))}{' '}
-    <RunbookLink runbook={runbook} />
+    <span class="links">
+      {children}
+      <RunbookLink runbook={runbook} />
+    </span>
   </p>
 );
 

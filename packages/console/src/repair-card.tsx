@@ -56,7 +56,11 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
             <button type="button" onClick={control(state === 'paused' ? 'running' : 'paused')}>
               {state === 'paused' ? 'Continue' : 'Pause'}
             </button>
-            <button type="button" title="The remaining groups stay parked." onClick={control('cancelled')}>
+            <button
+              type="button"
+              title="The remaining groups stay as they are."
+              onClick={control('cancelled')}
+            >
               Cancel repair
             </button>
           </>
@@ -75,8 +79,9 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
         </p>
       )}
       <p class="muted">
-        Repair {id}: {RESOLUTIONS[repair.resolution - 1]?.verb.toLowerCase()} at{' '}
-        {number(repair.groupsPerSecond)} per second. Started <Time at={repair.startedMs} />
+        Repair {id}: {RESOLUTIONS[repair.resolution - 1]?.verb.toLowerCase()}
+        {repair.retrying && ' (retrying groups)'} at {number(repair.groupsPerSecond)} per second. Started{' '}
+        <Time at={repair.startedMs} />
         {repair.who && ` by ${visible(repair.who)}`}
         {repair.why && `: ${visible(repair.why)}`}
       </p>

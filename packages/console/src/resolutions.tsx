@@ -81,16 +81,17 @@ export function ResolveButtons({
 }
 
 export function askForCause(
-  cause: Pick<Cause, 'id' | 'topic' | 'subscription' | 'text' | 'groups' | 'waiting'>,
+  cause: Pick<Cause, 'id' | 'topic' | 'subscription' | 'text' | 'groups' | 'waiting'> & { retrying: boolean },
   resolution: Resolution,
 ): void {
   const { verb, effect } = resolution;
   const groupsMax = Math.min(cause.groups, GROUPS_MAX);
   // Discarding can't fail, so a trial would only look safe.
   const hasTrial = groupsMax > 1 && verb !== 'Discard';
-  const title = `${verb} ${verb === 'Retry' ? '' : 'in '}${count(groupsMax, 'group')}`;
-  // It is not known how many messages wait in the groups that fit into one repair.
-  const isBound = verb === 'Discard' && cause.groups > groupsMax;
+  const title = `${verb} ${verb === 'Retry' ? '' : 'in '}${count(groupsMax, 'group')}${verb === 'Retry' && cause.retrying ? ' now' : ''}`;
+  // It is not known how many messages wait in the groups that fit into one repair. And retrying
+  // groups can go on before their turn.
+  const isBound = verb === 'Discard' && (cause.groups > groupsMax || cause.retrying);
   const messages = `${isBound ? 'up to ' : ''}${count(verb === 'Discard' ? cause.waiting : groupsMax, 'message')}`;
   question.value = {
     title,
@@ -103,6 +104,7 @@ export function askForCause(
         </p>
         <pre>{visible(cause.text)}</pre>
         <p>{effect(headNoun(true))}</p>
+        {cause.retrying && <p>If you do nothing, these groups go on retrying by themselves.</p>}
         {cause.groups > groupsMax && (
           <p class="notice warning">
             One repair takes the oldest 10,000 groups. Start another one for the rest.
@@ -122,9 +124,9 @@ export function askForCause(
         </div>
         {hasTrial && (
           <p class="muted">
-            The others follow only if the trial succeeds. The repair stops when about five groups are parked
-            again close together. You can close this page. If a node or consumer fails meanwhile, some
-            messages may be delivered twice, as at any other time.
+            The others follow only if the trial succeeds. The repair stops when about five groups{' '}
+            {cause.retrying ? 'fail' : 'are parked'} again close together. You can close this page. If a node
+            or consumer fails meanwhile, some messages may be delivered twice, as at any other time.
           </p>
         )}
         {verb === 'Discard' && <Consent messages={messages} />}
@@ -132,7 +134,12 @@ export function askForCause(
     ),
     act: async (field) => {
       const pace = { trial: Number(field('trial')), groupsPerSecond: Number(field('rate')), groupsMax };
-      const place = { topic: cause.topic, name: cause.subscription, cause: cause.id };
+      const place = {
+        topic: cause.topic,
+        name: cause.subscription,
+        cause: cause.id,
+        retrying: cause.retrying,
+      };
       const { repair } = await call('StartRepair', { ...place, ...pace, ...requestOf(resolution, field) });
       return `Repair ${repair?.id} has started.`;
     },
@@ -143,6 +150,7 @@ export function askForGroup(
   place: { topic: string; name: string },
   found: Json<ExplainGroupResponse>,
   resolution: Resolution,
+  withRetrying: boolean,
 ): void {
   const { group, headSequence, headValue, settledSequence, lastSequence } = found;
   const { verb, effect } = resolution;
@@ -167,6 +175,7 @@ export function askForGroup(
         group,
         headSequence,
         anyWaiting: true,
+        withRetrying,
         ...requestOf(resolution, field),
       });
       // The state "parked" has hidden a pause until now.

@@ -14,16 +14,9 @@ type Place = { topic: string; name: string };
 type Page = Response<'ListStates'>;
 
 /** Shows nothing without steps. It lists only on request, because a list reads the log. */
-export function States({ topic, name }: Place) {
-  const hasSteps = useAnswer(
-    async (signal) =>
-      (await call('ListSubscriptions', { topic }, signal)).subscriptions.some(
-        (one) => one.name === name && one.steps,
-      ),
-    [topic, name],
-  ).value;
+export function States({ topic, name, hasSteps }: Place & { hasSteps: boolean }) {
   const [search, setSearch] = useState<{ prefix: string; count: number }>();
-  if (hasSteps !== true && search === undefined) return null;
+  if (!hasSteps && search === undefined) return null;
   return (
     <>
       <h2>States</h2>

@@ -5,15 +5,17 @@ import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call } from './api.ts';
 import { byName, visibleName } from './bytes.ts';
-import { Chart } from './chart.tsx';
 import { type Coverage, hasLeader } from './coverage.ts';
 import { WAIT_KINDS, WaitingGroups } from './group-lists.tsx';
-import { history, isStale } from './live.ts';
+import { isStale } from './live.ts';
 import { Facts, Figure, GROUP_STATES, Loaded, noneOf, number, Table, Unknown } from './parts.tsx';
+import { PauseButton } from './pause-button.tsx';
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
 import { States } from './state-list.tsx';
+import { SubscriptionSettings } from './subscription-settings.tsx';
+import { Trend } from './trend.tsx';
 import { useAnswer } from './use-answer.ts';
 
 const ROWS_MAX = 50;
@@ -21,7 +23,7 @@ const ROWS_MAX = 50;
 /** A subscription, with the partitions of its topic. */
 type Row = SubscriptionSummary & Coverage;
 
-function rowsOf({ topics, subscriptions }: Pick<Overview, 'topics' | 'subscriptions'>): Row[] {
+function rowsOf({ topics, subscriptions }: Overview): Row[] {
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
   return subscriptions.map((one) => {
     const { partitions = 0, silentPartitions = 0 } = byName.get(one.topic) ?? {};
@@ -47,6 +49,7 @@ const FIGURES: Readonly<Record<string, (row: Row) => ComponentChildren>> = {
     measured(row, row.unsettled === 0 ? 0 : row.oldestUnsettledMs || null, (age) =>
       age === 0 ? 'none' : about(age),
     ),
+  'Retrying groups': (row) => <Figure value={row.groupsRetrying ?? null} of={row} />,
   'Parked groups': (row) => <Figure value={row.groupsParked} of={row} />,
   'New per second': (row) => measured(row, row.ratesUnknown ? null : row.storedPerSecond),
   'Settled per second': (row) => measured(row, row.ratesUnknown ? null : row.settledPerSecond),
@@ -57,6 +60,7 @@ const FIGURES: Readonly<Record<string, (row: Row) => ComponentChildren>> = {
 const troublesOf = (row: Row): string[] => [
   ...(row.lost > 0 ? ['lost messages'] : []),
   ...(row.groupsParked > 0 ? ['parked groups'] : []),
+  ...(row.groupsRetrying ? ['retrying groups'] : []),
   ...(row.groupsBlocked > 0 ? ['stuck emits'] : []),
   ...(row.unsettled > row.parkedMessages && consumersOf(row) === 0 ? ['backlog without consumers'] : []),
 ];
@@ -136,12 +140,14 @@ export function SubscriptionScreen({
   topic: string;
   name: string;
 }) {
-  const find = ({ topics, subscriptions }: Pick<Overview, 'topics' | 'subscriptions'>) =>
-    rowsOf({
-      topics: topics.filter((one) => one.name === topic),
-      subscriptions: subscriptions.filter((one) => one.topic === topic && one.name === name),
-    })[0];
-  const summary = find(overview);
+  const settings = useAnswer(
+    async (signal) =>
+      (await call('ListSubscriptions', { topic }, signal)).subscriptions.find((one) => one.name === name) ??
+      null,
+    [topic, name],
+    10_000,
+  );
+  const summary = rowsOf(overview).find((one) => one.topic === topic && one.name === name);
   if (summary === undefined)
     return hasLeader(overview) && !isStale.value ? (
       <p class="notice warning">
@@ -153,63 +159,64 @@ export function SubscriptionScreen({
         of date.
       </Unknown>
     );
-  const times = history.map(({ timeMs }) => timeMs / 1_000);
-  // A sum over only some partitions would look like a backlog that shrinks.
-  const past = history.map(find).map((row) => (row?.silentPartitions === 0 ? row : undefined));
-  const rate = (figure: 'storedPerSecond' | 'settledPerSecond') =>
-    past.map((row) => (row === undefined || row.ratesUnknown ? null : row[figure]));
-  const all = {
-    id: 'all',
-    text: 'All causes',
-    topic,
-    subscription: name,
-    groups: summary.groupsParked,
-    waiting: summary.parkedMessages,
-  };
   const repair = overview.repairs.find((one) => one.topic === topic && one.subscription === name);
   return (
     <>
-      <h1>
-        Subscription {topic} / {name} <Badges row={summary} />
-      </h1>
-      <section class="card">
+      <div class="row middle">
+        <h1 class="wide">
+          Subscription {topic} / {name} <Badges row={summary} />
+        </h1>
+        <PauseButton of={summary} />
+      </div>
+      <section class="card figures" aria-label="Figures">
         <Facts
           facts={{
             ...Object.fromEntries(Object.entries(FIGURES).map(([label, figure]) => [label, figure(summary)])),
+            'Ready groups': <Figure value={summary.groupsReady ?? null} of={summary} />,
+            'Running groups': <Figure value={summary.groupsRunning ?? null} of={summary} />,
             ...(summary.lost > 0 && { 'Lost to retention': <Figure value={summary.lost} of={summary} /> }),
           }}
         />
-        <div class="pair">
-          <Chart times={times} lines={{ 'Unsettled messages': past.map((row) => row?.unsettled ?? null) }} />
-          <Chart
-            times={times}
-            lines={{
-              'New per second': rate('storedPerSecond'),
-              'Settled per second': rate('settledPerSecond'),
-            }}
-          />
-        </div>
-        {past.includes(undefined) && <p class="muted">Where a chart has no line, the figure is unknown.</p>}
+        <Trend topic={topic} name={name} />
       </section>
-      {all.groups > 0 && summary.silentPartitions === 0 && !(repair && isOpen(repair)) && (
-        <section class="card">
-          <p>
-            <a href={href('parked')}>Repair the parked groups cause by cause</a>, or all at once:
-          </p>
-          <ResolveButtons
-            isQuiet
-            topic={topic}
-            retry={`Retry ${count(all.groups, 'group')}`}
-            ask={(resolution) => askForCause(all, resolution)}
-          />
-        </section>
+      {summary.silentPartitions === 0 && !(repair && isOpen(repair)) && (
+        <>
+          <RepairAll of={summary} retrying={false} />
+          <RepairAll of={summary} retrying />
+        </>
       )}
       {repair && <RepairCard repair={repair} hasTitle />}
+      <h2>Settings</h2>
+      <Loaded answer={settings}>
+        {(info) => info && <SubscriptionSettings overview={overview} info={info} />}
+      </Loaded>
       <Waiting topic={topic} name={name} />
       <SlowestGroups topic={topic} name={name} />
-      <States topic={topic} name={name} />
+      <States topic={topic} name={name} hasSteps={settings.value?.steps === true} />
       <ActionLog topic={topic} name={name} />
     </>
+  );
+}
+
+function RepairAll({ of, retrying }: { of: SubscriptionSummary; retrying: boolean }) {
+  const { topic, name: subscription, groupsParked, groupsRetrying = 0, parkedMessages, unsettled } = of;
+  const groups = retrying ? groupsRetrying : groupsParked;
+  if (groups === 0) return null;
+  const waiting = retrying ? unsettled - parkedMessages : parkedMessages;
+  const all = { id: 'all', text: 'All causes', topic, subscription, groups, waiting, retrying };
+  return (
+    <section class="card">
+      <p>
+        <a href={href('parked')}>Repair the {retrying ? 'retrying' : 'parked'} groups cause by cause</a>, or
+        all at once:
+      </p>
+      <ResolveButtons
+        isQuiet
+        topic={topic}
+        retry={`Retry ${count(groups, 'group')}${retrying ? ' now' : ''}`}
+        ask={(resolution) => askForCause(all, resolution)}
+      />
+    </section>
   );
 }
 
@@ -228,7 +235,7 @@ function Waiting({ topic, name }: { topic: string; name: string }) {
           </select>
         </label>
       </div>
-      <WaitingGroups key={kind} topic={topic} name={name} kind={kind} />
+      <WaitingGroups key={kind} topic={topic} name={name} kind={kind} prefix="" />
     </>
   );
 }

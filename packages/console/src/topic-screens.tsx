@@ -2,15 +2,15 @@ import type { Overview } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call } from './api.ts';
-import { toBase64, visibleName } from './bytes.ts';
+import { visibleName } from './bytes.ts';
 import { DeleteGroupButton } from './delete-group.tsx';
-import { question } from './dialog.tsx';
 import { may } from './live.ts';
 import { beginningOf, MessageContent } from './message-content.tsx';
 import { PAGE_MESSAGES, readPage, type Start, type StoredMessage } from './messages.ts';
 import { newestMessages } from './newest-messages.ts';
 import { Figure, Loaded, noneOf, onFields, Table, Time, Unknown } from './parts.tsx';
 import { href } from './route.ts';
+import { askToSend, LastReply } from './test-message.tsx';
 import { Timers } from './timer-list.tsx';
 import { TopicSettings } from './topic-settings.tsx';
 import { useAnswer } from './use-answer.ts';
@@ -63,6 +63,7 @@ export function TopicScreen({
           </button>
         )}
       </div>
+      <LastReply topic={topic} group={group} />
       <h2>Settings</h2>
       <Loaded answer={answer}>
         {({ topic: info }) => info && <TopicSettings overview={overview} info={info} />}
@@ -235,33 +236,4 @@ function Value({ message }: { message: StoredMessage }) {
       {isOpen && <MessageContent message={message} />}
     </details>
   );
-}
-
-function askToSend(topic: string, group: string): void {
-  question.value = {
-    title: `Send a message to ${topic}`,
-    button: 'Send',
-    body: (
-      <>
-        <p>Every subscription of this topic gets it, after the earlier messages of its group.</p>
-        <label>
-          Group
-          <input name="group" required defaultValue={group} />
-        </label>
-        <label>
-          Value
-          <textarea name="value" rows={5} spellcheck={false} />
-        </label>
-      </>
-    ),
-    act: async (field) => {
-      const messageGroup = field('group');
-      const { sequences } = await call('OrderedProduce', {
-        topic,
-        messages: [{ messageGroup, value: toBase64(field('value')) }],
-      });
-      location.assign(href('topics', topic, messageGroup));
-      return `Stored as message ${sequences[0]} of its group.`;
-    },
-  };
 }

@@ -1,7 +1,7 @@
 import type { Overview, TopicInfo } from '@seriatim/protocol';
 import { size, span } from '@seriatim/protocol/words';
-import { hasLeader } from './coverage.ts';
-import { Facts, number } from './parts.tsx';
+import { number } from './parts.tsx';
+import { SettingsCard } from './settings-card.tsx';
 
 type Setting = Exclude<keyof TopicInfo, 'name' | 'id'>;
 
@@ -21,16 +21,5 @@ const SETTINGS: Readonly<Record<Setting, readonly [string, (value: number) => st
 
 export function TopicSettings({ overview, info }: { overview: Overview; info: TopicInfo }) {
   const facts = Object.entries(SETTINGS).map(([name, [label, text]]) => [label, text(info[name as Setting])]);
-  return (
-    <section class="card settings" aria-label="Settings">
-      <Facts facts={Object.fromEntries(facts)} />
-      {hasLeader(overview) ? (
-        <p class="muted">
-          The command <code>npx seriatim topic alter</code> changes settings.
-        </p>
-      ) : (
-        <p class="unknown">The cluster has no leader, so these settings might be out of date.</p>
-      )}
-    </section>
-  );
+  return <SettingsCard overview={overview} of="topic" facts={Object.fromEntries(facts)} />;
 }

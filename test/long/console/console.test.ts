@@ -8,6 +8,7 @@ import { ProcessCluster } from '../../support/process-cluster.ts';
 import { callHttp } from '../../support/security-probe.ts';
 import { TestSecurity } from '../../support/test-security.ts';
 import { faultOf, Incident } from './incident.ts';
+import { startPartnerOutage } from './partner-outage.ts';
 
 const SOON = { timeout: 30_000 };
 const GREEN = 'rgb(18, 104, 63)';
@@ -68,14 +69,14 @@ describe('the console', () => {
   });
 
   test('shows parked groups by cause, each with a message beside its error', async () => {
-    await open();
+    await open('parked');
     await shows('100 parked groups, 3 causes');
     for (const text of ['Retry 60 groups', '"event": "paid"', 'at charge (/app/billing.js'])
       await shows(text, card('customer'));
   });
 
   test('stops after a trial that fails, and repairs with two clicks once the cause is fixed', async () => {
-    await open();
+    await open('parked');
     await press('Retry 60 groups');
     await press('Retry', dialog());
     await shows('1 failed again, 59 not touched');
@@ -131,7 +132,7 @@ describe('the console', () => {
 
   test('pauses, continues and cancels a repair', async () => {
     const done = (): number => [...incident.handled.values()].flat().length;
-    await open();
+    await open('parked');
     await press('Retry 27 groups');
     await page.getByLabel('per second').fill('1');
     await press('Retry', dialog());
@@ -150,7 +151,7 @@ describe('the console', () => {
   test('skips, replaces and discards in all groups of a cause', async () => {
     const other = await Incident.start(nodes, 'refunds', 20);
     onTestFinished(() => other.close());
-    await open();
+    await open('parked');
     for (const [cause, verb, groups] of [
       ['customer', 'Skip', 12],
       ['payment', 'Replace', 6],
@@ -182,14 +183,15 @@ describe('the console', () => {
       .getByRole('row', { name: /order-\d+ parked 3/ })
       .first()
       .waitFor();
-    await expect.poll(() => page.locator('canvas').count(), SOON).toBe(2);
+    await expect.poll(() => page.locator('canvas').count(), SOON).toBe(3);
     await page
+      .getByRole('region', { name: 'Figures' })
       .getByRole('definition')
       .filter({ hasText: /^\d+ (s|minutes?)$/ })
       .waitFor();
     await press('Retry');
     await press('Retry', dialog());
-    await follow('Parked');
+    await follow('Failing');
     await page.getByRole('heading', { name: '0 parked groups', exact: true }).waitFor();
   });
 
@@ -242,7 +244,7 @@ describe('the console', () => {
       value: HOSTILE,
     });
     await page.setViewportSize({ width: 360, height: 700 });
-    await open();
+    await open('parked');
     await press('Retry 1 group');
     await page.getByLabel('Why').fill(HOSTILE);
     await press('Retry', dialog());
@@ -336,8 +338,9 @@ describe('the console', () => {
     await shows('The cluster has lost its quorum.', banner());
     await shows('No leader answers for 17 of 17 partitions', banner());
     const figures = await page.locator('td + td').allTextContents();
-    expect(figures).toEqual(Array(3 * 6).fill('unknown'));
+    expect(figures).toEqual(Array(3 * 7).fill('unknown'));
     for (const [screen, text] of [
+      ['/', 'The cluster needs you now'],
       ['parked', 'Parked groups: unknown'],
       ['group/orders/billing/order-1', 'The state of this group is unknown'],
       ['cluster', 'It is unknown whether'],
@@ -359,6 +362,9 @@ describe('the console', () => {
     await nodes.startAll();
     await shows('No group has unsettled messages.');
     await shows('live from node 3');
+    // A group is still parked, so only the nodes are green.
+    expect(await badgeColours()).not.toContain(GREEN);
+    await follow('Cluster');
     await expect.poll(badgeColours, SOON).toContain(GREEN);
     await banner().waitFor({ state: 'detached' });
   });
@@ -369,6 +375,8 @@ describe('the console', () => {
     const secured = await ProcessCluster.start({ security });
     onTestFinished(() => secured.destroy());
     await (await Incident.start(secured, 'secrets', 10)).close();
+    const outage = await startPartnerOutage(secured.cluster, 60_000);
+    onTestFinished(() => outage.consumer.close());
     const own = await Incident.start(secured, 'orders', 10);
     onTestFinished(() => own.close());
     own.isFixed = () => true;
@@ -383,6 +391,7 @@ describe('the console', () => {
       await press('Sign in');
       await shows(text);
     }
+    await follow('See why, and repair');
     await press('Retry 6 groups');
     await press('Retry', dialog());
     await shows('6 of 6 groups succeeded');
@@ -394,6 +403,7 @@ describe('the console', () => {
       {},
     );
     expect([text.includes('orders'), text.includes('secrets')]).toEqual([true, false]);
+    expect(text).not.toContain('webhooks');
     await access.delete('ann');
     await shows('The token was revoked');
   });

@@ -1,0 +1,39 @@
+import type { Overview, SubscriptionInfo } from '@seriatim/protocol';
+import { count, span } from '@seriatim/protocol/words';
+import { clockTime, number } from './parts.tsx';
+import { SettingsCard } from './settings-card.tsx';
+
+/** The API accepts later times than a Date can hold. */
+const DATE_MAX = 8.64e15;
+
+const yesOrNo = (isOn: boolean): string => (isOn ? 'yes' : 'no');
+
+export function SubscriptionSettings({ overview, info }: { overview: Overview; info: SubscriptionInfo }) {
+  const { deadLetterTopic, maxDeliveries, retryForMs = 0 } = info;
+  // By the number of a SubscriptionStart.
+  const starts = [
+    'the earliest',
+    'the latest',
+    `offset ${number(info.startOffset)}`,
+    clockTime(Math.min(info.startTimeMs, DATE_MAX)),
+  ];
+  const facts = {
+    ...(retryForMs === 0
+      ? { 'Gives up after': count(maxDeliveries, 'attempt') }
+      : {
+          'Retries for': retryForMs === Number.MAX_SAFE_INTEGER ? 'ever' : span(retryForMs),
+          'Max crashes': maxDeliveries,
+        }),
+    'When it gives up': deadLetterTopic === '' ? 'parks the group' : `dead letter to ${deadLetterTopic}`,
+    'Back-off': `${span(info.backoffMs)} to ${span(info.backoffMaxMs)}`,
+    'Lease time': span(info.leaseMs),
+    'Retains unread': yesOrNo(info.retainUnread),
+    'Started at': starts[info.start],
+    Steps: yesOrNo(info.steps),
+    ...(info.steps && {
+      'Emits to': info.emitsTo.join(', ') || 'no topic',
+      'Timers in order': yesOrNo(info.timersInOrder),
+    }),
+  };
+  return <SettingsCard overview={overview} of="subscription" facts={facts} />;
+}

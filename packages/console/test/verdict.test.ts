@@ -1,0 +1,27 @@
+import type { Overview } from '@seriatim/protocol';
+import { expect, test } from 'vitest';
+import { verdictOf } from '../src/verdict.ts';
+
+const LEADER = { answers: true, leadsMeta: true };
+const IDLE = { groupsBlocked: 0, groupsParked: 0, groupsRetrying: 0 };
+const WELL = { nodes: [LEADER], topics: [{ silentPartitions: 0 }], subscriptions: [IDLE], findings: [] };
+
+const overview = (changes: object): Overview => ({ ...WELL, ...changes }) as unknown as Overview;
+
+test.each([
+  ['no finding', 'well', {}],
+  ['a stall that is over', 'well', { notes: [{ runbook: 23 }] }],
+  ['another note', 'trouble', { notes: [{ runbook: 26 }] }],
+  ['a finding', 'trouble', { findings: [{ critical: false }] }],
+  ['a retrying group', 'trouble', { subscriptions: [{ ...IDLE, groupsRetrying: 1 }] }],
+  ['a silent node', 'trouble', { nodes: [LEADER, { answers: false }] }],
+  ['a critical finding', 'critical', { findings: [{ critical: true }] }],
+  ['a silent partition', 'critical', { topics: [{ silentPartitions: 1 }] }],
+  ['no leader', 'critical', { nodes: [{ answers: true }] }],
+])('with %s, the verdict is %s', (_what, verdict, changes) => {
+  expect(verdictOf(overview(changes), false)).toBe(verdict);
+});
+
+test('an old overview says nothing about the present', () => {
+  expect(verdictOf(overview({}), true)).toBe('unknown');
+});
