@@ -40,12 +40,12 @@ const NOT_WRAPPED = new Set([
 const REPEATABLE = /^(?:Get|List|Describe|Explain|Find|Preview|Watch|Create(?:Topic|Subscription)$)/;
 const INSTANTS = new Set(
   ['at', 'created', 'due', 'ended', 'first', 'last', 'last_access', 'producer_timestamp', 'since']
-    .concat('start_time', 'started', 'time', 'timestamp', 'until')
+    .concat('failing_since', 'start_time', 'started', 'time', 'timestamp', 'until')
     .map((name) => `${name}_ms`),
 );
 const DURATIONS = new Set(
   ['backoff', 'backoff_max', 'cleanup_interval', 'group_ttl', 'id_window', 'lease', 'oldest_unsettled']
-    .concat('retention', 'time_left', 'timeout')
+    .concat('retention', 'retry_for', 'time_left', 'timeout')
     .map((name) => `${name}_ms`),
 );
 

@@ -337,6 +337,7 @@ func (in *StartRepairRequest) encode(e *encoder) *pb.StartRepairRequest {
 	out.GroupsMax = in.GroupsMax
 	out.Who = in.Who
 	out.Why = in.Why
+	out.Retrying = in.Retrying
 	out.Replacement = in.Replacement.encode(e)
 	return out
 }
@@ -406,6 +407,7 @@ func (in *CreateSubscriptionRequest) encode(e *encoder) *pb.CreateSubscriptionRe
 	out.Steps = in.Steps
 	out.EmitsTo = in.EmitsTo
 	out.TimersInOrder = in.TimersInOrder
+	out.RetryForMs = encodeDuration[uint64](e, "RetryFor", in.RetryFor)
 	return out
 }
 
@@ -546,6 +548,7 @@ func (in *ListWaitingGroupsRequest) encode(e *encoder) *pb.ListWaitingGroupsRequ
 	out.Prefix = in.Prefix
 	out.After = in.After
 	out.Limit = in.Limit
+	out.WithRetrying = in.WithRetrying
 	return out
 }
 
@@ -575,6 +578,7 @@ func (in *ResolveGroupRequest) encode(e *encoder) *pb.ResolveGroupRequest {
 	out.Who = in.Who
 	out.Why = in.Why
 	out.AnyWaiting = in.AnyWaiting
+	out.WithRetrying = in.WithRetrying
 	out.Replacement = in.Replacement.encode(e)
 	return out
 }
@@ -1260,6 +1264,7 @@ func decodeOverview(
 	out.Causes = decodeAll(in.Causes, decodeCause)
 	out.Repairs = decodeAll(in.Repairs, decodeRepairInfo)
 	out.Notes = decodeAll(in.Notes, decodeFinding)
+	out.RetryingCauses = decodeAll(in.RetryingCauses, decodeCause)
 	return out
 }
 
@@ -1275,6 +1280,7 @@ func decodeFinding(
 	out.Advice = in.Advice
 	out.Runbook = in.Runbook
 	out.Topic = in.Topic
+	out.Subscription = in.Subscription
 	return out
 }
 
@@ -1333,6 +1339,9 @@ func decodeSubscriptionSummary(
 	out.SettledPerSecond = in.SettledPerSecond
 	out.RatesUnknown = in.RatesUnknown
 	out.GroupsBlocked = in.GroupsBlocked
+	out.GroupsRetrying = in.GroupsRetrying
+	out.GroupsReady = in.GroupsReady
+	out.GroupsRunning = in.GroupsRunning
 	return out
 }
 
@@ -1411,6 +1420,7 @@ func decodeRepairInfo(
 	out.Who = in.Who
 	out.Why = in.Why
 	out.Started = decodeTime(in.StartedMs)
+	out.Retrying = in.Retrying
 	return out
 }
 
@@ -1498,6 +1508,7 @@ func decodeSubscriptionInfo(
 	out.Steps = in.Steps
 	out.EmitsTo = in.EmitsTo
 	out.TimersInOrder = in.TimersInOrder
+	out.RetryFor = decodeDuration(in.RetryForMs)
 	return out
 }
 
@@ -1546,6 +1557,7 @@ func decodePartitionLag(
 	out.ConsumerNames = in.ConsumerNames
 	out.Unsent = in.Unsent
 	out.GroupsBlocked = in.GroupsBlocked
+	out.GroupsRetrying = in.GroupsRetrying
 	return out
 }
 
@@ -1662,6 +1674,7 @@ func decodeExplainGroupResponse(
 	out.Steps = decodeGroupSteps(in.Steps)
 	out.HeadSequence = in.HeadSequence
 	out.Memory = decodeGroupMemory(in.Memory)
+	out.FailingSince = decodeTime(in.FailingSinceMs)
 	return out
 }
 

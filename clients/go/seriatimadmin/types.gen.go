@@ -143,6 +143,9 @@ const (
 
 	// One of its steps has committed a send that the target does not store.
 	WaitKindBlocked WaitKind = 4
+
+	// Its head has failed, and gets another attempt without an operator. Listed only on request.
+	WaitKindRetrying WaitKind = 5
 )
 
 // String gives the value's name, or its number if only a later release knows it.
@@ -158,6 +161,8 @@ func (v WaitKind) String() string {
 		return "postponed"
 	case WaitKindBlocked:
 		return "blocked"
+	case WaitKindRetrying:
+		return "retrying"
 	}
 	return strconv.Itoa(int(v))
 }
@@ -1063,6 +1068,9 @@ type Overview struct {
 
 	// What is over but worth knowing, such as the stalls of a node; at most 200.
 	Notes []Finding
+
+	// As Causes, for the retrying groups. `first_ms` and `last_ms` are times of last failures.
+	RetryingCauses []Cause
 }
 
 // Finding is a part of a request or a response.
@@ -1080,6 +1088,9 @@ type Finding struct {
 
 	// Empty: it concerns the whole cluster.
 	Topic string
+
+	// Empty: it concerns no single subscription.
+	Subscription string
 }
 
 // NodeSummary is a part of a request or a response.
@@ -1163,6 +1174,14 @@ type SubscriptionSummary struct {
 
 	// As in PartitionLag.
 	GroupsBlocked uint64
+
+	GroupsRetrying uint64
+
+	// Groups that the next consumer could get now. It is a lower bound.
+	GroupsReady uint64
+
+	// Groups that a consumer has.
+	GroupsRunning uint64
 }
 
 // Cause is a part of a request or a response.
@@ -1216,6 +1235,10 @@ type StartRepairRequest struct {
 	Who string
 
 	Why string
+
+	// Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level
+	// 10.
+	Retrying bool
 
 	// Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB.
 	Replacement *Message
@@ -1292,6 +1315,9 @@ type RepairInfo struct {
 	Why string
 
 	Started time.Time
+
+	// As in StartRepairRequest.
+	Retrying bool
 }
 
 // FindOffsetRequest is the request of [Client.FindOffset].
@@ -1391,6 +1417,11 @@ type CreateSubscriptionRequest struct {
 	// setting, that happens only while a group has about 768 fired and pending timers. Needs
 	// feature level 9.
 	TimersInOrder bool
+
+	// The policy applies when a message has failed for this many milliseconds, and no longer after
+	// MaxDeliveries failures. Only crashes of consumers still count for that limit. The pauses are
+	// spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+	RetryFor time.Duration
 }
 
 // CreateSubscriptionResponse is the response of [Client.CreateSubscription].
@@ -1467,6 +1498,8 @@ type SubscriptionInfo struct {
 	EmitsTo []string
 
 	TimersInOrder bool
+
+	RetryFor time.Duration
 }
 
 // ListSubscriptionsRequest is the request of [Client.ListSubscriptions].
@@ -1544,6 +1577,9 @@ type PartitionLag struct {
 
 	// Groups that get no lease, because one of their sends is stuck.
 	GroupsBlocked uint64
+
+	// Groups whose head has failed, and gets another attempt without an operator.
+	GroupsRetrying uint64
 }
 
 // GroupLag is a part of a request or a response.
@@ -1755,6 +1791,9 @@ type ExplainGroupResponse struct {
 	// Whether the group may leave the memory of Partition. Not set if that is unknown, because the
 	// answering node or the partition's leader has a release before feature level 9.
 	Memory *GroupMemory
+
+	// With `retry_for_ms`: when the head first failed; otherwise zero.
+	FailingSince time.Time
 }
 
 // GroupMemory is a part of a request or a response. Whether a group may sleep or end, apart from
@@ -1839,6 +1878,9 @@ type ListWaitingGroupsRequest struct {
 
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32
+
+	// Without a Kind: also list the retrying groups.
+	WithRetrying bool
 }
 
 // ListWaitingGroupsResponse is the response of [Client.ListWaitingGroups].
@@ -1922,6 +1964,9 @@ type ResolveGroupRequest struct {
 	// must below feature level 9. For the empty group, parked ones with that head come first, so a
 	// repeat of the call can hit another partition.
 	AnyWaiting bool
+
+	// The group may also be retrying. Needs feature level 10.
+	WithRetrying bool
 
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement *Message

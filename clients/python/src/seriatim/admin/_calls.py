@@ -454,6 +454,7 @@ class Admin:
         groups_max: int = 0,
         who: str = "",
         why: str = "",
+        retrying: bool = False,
         replacement: types.Message | None = None,
         timeout: Duration = 30,
     ) -> types.StartRepairResponse:
@@ -473,6 +474,8 @@ class Admin:
             groups_max: Most groups of this repair. 0, or more than 10,000: 10,000.
             who: Who asks and why, each up to 256 bytes. The broker stores them with each group's
                 action.
+            retrying: Repairs the retrying groups of the cause, in place of the parked ones.
+                Needs feature level 10.
             replacement: Only with REPLACE: the message that all groups get. It has no group, and
                 at most 64 KiB.
         """
@@ -486,6 +489,7 @@ class Admin:
             "groups_max": groups_max,
             "who": who,
             "why": why,
+            "retrying": retrying,
             "replacement": replacement,
         }
         return self._invoker.call("Desk", "StartRepair", fields, types.StartRepairResponse, timeout, repeatable=False)
@@ -569,6 +573,7 @@ class Admin:
         steps: bool = False,
         emits_to: Sequence[str] = (),
         timers_in_order: bool = False,
+        retry_for: timedelta | None = None,
         timeout: Duration = 30,
     ) -> types.CreateSubscriptionResponse:
         """Creates a subscription; answers when every partition has stored its start. A
@@ -605,6 +610,10 @@ class Admin:
                 timer's message can come ahead of its place, with a higher sequence than the next
                 message has. Its time stamp is its due time. Without the setting, that happens
                 only while a group has about 768 fired and pending timers. Needs feature level 9.
+            retry_for: The policy applies when a message has failed for this many milliseconds,
+                and no longer after `max_deliveries` failures. Only crashes of consumers still
+                count for that limit. The pauses are spread at random. None: off; 2^53 - 1: for
+                ever. Needs feature level 10.
         """
         fields: dict[str, object] = {
             "topic": topic,
@@ -622,6 +631,7 @@ class Admin:
             "steps": steps,
             "emits_to": emits_to,
             "timers_in_order": timers_in_order,
+            "retry_for": retry_for,
         }
         return self._invoker.call(
             "Subscriptions", "CreateSubscription", fields, types.CreateSubscriptionResponse, timeout, repeatable=True
@@ -851,6 +861,7 @@ class Admin:
         prefix: str = "",
         after: str = "",
         limit: int = 0,
+        with_retrying: bool = False,
         timeout: Duration = 30,
     ) -> types.ListWaitingGroupsResponse:
         """Gives one page of the groups that are parked, paused by name, postponed or blocked,
@@ -862,6 +873,7 @@ class Admin:
                 UNSPECIFIED: all.
             prefix: As in ListParkedGroupsRequest.
             limit: As in ListParkedGroupsRequest, but 0 means 1,000.
+            with_retrying: Without a `kind`: also list the retrying groups.
         """
         fields: dict[str, object] = {
             "topic": topic,
@@ -870,6 +882,7 @@ class Admin:
             "prefix": prefix,
             "after": after,
             "limit": limit,
+            "with_retrying": with_retrying,
         }
         return self._invoker.call(
             "Subscriptions", "ListWaitingGroups", fields, types.ListWaitingGroupsResponse, timeout, repeatable=True
@@ -886,6 +899,7 @@ class Admin:
         who: str = "",
         why: str = "",
         any_waiting: bool = False,
+        with_retrying: bool = False,
         replacement: types.Message | None = None,
         timeout: Duration = 30,
     ) -> types.ResolveGroupResponse:
@@ -905,6 +919,7 @@ class Admin:
             any_waiting: The group may also be paused, postponed or blocked. Otherwise it must be
                 parked, and so it must below feature level 9. For the empty group, parked ones
                 with that head come first, so a repeat of the call can hit another partition.
+            with_retrying: The group may also be retrying. Needs feature level 10.
             replacement: Only with REPLACE. It has the same group, or no group; the broker then
                 sets it.
         """
@@ -917,6 +932,7 @@ class Admin:
             "who": who,
             "why": why,
             "any_waiting": any_waiting,
+            "with_retrying": with_retrying,
             "replacement": replacement,
         }
         return self._invoker.call(

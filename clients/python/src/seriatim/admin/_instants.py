@@ -21,6 +21,7 @@ INSTANTS = {
     "ResetSubscriptionRequest.start_time",
     "ExplainGroupResponse.since",
     "ExplainGroupResponse.until",
+    "ExplainGroupResponse.failing_since",
     "ParkedGroup.since",
     "WaitingGroup.since",
     "WaitingGroup.until",

@@ -73,6 +73,8 @@ class WaitKind(OpenEnum):
     """A consumer has postponed its head, and no consumer got it since."""
     BLOCKED = 4
     """One of its steps has committed a send that the target does not store."""
+    RETRYING = 5
+    """Its head has failed, and gets another attempt without an operator. Listed only on request."""
 
 
 class GroupResolution(OpenEnum):
@@ -660,6 +662,8 @@ class Overview:
     repairs: Sequence[RepairInfo] = ()
     notes: Sequence[Finding] = ()
     """What is over but worth knowing, such as the stalls of a node; at most 200."""
+    retrying_causes: Sequence[Cause] = ()
+    """As `causes`, for the retrying groups. `first` and `last` are times of last failures."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -675,6 +679,8 @@ class Finding:
     """Number of the runbook in docs/operating/runbooks.md."""
     topic: str = ""
     """Empty: it concerns the whole cluster."""
+    subscription: str = ""
+    """Empty: it concerns no single subscription."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -742,6 +748,11 @@ class SubscriptionSummary:
     """
     groups_blocked: int = 0
     """As in PartitionLag."""
+    groups_retrying: int = 0
+    groups_ready: int = 0
+    """Groups that the next consumer could get now. It is a lower bound."""
+    groups_running: int = 0
+    """Groups that a consumer has."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -805,6 +816,8 @@ class RepairInfo:
     who: str = ""
     why: str = ""
     started: datetime | None = None
+    retrying: bool = False
+    """As in StartRepairRequest."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -877,6 +890,11 @@ class CreateSubscriptionRequest:
     Without the setting, that happens only while a group has about 768 fired and pending timers.
     Needs feature level 9.
     """
+    retry_for: timedelta | None = None
+    """The policy applies when a message has failed for this many milliseconds, and no longer
+    after `max_deliveries` failures. Only crashes of consumers still count for that limit. The
+    pauses are spread at random. None: off; 2^53 - 1: for ever. Needs feature level 10.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -925,6 +943,7 @@ class SubscriptionInfo:
     steps: bool = False
     emits_to: Sequence[str] = ()
     timers_in_order: bool = False
+    retry_for: timedelta | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -974,6 +993,8 @@ class PartitionLag:
     """Committed emits and timer changes that are not known to be stored at their targets."""
     groups_blocked: int = 0
     """Groups that get no lease, because one of their sends is stuck."""
+    groups_retrying: int = 0
+    """Groups whose head has failed, and gets another attempt without an operator."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1081,6 +1102,8 @@ class ExplainGroupResponse:
     """Whether the group may leave the memory of `partition`. Not set if that is unknown, because
     the answering node or the partition's leader has a release before feature level 9.
     """
+    failing_since: datetime | None = None
+    """With `retry_for`: when the head first failed; otherwise 0."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1423,4 +1446,9 @@ class SubscriptionSettings(TypedDict, total=False):
     its place, with a higher sequence than the next message has. Its time stamp is its due time.
     Without the setting, that happens only while a group has about 768 fired and pending timers.
     Needs feature level 9.
+    """
+    retry_for: timedelta | None
+    """The policy applies when a message has failed for this many milliseconds, and no longer
+    after `max_deliveries` failures. Only crashes of consumers still count for that limit. The
+    pauses are spread at random. None: off; 2^53 - 1: for ever. Needs feature level 10.
     """

@@ -143,6 +143,11 @@ public final class ExplainGroupResult {
     return WireValues.optional(wire.hasMemory(), wire.getMemory(), GroupMemory::new);
   }
 
+  /** With {@code retryFor}: when the head first failed; otherwise empty. */
+  public Optional<Instant> failingSince() {
+    return WireValues.instant(wire.getFailingSinceMs());
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof ExplainGroupResult that && wire.equals(that.wire);

@@ -34,6 +34,11 @@ public final class Finding {
     return wire.getTopic();
   }
 
+  /** Empty: it concerns no single subscription. */
+  public String subscription() {
+    return wire.getSubscription();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof Finding that && wire.equals(that.wire);

@@ -34,6 +34,12 @@ public final class ListWaitingGroupsOptions {
     return this;
   }
 
+  /** Without a {@code kind}: also list the retrying groups. */
+  public ListWaitingGroupsOptions withRetrying(boolean value) {
+    wire.setWithRetrying(value);
+    return this;
+  }
+
   seriatim.proto.v1.ListWaitingGroupsRequest.Builder toWire() {
     return wire.clone();
   }

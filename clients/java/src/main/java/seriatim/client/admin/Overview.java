@@ -58,6 +58,14 @@ public final class Overview {
     return WireValues.list(wire.getNotesList(), Finding::new);
   }
 
+  /**
+   * As {@code causes}, for the retrying groups. {@code first} and {@code last} are times of last
+   * failures.
+   */
+  public List<Cause> retryingCauses() {
+    return WireValues.list(wire.getRetryingCausesList(), Cause::new);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof Overview that && wire.equals(that.wire);

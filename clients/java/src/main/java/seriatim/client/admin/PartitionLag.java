@@ -84,6 +84,11 @@ public final class PartitionLag {
     return wire.getGroupsBlocked();
   }
 
+  /** Groups whose head has failed, and gets another attempt without an operator. */
+  public long groupsRetrying() {
+    return wire.getGroupsRetrying();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof PartitionLag that && wire.equals(that.wire);

@@ -97,6 +97,11 @@ public final class RepairInfo {
     return WireValues.instant(wire.getStartedMs());
   }
 
+  /** As in StartRepairRequest. */
+  public boolean retrying() {
+    return wire.getRetrying();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof RepairInfo that && wire.equals(that.wire);

@@ -45,6 +45,12 @@ public final class ResolveGroupOptions {
     return this;
   }
 
+  /** The group may also be retrying. Needs feature level 10. */
+  public ResolveGroupOptions withRetrying(boolean value) {
+    wire.setWithRetrying(value);
+    return this;
+  }
+
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
   public ResolveGroupOptions replacement(Message value) {
     wire.setReplacement(WireValues.message(value));

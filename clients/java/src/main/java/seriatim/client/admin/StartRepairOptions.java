@@ -42,6 +42,14 @@ public final class StartRepairOptions {
     return this;
   }
 
+  /**
+   * Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
+   */
+  public StartRepairOptions retrying(boolean value) {
+    wire.setRetrying(value);
+    return this;
+  }
+
   /** Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB. */
   public StartRepairOptions replacement(Message value) {
     wire.setReplacement(WireValues.message(value));

@@ -109,6 +109,11 @@ public final class SubscriptionInfo {
     return wire.getTimersInOrder();
   }
 
+  /** The retry for. */
+  public Duration retryFor() {
+    return Duration.ofMillis(wire.getRetryForMs());
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof SubscriptionInfo that && wire.equals(that.wire);

@@ -128,6 +128,17 @@ public final class SubscriptionSettings {
     return this;
   }
 
+  /**
+   * The policy applies when a message has failed for this many milliseconds, and no longer after
+   * {@code maxDeliveries} failures. Only crashes of consumers still count for that limit. The
+   * pauses are spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+   */
+  public SubscriptionSettings retryFor(Duration value) {
+    wire.setRetryForMs(WireValues.millis(value));
+    changed.add("retry_for_ms");
+    return this;
+  }
+
   seriatim.proto.v1.CreateSubscriptionRequest.Builder toWire() {
     return wire.clone();
   }

@@ -85,6 +85,21 @@ public final class SubscriptionSummary {
     return wire.getGroupsBlocked();
   }
 
+  /** The groups retrying. */
+  public long groupsRetrying() {
+    return wire.getGroupsRetrying();
+  }
+
+  /** Groups that the next consumer could get now. It is a lower bound. */
+  public long groupsReady() {
+    return wire.getGroupsReady();
+  }
+
+  /** Groups that a consumer has. */
+  public long groupsRunning() {
+    return wire.getGroupsRunning();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof SubscriptionSummary that && wire.equals(that.wire);
