@@ -245,7 +245,8 @@ groups:
           > min_over_time(seriatim:unsettled:last_known[5m] offset 10m)
           or
           # Nodes of earlier releases report no age. There, the backlog has only grown for an hour.
-          seriatim:unsettled:last_known > (seriatim:unsettled:last_known offset 1h > 0)
+          seriatim:unsettled:last_known > seriatim:unsettled:last_known offset 30m
+          and seriatim:unsettled:last_known offset 30m > seriatim:unsettled:last_known offset 1h
           and resets(seriatim:unsettled:last_known[1h]) == 0
           unless seriatim:parked_groups:last_known > 0
           unless ignoring (state) seriatim:oldest_message_seconds:last_known

@@ -2,7 +2,7 @@
 import type { Cause, Finding } from '@seriatim/protocol';
 import { largestCauses } from '../../contracts/causes.ts';
 
-/** Findings are of one kind if they have the same advice, apart from the command after its colon. */
+/** Findings of one kind have the same advice, apart from the command after its colon. */
 export const fairFindings = (findings: readonly Finding[], count: number): Finding[] =>
   fairShare(findings, count, ({ advice, runbook }) => `${runbook} ${advice.split(':')[0]}`);
 

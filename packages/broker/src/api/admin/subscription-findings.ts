@@ -1,4 +1,4 @@
-/** Says in words why a subscription's messages are not handled. Each trouble has its own finding. */
+/** Says why a subscription's messages are not handled. Each trouble has its own finding. */
 import type { Finding, SubscriptionSummary } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
 import type { CauseFigures, SubscriptionFigures } from '../../contracts/repair.ts';

@@ -28,7 +28,7 @@ interface KeptSurvey {
   readonly dueAt: number;
 }
 
-/** Keeps the last survey of each subscription of a partition. It costs nothing while nobody asks. */
+/** Keeps the last survey of each subscription. It costs nothing while nobody asks. */
 export class BacklogSurveys {
   readonly #options: BacklogSurveysOptions;
   readonly #kept = new WeakMap<SubscriptionDispatcher, KeptSurvey>();

@@ -33,7 +33,7 @@ interface Unread {
   readonly from: number;
 }
 
-/** The first known message of the groups in one state, and the groups that may have an older one. */
+/** The first known message of one state, and the groups that may have an older one. */
 interface Oldest {
   offset: number;
   timestamp: number;
