@@ -69,6 +69,8 @@ async function compare(): Promise<void> {
     `${groups} retrying groups, of which ${Math.round(groups / Number(values.pause))} a second come due`,
   );
   const ratios: number[] = [];
+  // A cold first rate would make the first ratio look better.
+  await loadDuring(pause(1_000 * seconds));
   let before = await measure('without');
   for (let round = 0; round < Number(values.rounds); round++) {
     await beginOutage();

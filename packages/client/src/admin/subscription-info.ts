@@ -272,7 +272,7 @@ export function createRequest(subscription: NewSubscription): CreateSubscription
     steps: subscription.steps ?? false,
     emitsTo: [...(subscription.emitsTo ?? [])],
     timersInOrder: subscription.timersInOrder ?? false,
-    retryForMs: subscription.retryForMilliseconds ?? 0,
+    ...(subscription.retryForMilliseconds ? { retryForMs: subscription.retryForMilliseconds } : {}),
   };
 }
 

@@ -84,7 +84,9 @@ export function waitingGroups(
     ...call
   } = waitingOptions(options);
   const number = kind === undefined ? 0 : WAIT_KINDS.indexOf(kind) + 1;
-  const filter = { ...placeOf(topic, name), kind: number, cause, prefix, limit: limit || PAGE_GROUPS };
+  // An empty text would be sent too, and an earlier release would refuse its field.
+  const byCause = cause === '' ? {} : { cause };
+  const filter = { ...placeOf(topic, name), kind: number, ...byCause, prefix, limit: limit || PAGE_GROUPS };
   const isOnlyRetrying = kind === 'retrying';
   // With the kind, the flag only makes an earlier release refuse the request in a known way.
   const pageAfter = (last: string) =>

@@ -81,7 +81,6 @@ describe('the calls for subscriptions and groups', () => {
       name: 's',
       steps: false,
       timersInOrder: false,
-      retryForMs: 0,
       emitsTo: [],
       start: 2,
       startOffset: 9,
@@ -259,7 +258,7 @@ it('does without retrying groups at a node of an earlier release, unless the cal
   const { clock, asked, admin } = setUp({
     ResolveGroup: ({ withRetrying }) =>
       withRetrying ? refuse() : { settledMessages: 1, waitingMessages: 2 },
-    ListWaitingGroups: ({ withRetrying }) => (withRetrying ? refuse() : { groups: [] }),
+    ListWaitingGroups: (request) => (request.withRetrying || 'cause' in request ? refuse() : { groups: [] }),
     CreateSubscription: refuse,
   });
   await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'skip' }, { withRetrying: true }));
