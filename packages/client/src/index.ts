@@ -79,7 +79,13 @@ export type {
   TopicCalls,
   TopicChanges,
 } from './admin/topic-calls.ts';
-export type { WaitingGroup, WaitingGroupsOptions, WaitKind } from './admin/waiting-groups.ts';
+export type {
+  RetryingGroupsOptions,
+  WaitingGroup,
+  WaitingGroupsOptions,
+  WaitingOrRetryingGroup,
+  WaitKind,
+} from './admin/waiting-groups.ts';
 export { type AwaitedReceipt, CallError, type CallReceipt } from './calls/call-error.ts';
 export type { MessageCallOptions, ReplyOptions } from './calls/call-options.ts';
 export { Cluster } from './cluster.ts';
@@ -124,7 +130,7 @@ export {
 } from './contracts/error.ts';
 export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
 export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
-export { Postpone } from './contracts/postpone.ts';
+export { Postpone, type PostponeOptions } from './contracts/postpone.ts';
 export type { StoredMessage } from './contracts/record.ts';
 export { RejectMessage } from './contracts/reject-message.ts';
 export type { SendId } from './contracts/send-id.ts';
