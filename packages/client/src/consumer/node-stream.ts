@@ -242,8 +242,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       (sent, code) => this.#refused(sent, code),
     );
     if (this.#ledger.unanswered < unanswered) this.#wait?.noteAnswers();
-    // HELD comes before ATTACHED, and a resumed lease gives its settlement at once.
-    for (const event of response.events) this.#learnKinds(event);
     for (const event of response.events) this.#tell(event);
     // An event may have replaced this stream with another one.
     if (this.#over) return;
@@ -272,16 +270,13 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       : { ...failure, kind: SETTLEMENT_KIND_REJECT };
   }
 
-  #learnKinds(event: ConsumeEvent): void {
+  #tell(event: ConsumeEvent): void {
+    const { partition, tokenEpoch, tokenCounter } = event;
+    const { account } = this.#options;
     // Filling tasks and postponing belong to the same release.
     if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.parks) this.#knowsPark = true;
     if (event.keepsFailures) this.#keepsFailures = true;
-  }
-
-  #tell(event: ConsumeEvent): void {
-    const { partition, tokenEpoch, tokenCounter } = event;
-    const { account } = this.#options;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
