@@ -1,4 +1,4 @@
-/** The id of a stored message. `docs/reference/message-ids.md` has the rule, which never changes. */
+/** The id of a message. `docs/reference/message-ids.md` has the rule, which never changes. */
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { DecodedMessage } from './message-codec.ts';

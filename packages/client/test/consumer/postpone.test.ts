@@ -75,7 +75,7 @@ it.each([
   onTestFinished(() => warn.mockRestore());
   const { clock, subscriptions, consumer, publish } = setUp(1);
   subscriptions.fillsTasks = fillsTasks;
-  publish(2, 1);
+  publish(2, 2);
   const member = consumer();
   const running = member.run(() => Promise.reject(new Postpone('5s', '429', { keepFailures: true })));
   await clock.pass(500);

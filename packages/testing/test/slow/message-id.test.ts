@@ -86,7 +86,10 @@ it('differs in another topic, and in a new topic of the same name', async () => 
   const { admin, broker, cluster } = await setUp();
   const ids = new Set<string>();
   for (const name of ['a', 'b', 'b', 'b']) {
+    const before = broker.now;
     await admin.topics.create({ name, partitions: 1 });
+    // Only the time stamp tells the messages without a group apart.
+    expect(broker.now).toBeGreaterThan(before);
     await new PartitionProducer({ cluster }).send(name, 0, [{ value: 'x' }]);
     await cluster.producer().send(name, { group, value: 'x' });
     for (const id of idsOf(await broker.messages(name))) ids.add(id);

@@ -116,9 +116,11 @@ it.each([
   'counts no failure for a postponement between two streams; keepFailures: %s',
   async (keepFailures, failures) => {
     const { broker, consumer, explain } = await setUp({ maxDeliveries: 2 });
-    const messages = consumer()[Symbol.asyncIterator]();
+    const worker = consumer();
+    const messages = worker[Symbol.asyncIterator]();
     (await messages.next()).value?.nack({ delay: 0 });
     const { value: message } = await messages.next();
+    await worker.flush();
     await broker.restart();
     expect(message?.postpone('1m', '429', { keepFailures })).toBe(true);
     await broker.advance('5s');
