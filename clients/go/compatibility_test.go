@@ -37,3 +37,9 @@ func TestAProgramInTheStyleOfTheFirstReleaseRuns(t *testing.T) {
 	s.give(1, "a", "a1")
 	equal(t, string(s.result().Effects.State), "new")
 }
+
+// The same holds for the settings of a subscription, and for a resolution.
+var (
+	_ = SubscriptionConfig{FromStart(), 5, "", 0, 0, 0, false, nil, false}
+	_ = Resolution[string]{ResolveRetry, "", 0, false, Audit{}}
+)

@@ -262,3 +262,27 @@ func Example_test() {
 		broker.Advance(24 * time.Hour) // The timer has fired when this returns.
 	}
 }
+
+func ExampleWithRetryFor() {
+	webhooks := orders.Subscription("webhooks")
+	threeDays := seriatim.WithRetryFor(72 * time.Hour)
+	if err := webhooks.CreateWith(ctx, seriatim.SubscriptionConfig{}, threeDays); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func ExampleRecord_MessageID() {
+	var partner interface {
+		IsRateLimited() bool
+		Charge(ctx context.Context, idempotencyKey string, cents int) error
+	}
+	handle := func(ctx context.Context, m *seriatim.Delivery[Order]) error {
+		if partner.IsRateLimited() {
+			return seriatim.Postpone(5 * time.Second).KeepFailures()
+		}
+		return partner.Charge(ctx, m.MessageID(), m.Value.Cents)
+	}
+	if err := billing.Worker(seriatim.WorkerOptions{}, handle).Run(ctx); err != nil {
+		log.Fatal(err)
+	}
+}

@@ -93,6 +93,12 @@ func (n *fakeNode) DeleteTopic(
 	return relayUnary[*pb.DeleteTopicResponse](ctx, n, r)
 }
 
+func (n *fakeNode) CreateSubscription(
+	ctx context.Context, r *pb.CreateSubscriptionRequest,
+) (*pb.CreateSubscriptionResponse, error) {
+	return relayUnary[*pb.CreateSubscriptionResponse](ctx, n, r)
+}
+
 func (n *fakeNode) ListStates(ctx context.Context, r *pb.ListStatesRequest) (*pb.ListStatesResponse, error) {
 	return relayUnary[*pb.ListStatesResponse](ctx, n, r)
 }

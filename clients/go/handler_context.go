@@ -9,7 +9,8 @@ import (
 // handlerContext is the context of one call of a handler. It acts as [context.WithCancel] does, but
 // allocates only if the handler uses it.
 type handlerContext struct {
-	parent context.Context // It never ends, and never derives from the stream's context.
+	parent  context.Context // It never ends, and never derives from the stream's context.
+	handled handledMessages // Set before the call.
 
 	mu     sync.Mutex
 	ended  bool
@@ -20,7 +21,13 @@ type handlerContext struct {
 func (c *handlerContext) Deadline() (time.Time, bool) { return c.parent.Deadline() }
 func (c *handlerContext) Done() <-chan struct{}       { return c.get().Done() }
 func (c *handlerContext) Err() error                  { return c.get().Err() }
-func (c *handlerContext) Value(key any) any           { return c.get().Value(key) }
+
+func (c *handlerContext) Value(key any) any {
+	if key == (handledKey{}) {
+		return &c.handled
+	}
+	return c.get().Value(key)
+}
 
 // String keeps a format from reading the fields without the lock.
 func (c *handlerContext) String() string { return "seriatim.handlerContext" }

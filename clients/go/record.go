@@ -27,21 +27,34 @@ type Record[T any] struct {
 	// Missed counts the messages just before this one that retention or a deletion has removed.
 	// Only the read of one group sets it.
 	Missed uint64
+
+	topic      string
+	timerParts []string // What the id of a timer's message needs of the stored bytes.
 }
 
 // Position gives the message's place in its group, for [FromAfter].
 func (r Record[T]) Position() Position { return Position{r.RouteEpoch, r.Sequence} }
 
+// place sets the fields that come from the task.
+func (r *Record[T]) place(task *pb.Task, at int) {
+	r.Partition = task.Partition
+	r.Offset = valueAt(task.Offsets, at)
+	r.Sequence = valueAt(task.Sequences, at)
+	r.RouteEpoch = task.Token.GetRouteEpoch()
+	r.Timestamp = time.UnixMilli(valueAt(task.TimestampsMs, at))
+}
+
 // fill sets the fields that come from the message itself. After an error, only the value is
 // missing.
-func (r *Record[T]) fill(codec Codec[T], m *pb.Message) error {
-	r.Group, r.Key = m.MessageGroup, m.Key
+func (r *Record[T]) fill(topic *Topic[T], m *pb.Message) error {
+	r.topic, r.Group, r.Key = topic.name, m.MessageGroup, m.Key
 	if len(m.Headers) > 0 {
 		r.Headers = decodeHeaders(m.Headers)
 		r.Timer = firedTimer(r.Headers)
+		r.timerParts = timerParts(r.Headers, m.Value)
 	}
 	var err error
-	r.Value, err = decode(codec, "message", m.Value)
+	r.Value, err = decode(topic.codec, "message", m.Value)
 	return err
 }
 

@@ -32,6 +32,16 @@ type Postpone time.Duration
 // Error names the delay.
 func (p Postpone) Error() string { return "postponed for " + time.Duration(p).String() }
 
+// KeepFailures gives a postponement that leaves the message's failures as they are, where a plain
+// one forgets them. Use it if the handler has not tried, for example behind a circuit breaker.
+// A node of an earlier release forgets them anyway, and the worker then warns once.
+func (p Postpone) KeepFailures() error { return keptFailures{p} }
+
+// keptFailures wraps a Postpone.
+type keptFailures struct{ error }
+
+func (k keptFailures) Unwrap() error { return k.error }
+
 // postponement finds a Postpone in an error. A pointer to one is an error too.
 func postponement(err error) (time.Duration, bool) {
 	if delay, ok := errors.AsType[Postpone](err); ok {

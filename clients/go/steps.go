@@ -25,7 +25,14 @@ func NewSteps[T, S, R any](topic *Topic[T], name string, states Codec[S], replie
 // Create creates the subscription with steps. A subscription that exists stays as it is, and the
 // client logs a warning if its settings differ.
 func (s *Steps[T, S, R]) Create(ctx context.Context, config SubscriptionConfig) error {
-	return s.create(ctx, config, true)
+	return s.CreateWith(ctx, config)
+}
+
+// CreateWith is like [Steps.Create], and takes options such as [WithRetryFor].
+func (s *Steps[T, S, R]) CreateWith(
+	ctx context.Context, config SubscriptionConfig, options ...SubscriptionOption,
+) error {
+	return s.create(ctx, config, true, options)
 }
 
 // Worker is like [Subscription.Worker]. The step takes effect if the handler returns nil. A group

@@ -3,7 +3,6 @@ package seriatim
 import (
 	"cmp"
 	"context"
-	"time"
 )
 
 // Subscription is the handle of a subscription without steps. For one with steps, see [NewSteps].
@@ -48,7 +47,14 @@ func (s *subscription[T]) Name() string { return s.name }
 // Create creates the subscription. A subscription that exists stays as it is, and the client logs a
 // warning if its settings differ.
 func (s *Subscription[T]) Create(ctx context.Context, config SubscriptionConfig) error {
-	return s.create(ctx, config, false)
+	return s.CreateWith(ctx, config)
+}
+
+// CreateWith is like [Subscription.Create], and takes options such as [WithRetryFor].
+func (s *Subscription[T]) CreateWith(
+	ctx context.Context, config SubscriptionConfig, options ...SubscriptionOption,
+) error {
+	return s.create(ctx, config, false, options)
 }
 
 // Worker gives a worker that calls the handler for one message at a time in each group. Run it with
@@ -144,11 +150,6 @@ func (s *subscription[T]) batch(in *invocation) (*Batch[T], error) {
 }
 
 func (s *subscription[T]) fillRecord(record *Record[T], in *invocation, at int) error {
-	task := in.task
-	record.Partition = task.Partition
-	record.Offset = valueAt(task.Offsets, at)
-	record.Sequence = valueAt(task.Sequences, at)
-	record.RouteEpoch = task.Token.GetRouteEpoch()
-	record.Timestamp = time.UnixMilli(valueAt(task.TimestampsMs, at))
-	return record.fill(s.topic.codec, task.Messages[at])
+	record.place(in.task, at)
+	return record.fill(s.topic, in.task.Messages[at])
 }

@@ -38,6 +38,18 @@ type SubscriptionConfig struct {
 	TimersInOrder bool
 }
 
+// SubscriptionOption is a further setting, for [Subscription.CreateWith] and [Steps.CreateWith].
+type SubscriptionOption func(*seriatimadmin.CreateSubscriptionRequest)
+
+// Forever lets [WithRetryFor] retry without an end.
+const Forever = seriatimadmin.Forever
+
+// WithRetryFor retries a failing message for this long, or [Forever], before it is poison.
+// MaxDeliveries then counts only crashes of workers, and the pauses are spread at random.
+func WithRetryFor(limit time.Duration) SubscriptionOption {
+	return func(request *seriatimadmin.CreateSubscriptionRequest) { request.RetryFor = limit }
+}
+
 // Resolution says what to do with the first unsettled message of a group, its head.
 type Resolution[T any] struct {
 	Action      ResolveAction
@@ -66,7 +78,9 @@ const (
 
 func (s *subscription[T]) admin() *seriatimadmin.Client { return s.topic.client.admin }
 
-func (s *subscription[T]) create(ctx context.Context, config SubscriptionConfig, steps bool) error {
+func (s *subscription[T]) create(
+	ctx context.Context, config SubscriptionConfig, steps bool, options []SubscriptionOption,
+) error {
 	if config.MaxDeliveries < 0 {
 		return refusal(ErrInvalidArgument, "MaxDeliveries is negative")
 	}
@@ -88,6 +102,9 @@ func (s *subscription[T]) create(ctx context.Context, config SubscriptionConfig,
 	}
 	if err := config.From.applyToSubscription(&request); err != nil {
 		return err
+	}
+	for _, option := range options {
+		option(&request)
 	}
 	response, err := s.admin().CreateSubscription(ctx, request)
 	if err == nil && response.Hint != "" {
@@ -129,8 +146,22 @@ func (s *subscription[T]) ParkedGroups(ctx context.Context) iter.Seq2[ParkedGrou
 // WaitingGroups lists the groups that are parked, paused, postponed or blocked, by name. The list
 // ends after an error.
 func (s *subscription[T]) WaitingGroups(ctx context.Context) iter.Seq2[WaitingGroup, error] {
+	return s.waitingGroups(ctx, seriatimadmin.WaitKindUnspecified)
+}
+
+// RetryingGroups lists the groups whose head has failed and gets another attempt, by name. The list
+// ends after an error.
+func (s *subscription[T]) RetryingGroups(ctx context.Context) iter.Seq2[WaitingGroup, error] {
+	return s.waitingGroups(ctx, seriatimadmin.WaitKindRetrying)
+}
+
+func (s *subscription[T]) waitingGroups(
+	ctx context.Context, kind seriatimadmin.WaitKind,
+) iter.Seq2[WaitingGroup, error] {
 	return func(yield func(WaitingGroup, error) bool) {
-		request := seriatimadmin.ListWaitingGroupsRequest{Topic: s.topic.name, Name: s.name, Limit: pageSize}
+		request := seriatimadmin.ListWaitingGroupsRequest{
+			Topic: s.topic.name, Name: s.name, Kind: kind, Limit: pageSize,
+		}
 		for {
 			page, err := s.admin().ListWaitingGroups(ctx, request)
 			if err != nil {
@@ -158,6 +189,20 @@ func (s *subscription[T]) WaitingGroups(ctx context.Context) iter.Seq2[WaitingGr
 func (s *subscription[T]) Resolve(
 	ctx context.Context, group string, how Resolution[T],
 ) (*GroupResolved, error) {
+	return s.resolve(ctx, group, how, false)
+}
+
+// ResolveRetrying is like Resolve, but the group may also be retrying. [ResolveRetry] then ends its
+// pause. The other actions need the HeadSequence, because such a group can go on by itself.
+func (s *subscription[T]) ResolveRetrying(
+	ctx context.Context, group string, how Resolution[T],
+) (*GroupResolved, error) {
+	return s.resolve(ctx, group, how, true)
+}
+
+func (s *subscription[T]) resolve(
+	ctx context.Context, group string, how Resolution[T], withRetrying bool,
+) (*GroupResolved, error) {
 	request := seriatimadmin.ResolveGroupRequest{
 		Topic:        s.topic.name,
 		Name:         s.name,
@@ -165,6 +210,7 @@ func (s *subscription[T]) Resolve(
 		Resolution:   how.Action,
 		HeadSequence: how.HeadSequence,
 		AnyWaiting:   how.AnyWaiting,
+		WithRetrying: withRetrying,
 		Who:          how.Audit.Who,
 		Why:          how.Audit.Why,
 	}

@@ -20,7 +20,7 @@ type WorkerConfig struct {
 // group.
 type Handler func(ctx context.Context, task *Task) error
 
-// Task has the next messages of one group, in order, as bytes.
+// Task has the next messages of one group, in order, as bytes. [MessageIDs] gives their ids.
 type Task struct {
 	Group              string
 	Messages           []Message

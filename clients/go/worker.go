@@ -43,6 +43,8 @@ type Worker struct {
 	status         statusBoard
 	pool           handlerPool
 
+	warnedOfFailures atomic.Bool // It has logged that a node can't keep failures.
+
 	started  atomic.Bool
 	caller   context.Context // Of Run or Start. Its end begins the stop.
 	values   context.Context // Has the caller's values, and never ends. The parent for handlers.

@@ -117,6 +117,7 @@ func (w *Worker) runJob(j *job) {
 func (w *Worker) callHandler(j *job, own *handlerContext) {
 	defer own.end()
 	in, err := &j.in, errNoReturn
+	own.handled = handledMessages{w.config.Topic, j.task, in.from, in.to}
 	var ctx context.Context = own
 	var endTrace func(error)
 	defer func() {
@@ -149,9 +150,25 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 	}
 	if err != nil {
 		j.fail(in, err) // The error's methods can panic too.
+		w.keepFailures(j, err)
 		return
 	}
 	j.result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
+}
+
+// keepFailures marks a postponement that asks for it. A node that does not know the mark would end
+// the stream.
+func (w *Worker) keepFailures(j *job, err error) {
+	_, isAsked := errors.AsType[keptFailures](err)
+	if !isAsked || j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
+		return
+	}
+	j.result.KeepsFailures = j.task.CanKeepFailures
+	if !j.task.CanKeepFailures && !w.warnedOfFailures.Swap(true) {
+		w.client.log.Warn(
+			"seriatim: the node can't keep failures, so this postponement forgets them; upgrade the cluster",
+			"topic", w.config.Topic, "subscription", w.config.Subscription)
+	}
 }
 
 // fail makes the result of a call that has ended with an error.

@@ -230,3 +230,29 @@ func TestAHandlersContextHasNoMetadataOfTheClient(t *testing.T) {
 	md, _ := metadata.FromOutgoingContext(receive(t, w.calls).ctx)
 	equal(t, len(md), 0)
 }
+
+func TestAPostponementKeepsFailuresOnlyIfTheNodeCan(t *testing.T) {
+	n := startNode(t)
+	w, s := startWorker(n, WorkerConfig{})
+	keeps := Postpone(time.Second).KeepFailures()
+	for id, c := range []struct {
+		err  error
+		can  bool
+		want string
+	}{
+		{fmt.Errorf("a: %w", keeps), true, "POSTPONED 1000 true"},
+		{errors.Join(Postpone(time.Minute), keeps), true, "POSTPONED 60000 true"},
+		{Postpone(time.Second), true, "POSTPONED 1000 false"},
+		{keeps, false, "POSTPONED 1000 false"},
+		{keeps, false, "POSTPONED 1000 false"},
+		{Reject(keeps), true, "REJECTED 0 false"},
+	} {
+		task := &pb.Task{Id: uint64(id + 1), Messages: []*pb.Message{{}}, CanKeepFailures: c.can}
+		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))
+		receive(t, w.calls).end <- func() error { return c.err }
+		r := s.result()
+		equal(t, fmt.Sprint(r.Outcome, r.PostponeMs, r.KeepsFailures), "TASK_OUTCOME_"+c.want)
+	}
+	n.logged("can't keep failures")
+	n.logged("a task failed") // The rejection, and no second warning.
+}

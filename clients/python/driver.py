@@ -17,6 +17,7 @@ from typing import Any
 import grpc
 
 from seriatim import (
+    FOREVER,
     AsyncClient,
     CallError,
     CancelTimer,
@@ -34,7 +35,7 @@ from seriatim import (
     Timer,
     Worker,
 )
-from seriatim.admin import GroupResolution
+from seriatim.admin import GroupResolution, WaitKind
 
 Command = dict[str, Any]
 AnyStep = Step[Any, Any, Any]
@@ -94,7 +95,22 @@ def timer_of(change: Command) -> Timer[bytes] | CancelTimer:
 
 def message_fields(record: Record[Any]) -> Command:
     timer = record.timer and {"name": record.timer.name, "dueMs": (record.timer.due - EPOCH) // MILLISECOND}
-    return {"value": text_of(record.value), "sequence": record.sequence, "headers": record.headers, "timer": timer}
+    return {
+        "value": text_of(record.value),
+        "sequence": record.sequence,
+        "headers": record.headers,
+        "timer": timer,
+        "messageId": record.message_id,
+    }
+
+
+def retry_for_of(command: Command) -> timedelta:
+    given = command.get("retryFor", 0)
+    return FOREVER if given == "forever" else timedelta(milliseconds=given)
+
+
+def retry_for_fields(limit: timedelta | None) -> Command:
+    return {"retryFor": "forever" if limit == FOREVER else (limit or timedelta(0)) // MILLISECOND}
 
 
 def collect(items: Iterable[Any] | AsyncIterator[Any], limit: int | None = None, each: Any = None) -> Any:
@@ -204,7 +220,7 @@ def end_as(finish: Command) -> None:
         return
     error: Exception = Reject(reason) if outcome == "reject" else RuntimeError(reason)
     if outcome == "postpone":
-        error = Postpone(finish["postponeMs"] * MILLISECOND, reason)
+        error = Postpone(finish["postponeMs"] * MILLISECOND, reason, keep_failures="keepFailures" in finish)
     if finish.get("wrapped"):
         inner = RuntimeError("a wrapper")
         inner.__cause__ = error
@@ -361,7 +377,7 @@ class Driver:
     def read(self, command: Command) -> Any:
         def announce(record: Record[bytes]) -> None:
             place = {"group": record.group, "sequence": record.sequence, "routeEpoch": record.route_epoch}
-            write(event="message", id=command["id"], value=record.value.decode(), **place)
+            write(event="message", id=command["id"], value=record.value.decode(), messageId=record.message_id, **place)
 
         topic, after = self.client.topic(command["topic"]), command.get("after")
         reader = (topic.follow if "follow" in command else topic.read)(
@@ -405,7 +421,12 @@ class Driver:
             "listTopics": (admin.list_topics, lambda found: names(found.topics)),
             "describeTopic": (topic.describe, lambda found: {"count": found.partitions}),
             "deleteTopic": (topic.delete, nothing),
-            "createSubscription": (lambda: subscription.create(), nothing),
+            "createSubscription": (lambda: subscription.create(retry_for=retry_for_of(command)), nothing),
+            "alterSubscription": (lambda: subscription.alter(retry_for=retry_for_of(command)), nothing),
+            "describeSubscription": (
+                lambda: subscription.describe(),
+                lambda found: retry_for_fields(found.subscription.retry_for),
+            ),
             "listSubscriptions": (
                 lambda: admin.list_subscriptions(topic.name),
                 lambda found: names(found.subscriptions),
@@ -415,11 +436,21 @@ class Driver:
                 lambda: collect(admin.list_parked_groups(topic.name, subscription.name)),
                 lambda pages: names((one for page in pages for one in page.groups), "group"),
             ),
+            "listWaiting": (lambda: collect(subscription.waiting_groups()), lambda found: names(found, "group")),
+            "listRetrying": (
+                lambda: collect(subscription.waiting_groups(kind=WaitKind.RETRYING)),
+                lambda found: names(found, "group"),
+            ),
             "explain": (
                 lambda: subscription.explain(group),
                 lambda one: {"state": one.state.name.lower(), "why": one.why},
             ),
-            "resolve": (lambda: subscription.resolve(group, GroupResolution[command["resolution"].upper()]), nothing),
+            "resolve": (
+                lambda: subscription.resolve(
+                    group, GroupResolution[command["resolution"].upper()], with_retrying="withRetrying" in command
+                ),
+                nothing,
+            ),
             "rewind": (lambda: subscription.rewind(group, command["sequence"]), lambda count: {"count": count}),
             "deleteGroup": (lambda: topic.delete_group(group), nothing),
             "state": (lambda: subscription.state(group), lambda state: {"state": text_of(state or b"")}),

@@ -2,7 +2,7 @@
  * Writes the error codes and the package seriatimadmin of the Go client. Blank lines separate all
  * fields and constants, so gofmt has no columns to align.
  */
-import { retryableCodes } from './model.mjs';
+import { retryableCodes, withForever } from './model.mjs';
 
 /** @import { Enum, ErrorCode, Field, Message, Method, Model } from './model.mjs' */
 
@@ -111,7 +111,9 @@ function fieldComment({ kind, comment: text }, fields) {
     return neighbour ? goName(neighbour.name) : quoted;
   });
   if (kind === 'duration')
-    return renamed.replace(/^Milliseconds; /, '').replace(/^Milliseconds (?=[a-z])/, 'The time ');
+    return withForever(renamed, '[Forever]')
+      .replace(/^Milliseconds; /, '')
+      .replace(/^Milliseconds (?=[a-z])/, 'The time ');
   if (kind !== 'instant') return renamed;
   return renamed
     .replace(/^Milliseconds since 1970-01-01 UTC[.;]? ?/, '')

@@ -79,6 +79,7 @@ function toWire({ name, kind, type }, value) {
   if (kind === 'bytes') return `ByteString.copyFrom(${value})`;
   if (kind === 'instant') return `WireValues.millis(${value})`;
   if (kind === 'duration' && name.startsWith('retention')) return `WireValues.retentionMillis(${value})`;
+  if (name === 'retry_for') return `WireValues.millisOrForever(${value})`;
   if (kind === 'duration') return `WireValues.${type.endsWith('64') ? 'millis' : 'intMillis'}(${value})`;
   if (kind === 'message') return type === 'Message' ? `WireValues.message(${value})` : `${value}.toWire()`;
   return value;

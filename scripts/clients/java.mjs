@@ -1,7 +1,7 @@
 /** Writes the Java client's admin calls, their types, and its error codes. */
 import { declaration, enumConstants, javadoc, sourceFile } from './java-source.mjs';
 import { accessor, camel, parameterType, pascal, setterCall } from './java-values.mjs';
-import { retryableCodes } from './model.mjs';
+import { retryableCodes, withForever } from './model.mjs';
 
 /** @import { Enum, Field, Message, Method, Model } from './model.mjs' */
 
@@ -318,7 +318,7 @@ function fieldComment({ name, kind, comment }) {
       .replace(/^0\b/, 'Empty')
       .replace(/\b0\b/, 'empty');
   if (kind === 'duration')
-    text = text
+    text = withForever(text, '{@link Admin#FOREVER}')
       .replace(/Milliseconds(?= (after|without|between|for))/, 'The time')
       .replace(/([Mm]illiseconds), ([\d,]+ to [\d,]+)/, '$2 ms')
       .replace(/^Milliseconds(?=[;.])/, sentence(name).slice(0, -1))

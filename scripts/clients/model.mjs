@@ -115,6 +115,13 @@ function fieldOf(field) {
   return { protoName: name, name: name.replace(/_ms$/, ''), kind, type, repeated, comment: comment ?? '' };
 }
 
+/**
+ * Puts a comment on a duration into the words of a client, whose constant `forever` has no end.
+ * @param {string} comment on one line @param {string} forever
+ */
+export const withForever = (comment, forever) =>
+  comment.replace('for this many milliseconds', 'for this long').replace('2^53 - 1:', `${forever}:`);
+
 /** @param {protobuf.Field} field @returns {Field['kind']} */
 function kindOf({ name, type, resolvedType }) {
   if (resolvedType instanceof protobuf.Type) return 'message';

@@ -1,5 +1,5 @@
 /** Writes the error codes and the admin calls of the Python client, as `ruff format` would. */
-import { retryableCodes } from './model.mjs';
+import { retryableCodes, withForever } from './model.mjs';
 
 /** @import { Enum, ErrorCode, Field, Message, Method, Model } from './model.mjs' */
 
@@ -250,8 +250,7 @@ function declared(field, enums, prefix) {
 /** Puts a comment on milliseconds into the terms of Python's types. @param {Field} field */
 function commentOf({ kind, comment }) {
   if (kind !== 'duration' && kind !== 'instant') return comment;
-  return comment
-    .replaceAll(/\s+/g, ' ')
+  return withForever(comment.replaceAll(/\s+/g, ' '), '`seriatim.FOREVER`')
     .replace(/[,;]? (?:in )?milliseconds since 1970-01-01 UTC/, '')
     .replace(/^Milliseconds since 1970-01-01 UTC/, 'A point in time')
     .replace(/^Milliseconds(?= [a-z])/, 'The time')
@@ -259,6 +258,7 @@ function commentOf({ kind, comment }) {
     .replace(/Milliseconds, (?=\d|at)/, 'In milliseconds, ')
     .replace(/, milliseconds(?=[;.])/, '')
     .replace(/\b0: (\d[\d,]*\d)(?=\.$)/, '0: $1 ms')
+    .replace('otherwise 0', 'otherwise None')
     .replace(/(?<![\d,])0(?=:| while)/, 'None');
 }
 

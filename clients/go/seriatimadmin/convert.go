@@ -6,6 +6,12 @@ import (
 	"time"
 )
 
+// Forever is the RetryFor of a subscription that never gives up. It is the longest duration.
+const Forever time.Duration = math.MaxInt64
+
+// foreverMs stands for [Forever] in the protocol. No duration is that long.
+const foreverMs = 1<<53 - 1
+
 // encoder keeps the reason why a request can't be encoded.
 type encoder struct {
 	err error
@@ -18,6 +24,9 @@ func encodeDuration[N milliseconds](e *encoder, field string, d time.Duration) N
 	count := d.Milliseconds()
 	if d%time.Millisecond > 0 {
 		count++
+	}
+	if d == Forever && field == "RetryFor" {
+		count = foreverMs
 	}
 	if d < 0 || int64(N(count)) != count {
 		e.err = fmt.Errorf("the field %s is out of range: %v", field, d)
@@ -45,7 +54,7 @@ func encodeTime[N milliseconds](e *encoder, field string, t time.Time) N {
 
 func decodeDuration[N milliseconds](count N) time.Duration {
 	if uint64(count) > math.MaxInt64/uint64(time.Millisecond) {
-		return math.MaxInt64
+		return Forever
 	}
 	return time.Duration(count) * time.Millisecond
 }

@@ -4,9 +4,17 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from conftest import lose, refuse
 
-from seriatim import AsyncClient, SeriatimError
-from seriatim.admin import AlterTopicResponse, CreateTopicResponse, ExplainGroupResponse, TopicInfo, TopicSetting
-from seriatim.admin._conversion import from_wire
+from seriatim import FOREVER, AsyncClient, SeriatimError
+from seriatim.admin import (
+    AlterTopicResponse,
+    CreateTopicResponse,
+    ExplainGroupResponse,
+    ListWaitingGroupsResponse,
+    SubscriptionInfo,
+    TopicInfo,
+    TopicSetting,
+)
+from seriatim.admin._conversion import from_wire, wire_fields
 from seriatim.testing import TestBroker
 from seriatim.v1 import subscription_pb2
 
@@ -78,3 +86,20 @@ def test_create_passes_the_hint_on(client, monkeypatch):
     monkeypatch.setattr(client.admin, "create_topic", lambda _: CreateTopicResponse(topic=TopicInfo(), hint="differs"))
     with pytest.warns(UserWarning, match="differs"):
         client.topic("t").create()
+
+
+@pytest.mark.parametrize("limit", [FOREVER, timedelta.max])
+def test_forever_goes_to_the_node_and_back(limit):
+    fields = wire_fields(subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR, {"retry_for": limit})
+    assert fields == {"retry_for_ms": 2**53 - 1}
+    assert from_wire(SubscriptionInfo, subscription_pb2.SubscriptionInfo(**fields)).retry_for == FOREVER
+
+
+def test_includes_retrying_groups_only_on_request(client, monkeypatch):
+    asked, page, subscription = [], ListWaitingGroupsResponse(), client.topic("t").subscription("s")
+    for call in ("list_waiting_groups", "resolve_group"):
+        monkeypatch.setattr(client.admin, call, lambda *_, with_retrying, **__: asked.append(with_retrying) or page)
+    for options in ({}, {"with_retrying": True}):
+        list(subscription.waiting_groups(**options))
+        subscription.replace("g", b"v", **options)
+    assert asked == [False, False, True, True]

@@ -55,6 +55,23 @@ def test_postpones_for_a_millisecond_to_a_day_and_fails_without_a_number(node, c
     assert (results[0].done_messages, results[3].outcome) == (1, TASK_OUTCOME_FAILED)
 
 
+def test_keeps_failures_if_the_node_can_and_otherwise_warns_once(node, client, start, caplog):
+    keeps = Postpone(1, keep_failures=True)
+    errors = {"keeps": keeps, "plain": Postpone(1), "both": ExceptionGroup("", [keeps, Postpone(2)])}
+
+    def handle(task):
+        raise errors[task.group]
+
+    start(Worker(client, "t", "s", handle).run)
+    stream, results = node.stream(), []
+    for number, group in enumerate([*errors, *errors], 1):
+        stream.give(number, group, b"a", can_keep_failures=number <= len(errors))
+        results.append(stream.result())
+    assert [one.postpone_ms for one in results] == [1000, 1000, 2000] * 2
+    assert [one.keeps_failures for one in results] == [True, False, True, False, False, False]
+    assert caplog.text.count("can't keep failures") == 1
+
+
 @pytest.mark.parametrize("is_async", [False, True])
 def test_sends_only_effects_that_a_node_can_read(node, client, start, is_async):
     wrong = [Effects(state=bytes(9 << 20)), Effects(emits=[{}] * 1025), Effects(timers=[{"at_ms": 2**53}]), "text"]

@@ -15,7 +15,7 @@ import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../../support/user-project.ts';
 import { followPage } from '../manual/follow-page.ts';
 
-const PACKAGES = ['seriatim.client', 'seriatim.client.serde'];
+const PACKAGES = ['java.time', 'seriatim.client', 'seriatim.client.admin', 'seriatim.client.serde'];
 const slow = { timeout: INSTALL_MILLISECONDS_MAX };
 
 /** The blocks of one language in a Markdown file of the clone. */

@@ -45,7 +45,7 @@ type command struct {
 	PostponeMs                   int64
 	State, Reply                 *string
 	Emits                        []struct{ Topic, Group, Value string }
-	Wrapped                      bool
+	Wrapped, KeepFailures        bool
 
 	// Reading.
 	From         string
@@ -57,6 +57,8 @@ type command struct {
 	Partitions         int
 	Prefix, Resolution string
 	Sequence           uint64
+	RetryFor           any // Milliseconds, or "forever".
+	WithRetrying       bool
 }
 
 // receipt is a seriatim.SendResult with the names of the driver protocol.
@@ -98,6 +100,14 @@ func (c command) codec() seriatim.Codec[string] {
 		return numberCodec{seriatim.JSON[number]()}
 	}
 	return seriatim.Text()
+}
+
+func (c command) retryFor() time.Duration {
+	if c.RetryFor == "forever" {
+		return seriatim.Forever
+	}
+	count, _ := c.RetryFor.(float64)
+	return milliseconds(int64(count))
 }
 
 // milliseconds gives the longest duration for a count that does not fit.

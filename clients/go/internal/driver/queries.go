@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"seriatim.invalid/seriatim"
+	"seriatim.invalid/seriatim/seriatimadmin"
 )
 
 func (d *driver) read(ctx context.Context, c command) error {
@@ -30,7 +31,7 @@ func (d *driver) read(ctx context.Context, c command) error {
 		}
 		d.write(object{
 			"event": "message", "id": c.ID, "group": m.Group, "value": m.Value,
-			"sequence": m.Sequence, "routeEpoch": m.RouteEpoch,
+			"sequence": m.Sequence, "routeEpoch": m.RouteEpoch, "messageId": m.MessageID(),
 		})
 		if count++; c.Follow != nil && count == *c.Follow {
 			break
@@ -61,6 +62,14 @@ func (d *driver) administer(ctx context.Context, c command) (object, error) {
 	case "listSubscriptions":
 		subscriptions, err := topic.Subscriptions(ctx)
 		return names(subscriptions, func(s seriatim.SubscriptionInfo) string { return s.Name }), err
+	case "alterSubscription":
+		_, err := d.client.Admin().AlterSubscription(ctx, seriatimadmin.AlterSubscriptionRequest{
+			Subscription: &seriatimadmin.CreateSubscriptionRequest{
+				Topic: c.Topic, Name: c.Subscription, RetryFor: c.retryFor(),
+			},
+			Changed: []string{"retry_for_ms"},
+		})
+		return nil, err
 	case "state":
 		state, _, err := d.steps(c).State(ctx, c.Group)
 		return object{"state": state}, err
@@ -82,7 +91,16 @@ func administerSubscription(
 ) (object, error) {
 	switch c.Op {
 	case "createSubscription":
-		return nil, s.Create(ctx, seriatim.SubscriptionConfig{})
+		return nil, s.CreateWith(ctx, seriatim.SubscriptionConfig{}, seriatim.WithRetryFor(c.retryFor()))
+	case "describeSubscription":
+		description, err := s.Describe(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if limit := description.Subscription.RetryFor; limit != seriatim.Forever {
+			return object{"retryFor": limit.Milliseconds()}, nil
+		}
+		return object{"retryFor": "forever"}, nil
 	case "deleteSubscription":
 		return nil, s.Delete(ctx)
 	case "listParked":
@@ -92,6 +110,19 @@ func administerSubscription(
 				return nil, err
 			}
 			groups = append(groups, parked.Group)
+		}
+		return object{"names": groups}, nil
+	case "listWaiting", "listRetrying":
+		list := s.WaitingGroups
+		if c.Op == "listRetrying" {
+			list = s.RetryingGroups
+		}
+		var groups []string
+		for waiting, err := range list(ctx) {
+			if err != nil {
+				return nil, err
+			}
+			groups = append(groups, waiting.Group)
 		}
 		return object{"names": groups}, nil
 	case "explain":
@@ -104,7 +135,11 @@ func administerSubscription(
 		actions := map[string]seriatim.ResolveAction{
 			"retry": seriatim.ResolveRetry, "skip": seriatim.ResolveSkip,
 		}
-		_, err := s.Resolve(ctx, c.Group, seriatim.Resolution[string]{Action: actions[c.Resolution]})
+		resolve := s.Resolve
+		if c.WithRetrying {
+			resolve = s.ResolveRetrying
+		}
+		_, err := resolve(ctx, c.Group, seriatim.Resolution[string]{Action: actions[c.Resolution]})
 		return nil, err
 	case "rewind":
 		count, err := s.Rewind(ctx, c.Group, c.Sequence, seriatim.Audit{})

@@ -97,7 +97,9 @@ func (d *driver) handle(ctx context.Context, work command, b *batch, s *step) er
 func describe(records []seriatim.Record[string]) []object {
 	var messages []object
 	for _, m := range records {
-		message := object{"value": m.Value, "sequence": m.Sequence, "headers": m.Headers}
+		message := object{
+			"value": m.Value, "sequence": m.Sequence, "headers": m.Headers, "messageId": m.MessageID(),
+		}
 		if m.Timer != nil {
 			message["timer"] = object{"name": m.Timer.Name, "dueMs": m.Timer.Due.UnixMilli()}
 		}
@@ -133,7 +135,12 @@ func (c command) handlerError() error {
 	case "done":
 		return nil
 	case "postpone":
-		err = fmt.Errorf("%s: %w", c.Reason, seriatim.Postpone(milliseconds(c.PostponeMs)))
+		delay := seriatim.Postpone(milliseconds(c.PostponeMs))
+		err = delay
+		if c.KeepFailures {
+			err = delay.KeepFailures()
+		}
+		err = fmt.Errorf("%s: %w", c.Reason, err)
 	case "reject":
 		err = seriatim.Reject(err)
 	}

@@ -17,12 +17,14 @@ from ._record import Position, Record
 from ._step import Delivery, Step
 from ._subscription import Subscription
 from ._task import Message, Task
+from ._time import FOREVER
 from ._timers import CancelTimer, FiredTimer, Timer
 from ._topic import Topic
 from ._worker import Worker
 from ._worker_status import WorkerState, WorkerStatus
 
 __all__ = [
+    "FOREVER",
     "AsyncClient",
     "AsyncReader",
     "AsyncSubscription",

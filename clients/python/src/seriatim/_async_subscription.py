@@ -72,9 +72,14 @@ class AsyncSubscription(Generic[V, S, R]):
         blocking = self._blocking
         await in_thread(self._pool, lambda: blocking.set_state(group, state, head_sequence=head_sequence, **audit))
 
-    def waiting_groups(self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "") -> AsyncIterator[WaitingGroup]:
-        """Lists the groups that are parked, paused, postponed or blocked, sorted by name."""
-        return items_of(self._pool, self._blocking._waiting_pages(kind, prefix))
+    def waiting_groups(
+        self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = False
+    ) -> AsyncIterator[WaitingGroup]:
+        """Lists the groups that are parked, paused, postponed or blocked, sorted by name.
+
+        `with_retrying` adds the retrying groups, and the kind RETRYING gives only those.
+        """
+        return items_of(self._pool, self._blocking._waiting_pages(kind, prefix, with_retrying))
 
     async def replace(
         self,
@@ -83,10 +88,14 @@ class AsyncSubscription(Generic[V, S, R]):
         *,
         headers: Mapping[str, str] | None = None,
         head_sequence: int = 0,
+        with_retrying: bool = False,
         **audit: Unpack[Audit],
     ) -> ResolveGroupResponse:
-        """Lets a parked group go on with `value` in place of its failed message."""
+        """Lets a parked group go on with `value` in place of its failed message. See `resolve`."""
         replace = self._blocking.replace
         return await in_thread(
-            self._pool, lambda: replace(group, value, headers=headers, head_sequence=head_sequence, **audit)
+            self._pool,
+            lambda: replace(
+                group, value, headers=headers, head_sequence=head_sequence, with_retrying=with_retrying, **audit
+            ),
         )

@@ -107,14 +107,21 @@ class Park(Reject):
 
 @dataclass(eq=False, init=False)
 class Postpone(Exception):
-    """A handler raises this to delay its group, by at most a day. No failure counts."""
+    """A handler raises this to delay its group, by at most a day. No failure counts.
+
+    The broker also forgets the message's earlier failures, unless you set `keep_failures`. Set it
+    if the handler has not tried, for example behind a circuit breaker. A node of an earlier release
+    forgets them anyway, and the worker then warns once.
+    """
 
     seconds: float
     reason: str = ""
+    keep_failures: bool = False
 
-    def __init__(self, seconds: float | timedelta, reason: str = ""):
+    def __init__(self, seconds: float | timedelta, reason: str = "", *, keep_failures: bool = False):
         self.seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else seconds
         self.reason = reason
+        self.keep_failures = keep_failures
 
 
 def require(condition: object, text: str, code: str = "INVALID_ARGUMENT") -> None:

@@ -5,6 +5,7 @@ from datetime import datetime
 from typing import Generic, NamedTuple, Self, TypeVar
 
 from ._errors import InvalidArgumentError
+from ._message_id import Parts, message_id_of
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
 
@@ -46,6 +47,18 @@ class Record(Generic[V]):
     """The broker's time, since 1970-01-01 UTC."""
     removed_before: int = 0
     """In a read of one group: how many messages just before this one are not stored any more."""
+    _topic: str = field(default="", kw_only=True, repr=False, compare=False)
+    _timer_parts: Parts = field(default=(), kw_only=True, repr=False, compare=False)
+
+    @property
+    def message_id(self) -> str:
+        """32 hexadecimal digits that identify the message, also among topics.
+
+        They are the same at each delivery, after a rewind and after a restore. Use them to
+        recognize a repeat.
+        """
+        origin = (self._topic, self.group, self.partition, self.route_epoch)
+        return message_id_of(origin, self.sequence, self.offset, self.timestamp_ms, self._timer_parts)
 
     @property
     def timestamp(self) -> datetime:

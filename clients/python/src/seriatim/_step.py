@@ -7,6 +7,7 @@ from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
 from ._codecs import Codec
 from ._errors import Park, Reject, require
+from ._message_id import timer_parts
 from ._record import Record
 from ._task import Task
 from ._time import Duration
@@ -48,7 +49,11 @@ class Delivery(Generic[V]):
                 # If the task has several messages, the node first sends them one by one.
                 raise Reject(f"message {one.sequence} can't be decoded: {error}") from error
             place = (task.partition, one.offset, epoch, one.timestamp_ms)
-            self.messages.append(Record(value, task.group, one.sequence, one.key, one.headers, *place))
+            record = Record(value, task.group, one.sequence, one.key, one.headers, *place)
+            record._topic = one._origin[0]
+            if one.headers:
+                record._timer_parts = timer_parts(one.headers, one.value)
+            self.messages.append(record)
 
     @property
     def message(self) -> Record[V]:

@@ -152,9 +152,14 @@ class Subscription(Generic[V, S, R]):
         data = b"" if state is None else self._codecs.state.encode(state)
         self._admin.set_state(self.topic, self.name, group, state=data, head_sequence=head_sequence, **audit)
 
-    def waiting_groups(self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "") -> Iterator[WaitingGroup]:
-        """Lists the groups that are parked, paused, postponed or blocked, sorted by name."""
-        return itertools.chain.from_iterable(self._waiting_pages(kind, prefix))
+    def waiting_groups(
+        self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = False
+    ) -> Iterator[WaitingGroup]:
+        """Lists the groups that are parked, paused, postponed or blocked, sorted by name.
+
+        `with_retrying` adds the retrying groups, and the kind RETRYING gives only those.
+        """
+        return itertools.chain.from_iterable(self._waiting_pages(kind, prefix, with_retrying))
 
     def explain(self, group: str) -> ExplainGroupResponse:
         """Says where a group stands, why it waits, and what happens next."""
@@ -167,6 +172,7 @@ class Subscription(Generic[V, S, R]):
         *,
         head_sequence: int = 0,
         any_waiting: bool = False,
+        with_retrying: bool = False,
         **audit: Unpack[Audit],
     ) -> ResolveGroupResponse:
         """Lets a parked group go on: with RETRY, SKIP or DISCARD.
@@ -174,6 +180,8 @@ class Subscription(Generic[V, S, R]):
         Args:
             head_sequence: The message that you have looked at. Another head gives HEAD_CHANGED.
             any_waiting: The group may also be paused, postponed or blocked.
+            with_retrying: The group may also be retrying. RETRY then ends its pause, and the other
+                resolutions need `head_sequence`.
         """
         return self._admin.resolve_group(
             self.topic,
@@ -182,6 +190,7 @@ class Subscription(Generic[V, S, R]):
             resolution=resolution,
             head_sequence=head_sequence,
             any_waiting=any_waiting,
+            with_retrying=with_retrying,
             **audit,
         )
 
@@ -192,9 +201,10 @@ class Subscription(Generic[V, S, R]):
         *,
         headers: Mapping[str, str] | None = None,
         head_sequence: int = 0,
+        with_retrying: bool = False,
         **audit: Unpack[Audit],
     ) -> ResolveGroupResponse:
-        """Lets a parked group go on with `value` in place of its failed message."""
+        """Lets a parked group go on with `value` in place of its failed message. See `resolve`."""
         pairs = [Header(name=name, value=text.encode()) for name, text in (headers or {}).items()]
         return self._admin.resolve_group(
             self.topic,
@@ -203,6 +213,7 @@ class Subscription(Generic[V, S, R]):
             resolution=GroupResolution.REPLACE,
             replacement=Message(value=self._codecs.message.encode(value), headers=pairs),
             head_sequence=head_sequence,
+            with_retrying=with_retrying,
             **audit,
         )
 
@@ -241,11 +252,17 @@ class Subscription(Generic[V, S, R]):
             if not (cursor := page.next_cursor):
                 return
 
-    def _waiting_pages(self, kind: WaitKind, prefix: str) -> Iterator[list[WaitingGroup]]:
+    def _waiting_pages(self, kind: WaitKind, prefix: str, with_retrying: bool) -> Iterator[list[WaitingGroup]]:
         after = ""
         while True:
             page = self._admin.list_waiting_groups(
-                self.topic, self.name, kind=kind, prefix=prefix, after=after, limit=PAGE_GROUPS
+                self.topic,
+                self.name,
+                kind=kind,
+                prefix=prefix,
+                after=after,
+                limit=PAGE_GROUPS,
+                with_retrying=with_retrying,
             )
             yield list(page.groups)
             if sum(one.group != "" for one in page.groups) < PAGE_GROUPS:

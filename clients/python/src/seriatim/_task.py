@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING
 
+from ._message_id import Origin, message_id_of, timer_parts
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
 from .v1 import message_pb2
@@ -25,6 +26,13 @@ class Message:
     offset: int = 0
     timestamp_ms: int = 0
     """The broker's time, since 1970-01-01 UTC."""
+    _origin: Origin = field(default=("", "", 0, 0), kw_only=True, repr=False, compare=False)
+
+    @property
+    def message_id(self) -> str:
+        """As `Record.message_id`. Read it before you change the headers of a timer."""
+        timer = timer_parts(self.headers, self.value)
+        return message_id_of(self._origin, self.sequence, self.offset, self.timestamp_ms, timer)
 
     @property
     def timestamp(self) -> datetime:

@@ -8,6 +8,9 @@ from ._errors import InvalidArgumentError, require
 Duration = float | timedelta
 """A `timedelta`, or a number of seconds."""
 
+FOREVER = timedelta(milliseconds=2**53 - 1)
+"""The `retry_for` of a subscription that never gives up. Any longer time means the same."""
+
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND = timedelta(milliseconds=1)
 # Programs that seed the module `random` must not all choose the same node and the same pauses.

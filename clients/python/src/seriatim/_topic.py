@@ -11,6 +11,7 @@ from typing import Any, Generic, TypedDict, TypeVar, Unpack, overload
 from ._client import Client
 from ._codecs import Codec, codec_for, encoded
 from ._errors import SeriatimError, require, unknown_option
+from ._message_id import timer_parts
 from ._producer import Producer
 from ._reader import Reader
 from ._reading.feed import Feed
@@ -199,6 +200,9 @@ class Topic(Generic[V]):
         return Reader(feed, self._decoded)
 
     def _decoded(self, record: Record[Any]) -> Record[V]:
+        record._topic = self.name
+        if record.headers:
+            record._timer_parts = timer_parts(record.headers, record.value)
         try:
             record.value = self.codec.decode(record.value)
         except ValueError as error:

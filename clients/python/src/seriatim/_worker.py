@@ -205,7 +205,15 @@ class Worker:
         context = contextvars.copy_context()
         name = f"the worker of {self.topic}/{self.subscription}"
         setup = Setup(
-            name, self.handler, self.messages_per_task or 1, self.task_timeout, loop, context, start_span, is_async
+            name,
+            self.topic,
+            self.handler,
+            self.messages_per_task or 1,
+            self.task_timeout,
+            loop,
+            context,
+            start_span,
+            is_async,
         )
 
         def serve() -> None:

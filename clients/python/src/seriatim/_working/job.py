@@ -30,6 +30,7 @@ class Setup:
     """What all jobs of a worker share."""
 
     name: str
+    topic: str
     handler: Callable[[Task], object]
     messages_per_task: int
     task_timeout: float
@@ -38,6 +39,7 @@ class Setup:
     start_span: Callable[[Task], Callable[[BaseException | None], None]] | None
     runs_on_loop: bool
     is_stopping: bool = False
+    has_warned_of_failures: bool = False  # It has logged that a node can't keep failures.
 
 
 class Job:
@@ -130,16 +132,20 @@ class Job:
                 self._is_ahead, self._began_at = True, time.monotonic()
         stored, sequences, offsets, timestamps = self._columns
         self._call_end = min(start + self._setup.messages_per_task, self._length) if self._is_ahead else self._length
+        group, partition = source.group, source.partition
+        origin = (self._setup.topic, group, partition, self._token[1])
         messages = []
         for at in range(start, self._call_end):
             one = stored[at]
-            messages.append(Message(one.value, sequences[at], one.key, headers_of(one), offsets[at], timestamps[at]))
+            messages.append(
+                Message(one.value, sequences[at], one.key, headers_of(one), offsets[at], timestamps[at], _origin=origin)
+            )
         task = Task.__new__(Task)  # It makes `cancelled` and `effects` at their first use.
-        task.group = source.group
+        task.group = group
         task.messages = messages
         task.attempt = source.attempt
         task.token = self._token
-        task.partition = source.partition
+        task.partition = partition
         task.state = source.state
         return task
 
@@ -217,6 +223,9 @@ class Job:
     def _failed(self, task: Task | None, error: BaseException) -> api.TaskResult:
         result = api.TaskResult(task=self.id, done_messages=self.done)
         describe_failure(result, error, self._source.can_park)
+        if result.keeps_failures and not self._source.can_keep_failures:
+            result.keeps_failures = False  # The node would end the stream.
+            self._warn_of_failures()
         if task:
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
@@ -233,6 +242,12 @@ class Job:
             exc_info=error,
         )
         return result
+
+    def _warn_of_failures(self) -> None:
+        if not self._setup.has_warned_of_failures:
+            self._setup.has_warned_of_failures = True
+            text = "%s: the node can't keep failures, so this postponement forgets them; upgrade the cluster"
+            log.warning(text, self._setup.name)
 
     def _finish_span(self, error: BaseException | None) -> None:
         end, self._end_span = self._end_span, None

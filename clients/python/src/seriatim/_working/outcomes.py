@@ -23,12 +23,13 @@ def describe_failure(result: api.TaskResult, error: BaseException, can_park: boo
         if isinstance(signal, Postpone):
             result.postpone_ms = max(1, round(min(signal.seconds, POSTPONE_SECONDS_MAX) * 1000))
             result.outcome = api.TASK_OUTCOME_POSTPONED
+            result.keeps_failures = bool(signal.keep_failures)
 
 
 def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Reject | Postpone | None:
     """The outermost signal counts. A group is a signal only if all its members are.
 
-    Among those, a rejection wins, or else the longest delay.
+    Among those, a rejection wins, or else the longest delay. It keeps the failures if any does.
     """
     if error is None or isinstance(error, Reject | Postpone):
         return error
@@ -38,7 +39,14 @@ def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Rejec
     if not isinstance(error, BaseExceptionGroup):
         return signal_in(error.__cause__, outer)
     signals = [signal for member in error.exceptions if (signal := signal_in(member, outer)) is not None]
-    return max(signals, key=_strength) if len(signals) == len(error.exceptions) else None
+    return _strongest(signals) if len(signals) == len(error.exceptions) else None
+
+
+def _strongest(signals: list[Reject | Postpone]) -> Reject | Postpone:
+    winner = max(signals, key=_strength)
+    if isinstance(winner, Postpone) and any(isinstance(one, Postpone) and one.keep_failures for one in signals):
+        return Postpone(winner.seconds, winner.reason, keep_failures=True)
+    return winner
 
 
 def _strength(signal: Reject | Postpone) -> float:

@@ -12,7 +12,7 @@ from typing import Any, Self, TypeVar
 from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
 from .._errors import BadTypeError, SeriatimError, require
-from .._time import checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
+from .._time import FOREVER, checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
 from ._instants import INSTANTS
 
 Out = TypeVar("Out")
@@ -78,7 +78,7 @@ def _wire_value(field: FieldDescriptor, name: str, value: Any) -> object:
         require(isinstance(value, timedelta), f"`{name}` must be a timedelta, not {value!r}")
         require(value >= timedelta(0), f"`{name}` must not be negative")
         checked_seconds(value, name, 1 if name == "retention" else 0.001)
-        return milliseconds_of(value)
+        return milliseconds_of(min(value, FOREVER) if name == "retry_for" else value)
     if field.message_type is not None:
         if dataclasses.is_dataclass(value):
             return wire_fields(field.message_type, vars(value))

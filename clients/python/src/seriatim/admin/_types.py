@@ -891,9 +891,9 @@ class CreateSubscriptionRequest:
     Needs feature level 9.
     """
     retry_for: timedelta | None = None
-    """The policy applies when a message has failed for this many milliseconds, and no longer
-    after `max_deliveries` failures. Only crashes of consumers still count for that limit. The
-    pauses are spread at random. None: off; 2^53 - 1: for ever. Needs feature level 10.
+    """The policy applies when a message has failed for this long, and no longer after
+    `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
+    are spread at random. None: off; `seriatim.FOREVER`: for ever. Needs feature level 10.
     """
 
 
@@ -1073,7 +1073,7 @@ class ExplainGroupResponse:
     token_counter: int = 0
     delivered_sequence: int = 0
     until: datetime | None = None
-    """When HELD, DELAYED or WAITING_FOR_HOLDER ends by itself; otherwise 0."""
+    """When HELD, DELAYED or WAITING_FOR_HOLDER ends by itself; otherwise None."""
     why: str = ""
     """Reason of the last failure, of the postponement, or of the pause."""
     next: str = ""
@@ -1103,7 +1103,7 @@ class ExplainGroupResponse:
     the answering node or the partition's leader has a release before feature level 9.
     """
     failing_since: datetime | None = None
-    """With `retry_for`: when the head first failed; otherwise 0."""
+    """With `retry_for`: when the head first failed; otherwise None."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1448,7 +1448,7 @@ class SubscriptionSettings(TypedDict, total=False):
     Needs feature level 9.
     """
     retry_for: timedelta | None
-    """The policy applies when a message has failed for this many milliseconds, and no longer
-    after `max_deliveries` failures. Only crashes of consumers still count for that limit. The
-    pauses are spread at random. None: off; 2^53 - 1: for ever. Needs feature level 10.
+    """The policy applies when a message has failed for this long, and no longer after
+    `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
+    are spread at random. None: off; `seriatim.FOREVER`: for ever. Needs feature level 10.
     """

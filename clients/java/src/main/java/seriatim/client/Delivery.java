@@ -195,9 +195,23 @@ final class Delivery {
             ? POSTPONEMENT_MAX
             : postponement.delay();
     int delayMs = delay.isNegative() ? 1 : (int) Math.max(1, delay.toMillis());
+    if (postponement.keepsFailures() && !wire.getCanKeepFailures()) {
+      warnOfFailures();
+    }
     return notDone(task, TaskOutcome.TASK_OUTCOME_POSTPONED, postponement.getMessage())
         .setPostponeMs(delayMs)
+        .setKeepsFailures(postponement.keepsFailures() && wire.getCanKeepFailures())
         .build();
+  }
+
+  private void warnOfFailures() {
+    if (!settings.warnedOfFailures().getAndSet(true)) {
+      Log.LOGGER.log(
+          Level.WARNING,
+          settings.describe()
+              + ": the node can't keep failures, so this postponement forgets them;"
+              + " upgrade the cluster");
+    }
   }
 
   private TaskResult.Builder notDone(Task task, TaskOutcome outcome, String why) {

@@ -11,15 +11,31 @@ public class PostponeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final Duration delay;
+  private final boolean keepFailures;
 
   /** Takes a delay of 1 ms to a day, and the reason that operators see. Other delays are cut. */
   public PostponeException(Duration delay, String reason) {
+    this(delay, reason, false);
+  }
+
+  /**
+   * With {@code keepFailures}, the broker does not forget the message's earlier failures. Set it if
+   * the handler has not tried, for example behind a circuit breaker. A node of an earlier release
+   * forgets them anyway, and the worker then warns once.
+   */
+  public PostponeException(Duration delay, String reason, boolean keepFailures) {
     super(reason);
     this.delay = Objects.requireNonNull(delay, "delay");
+    this.keepFailures = keepFailures;
   }
 
   /** Returns how long the group waits. */
   public Duration delay() {
     return delay;
+  }
+
+  /** Tells whether the message's failures stay as they are. */
+  public boolean keepsFailures() {
+    return keepFailures;
   }
 }

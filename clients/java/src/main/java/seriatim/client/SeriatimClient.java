@@ -118,7 +118,7 @@ public final class SeriatimClient implements AutoCloseable {
 
   /** Begins a reader that also gives the topic's values. */
   public <T> TypedReader.Builder<T> reader(Topic<T> topic) {
-    return new TypedReader.Builder<>(reader(topic.name()), topic.serde());
+    return new TypedReader.Builder<>(reader(topic.name()), topic);
   }
 
   /**

@@ -3,7 +3,6 @@ package seriatim.client;
 import java.time.Instant;
 import java.util.Optional;
 import seriatim.client.serde.Deserializer;
-import seriatim.proto.v1.Header;
 
 /**
  * A message with what the broker knows of it.
@@ -24,6 +23,8 @@ public record StoredMessage(
     long routeEpoch,
     Instant timestamp,
     Message message) {
+  private static final int DUE_DIGITS_MAX = 16;
+
   /** Reads the value as UTF-8. */
   public String text() {
     return message.text();
@@ -44,6 +45,16 @@ public record StoredMessage(
     return message.decode(deserializer);
   }
 
+  /**
+   * Returns 32 hexadecimal digits that identify the message, also among topics. They are the same
+   * at each delivery, after a rewind and after a restore. Use them to recognize a repeat.
+   *
+   * @param topic the name of the message's topic; {@link Task#messageId()} fills it in
+   */
+  public String messageId(String topic) {
+    return MessageId.of(topic, this);
+  }
+
   /** Returns the position after which a later reader can continue. */
   public GroupPosition position() {
     return new GroupPosition(routeEpoch, sequence);
@@ -51,19 +62,9 @@ public record StoredMessage(
 
   /** Returns the timer that has sent this message, if one has. */
   public Optional<FiredTimer> firedTimer() {
-    String name = null;
-    String due = "";
-    // The broker appends its two headers, so the last ones count.
-    for (Header header : message.headers()) {
-      if (header.getName().equals("seriatim-timer")) {
-        name = header.getValue().toStringUtf8();
-      } else if (header.getName().equals("seriatim-timer-due")) {
-        due = header.getValue().toStringUtf8();
-      }
-    }
-    if (name == null || !due.matches("\\d{1,16}")) {
-      return Optional.empty();
-    }
-    return Optional.of(new FiredTimer(name, Instant.ofEpochMilli(Long.parseLong(due))));
+    return TimerHeaders.of(message, DUE_DIGITS_MAX)
+        .map(
+            timer ->
+                new FiredTimer(timer.name().toStringUtf8(), Instant.ofEpochMilli(timer.dueMs())));
   }
 }

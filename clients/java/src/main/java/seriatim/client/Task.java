@@ -90,6 +90,21 @@ public final class Task {
     return stored(0);
   }
 
+  /**
+   * Returns the {@linkplain StoredMessage#messageId id} of the task's only message. Use it to
+   * recognize a repeat.
+   *
+   * @throws IllegalStateException if the worker has a {@code messagesPerTask} above 1
+   */
+  public String messageId() {
+    return message().messageId(topic());
+  }
+
+  /** Returns the {@linkplain StoredMessage#messageId id} of the message with this index. */
+  public String messageId(int index) {
+    return stored(index).messageId(topic());
+  }
+
   /** Returns at least one message. */
   public List<Message> messages() {
     return messages;
@@ -157,7 +172,12 @@ public final class Task {
 
   /** Does what a {@link PostponeException} does, without throwing. Return from the handler next. */
   public void postpone(Duration delay, String why) {
-    postponement = new PostponeException(delay, why);
+    postpone(delay, why, false);
+  }
+
+  /** With {@code keepFailures}, the broker does not forget the message's earlier failures. */
+  public void postpone(Duration delay, String why, boolean keepFailures) {
+    postponement = new PostponeException(delay, why, keepFailures);
   }
 
   /**

@@ -5,7 +5,6 @@ import java.util.Iterator;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
-import seriatim.client.serde.Deserializer;
 
 /**
  * A {@link MessageReader} that also gives the values of a {@link Topic}.
@@ -14,11 +13,11 @@ import seriatim.client.serde.Deserializer;
  */
 public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, AutoCloseable {
   private final MessageReader reader;
-  private final Deserializer<T> deserializer;
+  private final Topic<T> topic;
 
-  private TypedReader(MessageReader reader, Deserializer<T> deserializer) {
+  private TypedReader(MessageReader reader, Topic<T> topic) {
     this.reader = reader;
-    this.deserializer = deserializer;
+    this.topic = topic;
   }
 
   /** See {@link MessageReader#poll}. */
@@ -60,7 +59,7 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
   }
 
   private Entry<T> entry(StoredMessage message) {
-    return new Entry<>(message, deserializer);
+    return new Entry<>(message, topic);
   }
 
   /**
@@ -70,11 +69,11 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
    */
   public static final class Entry<T> {
     private final StoredMessage message;
-    private final Deserializer<T> deserializer;
+    private final Topic<T> topic;
 
-    private Entry(StoredMessage message, Deserializer<T> deserializer) {
+    private Entry(StoredMessage message, Topic<T> topic) {
       this.message = message;
-      this.deserializer = deserializer;
+      this.topic = topic;
     }
 
     /** Returns the message, with its position and headers. */
@@ -82,9 +81,14 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
       return message;
     }
 
+    /** See {@link StoredMessage#messageId}. */
+    public String messageId() {
+      return message.messageId(topic.name());
+    }
+
     /** Decodes the value. Invalid bytes throw INVALID_MESSAGE, and the reader can go on. */
     public T value() {
-      return message.decode(deserializer);
+      return message.decode(topic.serde());
     }
   }
 
@@ -95,11 +99,11 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
    */
   public static final class Builder<T> {
     private final MessageReader.Builder settings;
-    private final Deserializer<T> deserializer;
+    private final Topic<T> topic;
 
-    Builder(MessageReader.Builder settings, Deserializer<T> deserializer) {
+    Builder(MessageReader.Builder settings, Topic<T> topic) {
       this.settings = settings;
-      this.deserializer = deserializer;
+      this.topic = topic;
     }
 
     /** See {@link MessageReader.Builder#group}. */
@@ -134,7 +138,7 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
 
     /** See {@link MessageReader.Builder#open}. */
     public TypedReader<T> open() {
-      return new TypedReader<>(settings.open(), deserializer);
+      return new TypedReader<>(settings.open(), topic);
     }
   }
 }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import seriatim.proto.v1.WorkOpen;
 
@@ -168,7 +169,8 @@ public final class Worker implements AutoCloseable {
               Objects.requireNonNull(handler),
               executor,
               client.telemetry,
-              stuckAfterMs);
+              stuckAfterMs,
+              new AtomicBoolean());
       return new Worker(client.connections, settings, listener);
     }
 

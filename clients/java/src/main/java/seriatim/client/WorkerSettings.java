@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -9,13 +10,15 @@ import seriatim.proto.v1.WorkOpen;
  * @param open the first request of each stream
  * @param executor runs the handlers; null for the worker's own threads
  * @param stuckAfterMs how long a cancelled handler may run without a warning
+ * @param warnedOfFailures whether the worker has logged that a node can't keep failures
  */
 record WorkerSettings(
     WorkOpen open,
     Worker.Handler handler,
     Executor executor,
     Telemetry telemetry,
-    long stuckAfterMs) {
+    long stuckAfterMs,
+    AtomicBoolean warnedOfFailures) {
   private static final long START_WAIT_MS_MAX = 1_000;
 
   /** Names the subscription in a log line. */

@@ -8,13 +8,17 @@ import com.google.protobuf.ByteString;
 import io.grpc.ConnectivityState;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import seriatim.client.admin.Admin;
 import seriatim.client.admin.GroupResolution;
 import seriatim.client.admin.GroupState;
+import seriatim.client.admin.SubscriptionSettings;
 import seriatim.client.admin.TopicSettings;
 import seriatim.client.serde.JsonSerde;
+import seriatim.proto.v1.AlterSubscriptionResponse;
 import seriatim.proto.v1.BrokerGrpc;
 import seriatim.proto.v1.ExplainGroupResponse;
 import seriatim.proto.v1.ListParkedGroupsResponse;
@@ -93,6 +97,21 @@ class AdminTest extends WithFakeNode {
         "INVALID_ARGUMENT", refusal(() -> new TopicSettings().retention(Duration.ofMillis(30))));
     assertEquals(
         "INVALID_ARGUMENT", refusal(() -> new TopicSettings().groupTtl(Duration.ofNanos(30))));
+  }
+
+  @Test
+  void takesForeverToTheNodeAndBack() throws Exception {
+    for (Duration limit : List.of(Admin.FOREVER, ChronoUnit.FOREVER.getDuration())) {
+      var settings = new SubscriptionSettings().retryFor(limit);
+      var altered = async(() -> client.admin().alterSubscription("t", "s", settings));
+      var call = node.next(SubscriptionsGrpc.getAlterSubscriptionMethod());
+      long sent = call.request().getSubscription().getRetryForMs();
+      assertEquals((1L << 53) - 1, sent);
+      var response = AlterSubscriptionResponse.newBuilder();
+      response.getSubscriptionBuilder().setRetryForMs(sent);
+      call.reply(response.build());
+      assertEquals(Admin.FOREVER, altered.get().subscription().retryFor());
+    }
   }
 
   @Test

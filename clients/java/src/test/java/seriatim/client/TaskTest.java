@@ -71,6 +71,37 @@ class TaskTest extends WithFakeNode {
   }
 
   @Test
+  void keepsFailuresIfTheNodeCanAndOtherwiseWarnsOnce() throws Exception {
+    var lines = new LinkedBlockingQueue<String>();
+    var logger = Logger.getLogger("seriatim.client");
+    logger.setFilter(
+        entry -> entry.getMessage().contains("keep failures") && lines.add(entry.getMessage()));
+    try {
+      client
+          .worker("t", "s")
+          .start(
+              task -> task.postpone(Duration.ofSeconds(1), "busy", task.group().equals("keeps")));
+      var work = node.nextStream();
+      var kept = new ArrayList<Boolean>();
+      for (var task :
+          List.of(
+              task(1, "keeps", 1).setCanKeepFailures(true),
+              task(2, "plain", 1).setCanKeepFailures(true),
+              task(3, "keeps", 1),
+              task(4, "keeps", 1))) {
+        work.give(task);
+        TaskResult result = work.next().getResults(0);
+        assertEquals(1_000, result.getPostponeMs());
+        kept.add(result.getKeepsFailures());
+      }
+      assertEquals(List.of(true, false, false, false), kept);
+      assertEquals(1, lines.size());
+    } finally {
+      logger.setFilter(null);
+    }
+  }
+
+  @Test
   void rejectsAnUnreadableMessageAndParksForAnUnreadableState() throws Exception {
     client
         .worker("t", "s")

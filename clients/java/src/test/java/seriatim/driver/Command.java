@@ -43,6 +43,7 @@ record Command(
     String reason,
     int doneMessages,
     long postponeMs,
+    boolean keepFailures,
     List<Change> timers,
     String state,
     List<Sent> emits,
@@ -56,6 +57,8 @@ record Command(
     Long follow,
     String prefix,
     String resolution,
+    boolean withRetrying,
+    String retryFor,
     long sequence) {
   Command {
     headers = Objects.requireNonNullElse(headers, Map.of());

@@ -103,7 +103,10 @@ final class Handlers implements Worker.Handler {
         switch (command.outcome()) {
           case "reject" -> new RejectException(command.reason());
           case "postpone" ->
-              new PostponeException(Duration.ofMillis(command.postponeMs()), command.reason());
+              new PostponeException(
+                  Duration.ofMillis(command.postponeMs()),
+                  command.reason(),
+                  command.keepFailures());
           case "fail" -> new IllegalStateException(command.reason());
           default -> null;
         };
@@ -156,13 +159,13 @@ final class Handlers implements Worker.Handler {
                 List.of(token.generation(), token.routeEpoch(), token.epoch(), token.counter()),
                 "messages",
                 IntStream.range(0, values.size())
-                    .mapToObj(i -> describe(messages.get(i), values.get(i)))
+                    .mapToObj(i -> describe(messages.get(i), values.get(i), task.messageId(i)))
                     .toList()));
     task.state(serde).ifPresent(state -> event.put("state", state));
     return event;
   }
 
-  private static Map<String, ?> describe(StoredMessage stored, String value) {
+  private static Map<String, ?> describe(StoredMessage stored, String value, String messageId) {
     var headers = new HashMap<String, String>();
     stored
         .message()
@@ -170,7 +173,15 @@ final class Handlers implements Worker.Handler {
         .forEach(name -> headers.put(name, stored.message().header(name).orElseThrow()));
     var fields =
         new HashMap<String, Object>(
-            Map.of("value", value, "sequence", stored.sequence(), "headers", headers));
+            Map.of(
+                "value",
+                value,
+                "sequence",
+                stored.sequence(),
+                "headers",
+                headers,
+                "messageId",
+                messageId));
     stored
         .firedTimer()
         .ifPresent(

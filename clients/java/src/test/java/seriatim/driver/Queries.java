@@ -1,5 +1,6 @@
 package seriatim.driver;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
@@ -13,9 +14,12 @@ import seriatim.client.admin.ExplainGroupResult;
 import seriatim.client.admin.GroupResolution;
 import seriatim.client.admin.ListSubscriptionsOptions;
 import seriatim.client.admin.ParkedGroup;
+import seriatim.client.admin.ResolveGroupOptions;
 import seriatim.client.admin.SubscriptionInfo;
+import seriatim.client.admin.SubscriptionSettings;
 import seriatim.client.admin.TopicInfo;
 import seriatim.client.admin.TopicSettings;
+import seriatim.client.admin.WaitingGroup;
 import seriatim.client.serde.Serde;
 
 /** The commands that block: admin calls and reads. */
@@ -43,6 +47,16 @@ final class Queries {
           Map.of(
               "names",
               admin.parkedGroups(topic, subscription).stream().map(ParkedGroup::group).toList());
+      case "listWaiting" ->
+          Map.of(
+              "names", admin.waitingGroups(topic, subscription).map(WaitingGroup::group).toList());
+      case "listRetrying" ->
+          Map.of(
+              "names", admin.retryingGroups(topic, subscription).map(WaitingGroup::group).toList());
+      case "describeSubscription" -> {
+        Duration limit = admin.describeSubscription(topic, subscription).subscription().retryFor();
+        yield Map.of("retryFor", limit.equals(Admin.FOREVER) ? "forever" : limit.toMillis());
+      }
       case "explain" -> {
         ExplainGroupResult explained = admin.explainGroup(topic, subscription, group);
         yield Map.of(
@@ -91,7 +105,9 @@ final class Queries {
                           "sequence",
                           message.sequence(),
                           "routeEpoch",
-                          message.routeEpoch())));
+                          message.routeEpoch(),
+                          "messageId",
+                          message.messageId(command.topic()))));
     }
     return Map.of();
   }
@@ -110,13 +126,23 @@ final class Queries {
     return command.last() == null ? ReadFrom.earliest() : ReadFrom.last(command.last());
   }
 
+  private static SubscriptionSettings settings(Command command) {
+    String limit = Objects.requireNonNullElse(command.retryFor(), "0");
+    return new SubscriptionSettings()
+        .retryFor(
+            limit.equals("forever") ? Admin.FOREVER : Duration.ofMillis(Long.parseLong(limit)));
+  }
+
   private static Map<String, ?> change(Admin admin, Command command) {
     String topic = command.topic();
     switch (command.op()) {
       case "createTopic" ->
           admin.createTopic(topic, new TopicSettings().partitions(command.partitions()));
       case "deleteTopic" -> admin.deleteTopic(topic);
-      case "createSubscription" -> admin.createSubscription(topic, command.subscription());
+      case "createSubscription" ->
+          admin.createSubscription(topic, command.subscription(), settings(command));
+      case "alterSubscription" ->
+          admin.alterSubscription(topic, command.subscription(), settings(command));
       case "deleteSubscription" -> admin.deleteSubscription(topic, command.subscription());
       case "deleteGroup" -> admin.deleteGroup(topic, command.group());
       case "resolve" ->
@@ -124,7 +150,8 @@ final class Queries {
               topic,
               command.subscription(),
               command.group(),
-              GroupResolution.valueOf(command.resolution().toUpperCase(Locale.ROOT)));
+              GroupResolution.valueOf(command.resolution().toUpperCase(Locale.ROOT)),
+              new ResolveGroupOptions().withRetrying(command.withRetrying()));
       default -> throw new IllegalArgumentException("unknown command " + command.op());
     }
     return Map.of();

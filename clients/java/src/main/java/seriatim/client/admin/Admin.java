@@ -1,5 +1,6 @@
 package seriatim.client.admin;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -27,6 +28,12 @@ import seriatim.proto.v1.SubscriptionsGrpc;
  * effect.
  */
 public final class Admin extends AdminCalls {
+  /**
+   * The {@link SubscriptionSettings#retryFor} of a subscription that never gives up. Any longer
+   * time means the same.
+   */
+  public static final Duration FOREVER = Duration.ofMillis(WireValues.MILLIS_MAX);
+
   private static final int PAGE_GROUPS = 1_000;
 
   /** For the library. Use {@link seriatim.client.SeriatimClient#admin}. */
@@ -128,12 +135,24 @@ public final class Admin extends AdminCalls {
 
   /** Returns the groups that are parked, paused, postponed or blocked, by name, over all pages. */
   public Stream<WaitingGroup> waitingGroups(String topic, String subscription) {
+    return groupsOfKind(topic, subscription, WaitKind.UNSPECIFIED);
+  }
+
+  /**
+   * Returns the groups whose head has failed and gets another attempt, by name, over all pages. To
+   * resolve one, set {@link ResolveGroupOptions#withRetrying}.
+   */
+  public Stream<WaitingGroup> retryingGroups(String topic, String subscription) {
+    return groupsOfKind(topic, subscription, WaitKind.RETRYING);
+  }
+
+  private Stream<WaitingGroup> groupsOfKind(String topic, String subscription, WaitKind kind) {
     return Pages.stream(
         after ->
             listWaitingGroups(
                     topic,
                     subscription,
-                    new ListWaitingGroupsOptions().after(after).limit(PAGE_GROUPS))
+                    new ListWaitingGroupsOptions().kind(kind).after(after).limit(PAGE_GROUPS))
                 .groups(),
         page -> page,
         page -> page.size() < PAGE_GROUPS ? "" : page.get(page.size() - 1).group());

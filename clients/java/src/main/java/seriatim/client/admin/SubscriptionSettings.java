@@ -129,12 +129,12 @@ public final class SubscriptionSettings {
   }
 
   /**
-   * The policy applies when a message has failed for this many milliseconds, and no longer after
-   * {@code maxDeliveries} failures. Only crashes of consumers still count for that limit. The
-   * pauses are spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+   * The policy applies when a message has failed for this long, and no longer after {@code
+   * maxDeliveries} failures. Only crashes of consumers still count for that limit. The pauses are
+   * spread at random. 0: off; {@link Admin#FOREVER}: for ever. Needs feature level 10.
    */
   public SubscriptionSettings retryFor(Duration value) {
-    wire.setRetryForMs(WireValues.millis(value));
+    wire.setRetryForMs(WireValues.millisOrForever(value));
     changed.add("retry_for_ms");
     return this;
   }

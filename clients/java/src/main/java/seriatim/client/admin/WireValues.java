@@ -14,7 +14,7 @@ import seriatim.client.SeriatimException;
 
 /** Converts between the values of the protocol and those of the API. */
 final class WireValues {
-  private static final long MILLIS_MAX = (1L << 53) - 1;
+  static final long MILLIS_MAX = (1L << 53) - 1;
 
   private WireValues() {}
 
@@ -23,6 +23,10 @@ final class WireValues {
     require(!time.isNegative() && time.compareTo(Duration.ofMillis(MILLIS_MAX)) <= 0, time);
     requireZeroOrAtLeast(time, 1);
     return time.plusNanos(999_999).toMillis();
+  }
+
+  static long millisOrForever(Duration time) {
+    return time.compareTo(Duration.ofMillis(MILLIS_MAX)) > 0 ? MILLIS_MAX : millis(time);
   }
 
   static long retentionMillis(Duration time) {

@@ -1,0 +1,43 @@
+import dataclasses
+import json
+from pathlib import Path
+
+import pytest
+
+from seriatim import Record, Worker
+from seriatim.v1.work_pb2 import WorkResponse
+
+SAMPLES = json.loads((Path(__file__).parents[3] / "proto/message-ids.json").read_bytes())
+
+
+def task_of(number, sample):
+    headers = [{"name": name, "value": text.encode()} for name, text in sample["headers"]]
+    return {
+        "id": number,
+        "group": sample["group"],
+        "partition": sample["partition"],
+        "token": {"route_epoch": sample["routeEpoch"]},
+        "messages": [{"value": sample["value"].encode(), "headers": headers}],
+        "sequences": [sample["sequence"]],
+        "offsets": [sample["offset"]],
+        "timestamps_ms": [sample["timestamp"]],
+    }
+
+
+@pytest.mark.parametrize("is_typed", [False, True])
+def test_ids_match_the_shared_samples_also_in_a_copy(node, client, start, is_typed):
+    topic, tasks = client.topic(SAMPLES[0]["topic"], str), []
+    worker = topic.subscription("s").worker(tasks.append) if is_typed else Worker(client, topic.name, "s", tasks.append)
+    start(worker.run)
+    stream = node.stream()
+    for number, sample in enumerate(SAMPLES, 1):
+        stream.responses.put(WorkResponse(tasks=[task_of(number, sample)]))
+        stream.result()
+        [message] = tasks.pop().messages
+        assert message.message_id == dataclasses.replace(message).message_id == sample["messageId"], sample["case"]
+
+
+def test_a_record_from_the_broker_equals_one_that_a_test_builds():
+    built, received = Record("v", "g", 1), Record("v", "g", 1, _topic="t", _timer_parts=(1, "n", b"v"))
+    assert (built, repr(built)) == (received, repr(received))
+    assert built.message_id != Record("v", "g", 2).message_id
