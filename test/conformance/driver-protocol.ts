@@ -74,6 +74,7 @@ export interface Finish {
   readonly task: number;
   readonly outcome: 'done' | 'fail' | 'reject' | 'postpone';
   readonly postponeMs?: number;
+  readonly keepFailures?: true;
   readonly reason?: string;
   readonly doneMessages?: number;
   /** The handler records these effects first, whatever its outcome. An empty state clears it. */
@@ -127,16 +128,26 @@ export interface Read {
   readonly follow?: number;
 }
 
+/** Milliseconds, where 0 means off, or the client's own name for a time without an end. */
+export type RetryFor = number | 'forever';
+
 /** A call that shows or changes topics, subscriptions, groups or states. */
 export type AdminQuestion =
   | { readonly op: 'createTopic'; readonly topic: string; readonly partitions: number }
   | { readonly op: 'listTopics' }
   | { readonly op: 'describeTopic' | 'deleteTopic' | 'listSubscriptions'; readonly topic: string }
-  | (Place & { readonly op: 'createSubscription' | 'deleteSubscription' | 'listParked' })
+  | (Place & { readonly op: 'createSubscription'; readonly retryFor?: RetryFor })
+  | (Place & { readonly op: 'alterSubscription'; readonly retryFor: RetryFor })
+  | (Place & { readonly op: 'describeSubscription' | 'deleteSubscription' })
+  | (Place & { readonly op: 'listParked' | 'listWaiting' | 'listRetrying' })
   | (Place & { readonly op: 'listStates'; readonly prefix: string })
   | (GroupPlace & { readonly op: 'state'; readonly json?: true })
   | (GroupPlace & { readonly op: 'explain' })
-  | (GroupPlace & { readonly op: 'resolve'; readonly resolution: 'retry' | 'skip' })
+  | (GroupPlace & {
+      readonly op: 'resolve';
+      readonly resolution: 'retry' | 'skip';
+      readonly withRetrying?: true;
+    })
   | (GroupPlace & { readonly op: 'rewind'; readonly sequence: number })
   | { readonly op: 'deleteGroup'; readonly topic: string; readonly group: string };
 
@@ -181,7 +192,9 @@ export const ANSWER = z.discriminatedUnion('ok', [
     reply: z.string().nullish(),
     /** `position`: last sequence. `describeTopic`: partitions. `rewind`: repeated messages. */
     count: count.nullish(),
-    /** `listTopics`, `listSubscriptions` and `listParked`. */
+    /** `describeSubscription`. */
+    retryFor: count.or(z.literal('forever')).nullish(),
+    /** The lists of topics, subscriptions and groups. */
     names: z.array(z.string()).nullish(),
     /**
      * `state`: the text. `explain`: the group's status in lower case, such as `parked`. `status`:
@@ -220,6 +233,7 @@ export const EVENT = z.discriminatedUnion('event', [
     value: z.string(),
     sequence: count,
     routeEpoch: count,
+    messageId: z.string().nullish(),
   }),
   z.object({
     event: z.literal('task'),
@@ -235,6 +249,7 @@ export const EVENT = z.discriminatedUnion('event', [
         z.object({
           value: z.string(),
           sequence: count,
+          messageId: z.string().nullish(),
           headers: z.record(z.string(), z.string()).nullish(),
           traceparent: z.string().nullish(),
           timer: z.object({ name: z.string(), dueMs: count }).nullish(),

@@ -18,6 +18,7 @@ export interface DrivenClient {
 interface Message {
   readonly value: Uint8Array;
   readonly sequence: number;
+  readonly messageId?: string;
   readonly timer?: { readonly name: string; readonly due: number } | undefined;
   readonly headers: readonly { readonly name: string; readonly value: Uint8Array }[];
 }
@@ -42,6 +43,7 @@ export function awaitFinish(
     return {
       value: text(message.value),
       sequence: message.sequence,
+      messageId: message.messageId,
       headers,
       traceparent: headers['traceparent'],
       timer: message.timer && { name: message.timer.name, dueMs: message.timer.due },

@@ -12,7 +12,7 @@ async function read(cluster: Cluster, command: Read, id: number): Promise<undefi
   const from = fromMs === undefined ? command.from : { time: fromMs };
   let count = 0;
   for await (const message of cluster.reader().read({ topic, group, from, after, last, untilEnd: !follow })) {
-    const { sequence, routeEpoch } = message;
+    const { sequence, routeEpoch, messageId } = message;
     write({
       event: 'message',
       id,
@@ -20,6 +20,7 @@ async function read(cluster: Cluster, command: Read, id: number): Promise<undefi
       value: message.value.toString(),
       sequence,
       routeEpoch,
+      messageId,
     });
     if (++count === follow) break;
   }

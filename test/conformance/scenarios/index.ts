@@ -7,6 +7,7 @@ import { CREDENTIAL_SCENARIOS } from './credentials.ts';
 import { ENCODING_SCENARIOS } from './encodings.ts';
 import { FAULT_SCENARIOS } from './faults.ts';
 import { HANDLER_SCENARIOS } from './handlers.ts';
+import { OUTAGE_SCENARIOS } from './outages.ts';
 import { PRODUCER_SCENARIOS } from './producer.ts';
 import { READING_SCENARIOS } from './reading.ts';
 import { SENDING_SCENARIOS } from './sending.ts';
@@ -25,6 +26,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CALL_SCENARIOS,
   ...CODEC_SCENARIOS,
   ...ADMIN_SCENARIOS,
+  ...OUTAGE_SCENARIOS,
   ...ENCODING_SCENARIOS,
   ...STEP_SCENARIOS,
   ...PRODUCER_SCENARIOS,

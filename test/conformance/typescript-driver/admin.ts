@@ -18,8 +18,18 @@ export async function administer(cluster: Cluster, command: AdminQuestion): Prom
       await topics.delete(topic);
       return {};
     case 'createSubscription':
-      await subscriptions.create({ topic, name: command.subscription });
+      await subscriptions.create({ topic, name: command.subscription, retryFor: command.retryFor });
       return {};
+    case 'alterSubscription':
+      await subscriptions.alter(topic, command.subscription, { retryFor: command.retryFor });
+      return {};
+    case 'describeSubscription': {
+      const { retryForMilliseconds = 0 } = (await subscriptions.get(topic, command.subscription))
+        .subscription;
+      return {
+        retryFor: retryForMilliseconds === Number.MAX_SAFE_INTEGER ? 'forever' : retryForMilliseconds,
+      };
+    }
     case 'listSubscriptions':
       return { names: (await subscriptions.list(topic)).map(({ name }) => name) };
     case 'deleteSubscription':
@@ -29,12 +39,24 @@ export async function administer(cluster: Cluster, command: AdminQuestion): Prom
       const parked = await listOf(groups.listParked(topic, command.subscription));
       return { names: parked.map(({ group }) => group) };
     }
+    case 'listWaiting':
+    case 'listRetrying': {
+      const kind = command.op === 'listRetrying' ? 'retrying' : undefined;
+      const waiting = await listOf(groups.listWaiting(topic, command.subscription, { kind }));
+      return { names: waiting.map(({ group }) => group) };
+    }
     case 'explain': {
       const { state, why } = await groups.get(topic, command.subscription, command.group);
       return { state, why };
     }
     case 'resolve':
-      await groups.resolve(topic, command.subscription, command.group, { type: command.resolution });
+      await groups.resolve(
+        topic,
+        command.subscription,
+        command.group,
+        { type: command.resolution },
+        { withRetrying: command.withRetrying },
+      );
       return {};
     case 'rewind':
       return { count: await groups.rewind(topic, command.subscription, command.group, command.sequence) };

@@ -59,19 +59,21 @@ export function startWorker(cluster: Cluster, work: Work, signal: AbortSignal): 
 
 type Reported = Pick<
   ConsumedMessage,
-  'group' | 'attempt' | 'token' | 'signal' | 'value' | 'sequence' | 'headers' | 'timer'
+  'group' | 'attempt' | 'token' | 'signal' | 'value' | 'sequence' | 'headers' | 'timer' | 'messageId'
 >;
 
-function encoded({
-  group,
-  attempt,
-  token,
-  signal,
-  value,
-  sequence,
-  headers,
-}: TypedMessage<unknown>): Reported {
-  return { group, attempt, token, signal, sequence, headers, value: Buffer.from(JSON.stringify(value)) };
+function encoded(message: TypedMessage<unknown>): Reported {
+  const { group, attempt, token, signal, value, sequence, headers, messageId } = message;
+  return {
+    group,
+    attempt,
+    token,
+    signal,
+    sequence,
+    headers,
+    messageId,
+    value: Buffer.from(JSON.stringify(value)),
+  };
 }
 
 function report({ ignoresCancel }: Work, messages: readonly Reported[], state?: string): Promise<Finish> {
@@ -95,12 +97,21 @@ function fill(step: ReplyingStep, { state, emits = [], timers = [], reply }: Fin
 
 /** Returns or throws, as the handler must. */
 async function end(finish: Finish, messages: readonly Pick<ConsumedMessage, 'ack'>[]): Promise<void> {
-  const { outcome, reason = '', doneMessages = 0, postponeMs = 0, callAddress, wrapped } = finish;
+  const {
+    outcome,
+    reason = '',
+    doneMessages = 0,
+    postponeMs = 0,
+    callAddress,
+    wrapped,
+    keepFailures,
+  } = finish;
   if (callAddress !== undefined) await checkHealth(callAddress);
   if (outcome === 'done') return;
   messages[doneMessages - 1]?.ack();
   if (outcome === 'fail') throw new Error(reason);
-  const cause = outcome === 'reject' ? new RejectMessage(reason) : new Postpone(postponeMs, reason);
+  const cause =
+    outcome === 'reject' ? new RejectMessage(reason) : new Postpone(postponeMs, reason, { keepFailures });
   throw wrapped
     ? new AggregateError([new Error('the inner wrapper', { cause })], 'the outer wrapper')
     : cause;
