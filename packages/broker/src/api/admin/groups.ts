@@ -22,7 +22,7 @@ import {
   type SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
+import { RETRY_FOR_LEVEL, SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
@@ -71,20 +71,22 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
     const asked = timersOf(context, request, deadline).catch(() => null);
-    // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, and before
-    // level 9 neither `headSequence` nor `memory`.
+    // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, before
+    // level 9 neither `headSequence` nor `memory`, and before level 10 no `failingSinceMs`.
     const {
       headMessage = new Uint8Array(0),
       headReplaced = false,
       postponed = false,
       headSequence = 0,
       memory = null,
+      failingSinceMs = 0,
       ...explanation
     } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
     const head = {
       headSequence: headSequence || explanation.settledSequence + 1,
       headValue: beginningOf(headMessage),
       headReplaced,
+      failingSinceMs,
     };
     const timers = await asked;
     const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
@@ -133,11 +135,16 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async ResolveGroup(context, request, deadline) {
     const action = { ...resolutionOf(context.limits, request), headSequence: request.headSequence };
     const takesAny = request.anyWaiting === true && context.state.featureLevel >= WAITING_GROUPS_LEVEL;
-    const widest = takesAny ? { ...action, anyWaiting: true } : action;
+    const withRetrying = request.withRetrying === true && context.state.featureLevel >= RETRY_FOR_LEVEL;
+    const widest = {
+      ...action,
+      ...(takesAny && { anyWaiting: true }),
+      ...(withRetrying && { withRetrying }),
+    };
     // Several partitions can have the same head, so parked messages without a group come first.
     const result = await (request.group === ''
       ? actWithoutGroup(context, request, action, deadline).catch((error: unknown) => {
-          if (!takesAny || weight(error) >= OF_ALL) throw error;
+          if (!(takesAny || withRetrying) || weight(error) >= OF_ALL) throw error;
           return actWithoutGroup(context, request, widest, deadline);
         })
       : actOnGroup(context, request, widest, deadline));

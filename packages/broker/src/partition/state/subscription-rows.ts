@@ -34,11 +34,19 @@ export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPON
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
 
-/** Flags of a group whose messages retention keeps. */
+/** Flags of a group whose messages retention keeps. It also keeps those of a retrying one. */
 export const FLAGS_WAITING: number = FLAGS_BLOCKING | FLAG_POSTPONED;
 
 /** Flags of a group whose head failed for good. */
 export const FLAGS_FAILED: number = FLAG_PARKED | FLAG_DEAD_LETTERING;
+
+/** The failures of one head. Needs feature level 10. */
+export interface Streak {
+  /** The first failure, milliseconds since 1970; 0: the leader could not trust its clock. */
+  readonly since: number;
+  /** How many of the failures were crashes or hangs of a consumer. */
+  readonly crashes: number;
+}
 
 /** A row as plain values. */
 export interface Row {
@@ -57,6 +65,8 @@ export interface Row {
   readonly delay: number;
   /** Producer's sequence of the group's last dead letter; 0: none was written. */
   readonly deadLetters: number;
+  /** It counts only while there are failures. */
+  readonly streak?: Streak | undefined;
 }
 
 /** Stands for a row that is not there, or is empty. */
@@ -107,6 +117,8 @@ const SWEEP_ROWS_MIN = 1024;
  */
 export class SubscriptionRows {
   details: PagedMap<RowDetail, GroupKey> = new PagedMap();
+  /** Only a row with failures has a streak. */
+  streaks: PagedMap<Streak, GroupKey> = new PagedMap();
   /** Messages without tag and length that are delivered in place of the head, by key. */
   replacements: PagedMap<Uint8Array, GroupKey> = new PagedMap();
   /**
@@ -126,6 +138,7 @@ export class SubscriptionRows {
   #count = 0;
   #behind = 0;
   #parked = 0;
+  #retrying = 0;
   #sweepAt = SWEEP_ROWS_MIN;
 
   get count(): number {
@@ -138,6 +151,10 @@ export class SubscriptionRows {
   /** Rows of groups that are parked. */
   get parked(): number {
     return this.#parked;
+  }
+  /** Rows for which {@link isRetrying} holds. */
+  get retrying(): number {
+    return this.#retrying;
   }
 
   /** The row of a key, or -1. */
@@ -197,6 +214,12 @@ export class SubscriptionRows {
     return row < 0 ? 0 : this.flags(row);
   }
 
+  /** Like {@link isRetrying}; false when the key has no row. */
+  isRetryingKey(key: GroupKey): boolean {
+    const row = this.find(key);
+    return row >= 0 && this.isRetrying(row);
+  }
+
   /** Dead letters of a key; 0 when it has no row. */
   deadLettersOf(key: GroupKey): number {
     const row = this.find(key);
@@ -214,6 +237,14 @@ export class SubscriptionRows {
     return this.failures(row) + ((this.flags(row) & FLAG_SUSPECT) === 0 ? 0 : 1);
   }
 
+  /**
+   * True if the head has failed, and gets another attempt without an operator. That stays so during
+   * the attempt, and during a postponement that keeps the failures.
+   */
+  isRetrying(row: number): boolean {
+    return this.failures(row) > 0 && (this.flags(row) & FLAGS_BLOCKING) === 0;
+  }
+
   /** True when failures, a delay or dead letters are noted. */
   hasMore(row: number): boolean {
     return this.failures(row) !== 0 || this.delay(row) !== 0 || this.deadLetters(row) !== 0;
@@ -226,12 +257,15 @@ export class SubscriptionRows {
     this.#set(row, NEXT, next);
   }
   setFlags(row: number, flags: number): void {
-    this.#countFlags(this.flags(row), -1);
-    this.#countFlags(flags, 1);
+    this.#tally(row, -1);
     this.#set(row, FLAGS, flags);
+    this.#tally(row, 1);
   }
   setFailures(row: number, failures: number, delay: number): void {
+    if (failures === 0 && this.failures(row) > 0) this.streaks.delete(this.key(row));
+    if (this.isRetrying(row)) this.#retrying--;
     this.#set(row, FAILURES, failures);
+    if (this.isRetrying(row)) this.#retrying++;
     this.#set(row, DELAY, delay);
   }
   setDeadLetters(row: number, deadLetters: number): void {
@@ -256,6 +290,7 @@ export class SubscriptionRows {
       failures: this.failures(row),
       delay: this.delay(row),
       deadLetters: this.deadLetters(row),
+      streak: this.streaks.get(this.key(row)),
     };
   }
 
@@ -264,6 +299,7 @@ export class SubscriptionRows {
     this.setFlags(row, values.flags);
     this.setFailures(row, values.failures, values.delay);
     this.setDeadLetters(row, values.deadLetters);
+    if (values.failures > 0 && values.streak !== undefined) this.streaks.set(this.key(row), values.streak);
   }
 
   /** Empties the row of a group. */
@@ -318,8 +354,10 @@ export class SubscriptionRows {
     copy.#count = this.#count;
     copy.#behind = this.#behind;
     copy.#parked = this.#parked;
+    copy.#retrying = this.#retrying;
     copy.#sweepAt = this.#sweepAt;
     copy.details = this.details.copy();
+    copy.streaks = this.streaks.copy();
     copy.replacements = this.replacements.copy();
     copy.delayedAt = this.delayedAt.copy();
     copy.postponements = this.postponements.copy();
@@ -359,7 +397,7 @@ export class SubscriptionRows {
     for (let left = reader.varint(); left > 0; left--) {
       const row = rows.add(reader.varint() as GroupKey);
       for (let field = ROUTE_EPOCH; field < STRIDE; field++) rows.#set(row, field, reader.varint());
-      rows.#countFlags(rows.flags(row), 1);
+      rows.#tally(row, 1);
       yield;
     }
     rows.#sweepAt = sweepAt;
@@ -377,7 +415,9 @@ export class SubscriptionRows {
     return rows;
   }
 
-  #countFlags(flags: number, by: 1 | -1): void {
+  #tally(row: number, by: 1 | -1): void {
+    const flags = this.flags(row);
+    if (this.isRetrying(row)) this.#retrying += by;
     if ((flags & FLAG_BEHIND) !== 0) this.#behind += by;
     if ((flags & FLAG_PARKED) !== 0) this.#parked += by;
   }
