@@ -40,12 +40,12 @@ const NOT_WRAPPED = new Set([
 const REPEATABLE = /^(?:Get|List|Describe|Explain|Find|Preview|Watch|Create(?:Topic|Subscription)$)/;
 const INSTANTS = new Set(
   ['at', 'created', 'due', 'ended', 'first', 'last', 'last_access', 'producer_timestamp', 'since']
-    .concat('start_time', 'started', 'time', 'timestamp', 'until')
+    .concat('failing_since', 'start_time', 'started', 'time', 'timestamp', 'until')
     .map((name) => `${name}_ms`),
 );
 const DURATIONS = new Set(
   ['backoff', 'backoff_max', 'cleanup_interval', 'group_ttl', 'id_window', 'lease', 'oldest_unsettled']
-    .concat('retention', 'time_left', 'timeout')
+    .concat('retention', 'retry_for', 'time_left', 'timeout')
     .map((name) => `${name}_ms`),
 );
 
@@ -114,6 +114,13 @@ function fieldOf(field) {
   const kind = kindOf(field);
   return { protoName: name, name: name.replace(/_ms$/, ''), kind, type, repeated, comment: comment ?? '' };
 }
+
+/**
+ * Puts a comment on a duration into the words of a client, whose constant `forever` has no end.
+ * @param {string} comment on one line @param {string} forever
+ */
+export const withForever = (comment, forever) =>
+  comment.replace('for this many milliseconds', 'for this long').replace('2^53 - 1:', `${forever}:`);
 
 /** @param {protobuf.Field} field @returns {Field['kind']} */
 function kindOf({ name, type, resolvedType }) {

@@ -45,6 +45,15 @@ public final class ResolveGroupOptions {
     return this;
   }
 
+  /**
+   * The group may also be retrying. All but RETRY of a named group then need {@code headSequence}.
+   * Below feature level 10 it has no effect.
+   */
+  public ResolveGroupOptions withRetrying(boolean value) {
+    wire.setWithRetrying(value);
+    return this;
+  }
+
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
   public ResolveGroupOptions replacement(Message value) {
     wire.setReplacement(WireValues.message(value));
