@@ -549,6 +549,7 @@ func (in *ListWaitingGroupsRequest) encode(e *encoder) *pb.ListWaitingGroupsRequ
 	out.After = in.After
 	out.Limit = in.Limit
 	out.WithRetrying = in.WithRetrying
+	out.Cause = in.Cause
 	return out
 }
 

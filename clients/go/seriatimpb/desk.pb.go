@@ -897,6 +897,203 @@ func (x *Cause) GetExamples() []string {
 	return nil
 }
 
+type GetTrendRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Both empty: the sum of the subscriptions that the caller's overview has.
+	Topic         string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTrendRequest) Reset() {
+	*x = GetTrendRequest{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTrendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTrendRequest) ProtoMessage() {}
+
+func (x *GetTrendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTrendRequest.ProtoReflect.Descriptor instead.
+func (*GetTrendRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *GetTrendRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *GetTrendRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type GetTrendResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Time between two points, in milliseconds.
+	IntervalMs uint32 `protobuf:"varint,1,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	// The oldest first. A point is missing if no node that answers has it.
+	Points        []*TrendPoint `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTrendResponse) Reset() {
+	*x = GetTrendResponse{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTrendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTrendResponse) ProtoMessage() {}
+
+func (x *GetTrendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTrendResponse.ProtoReflect.Descriptor instead.
+func (*GetTrendResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *GetTrendResponse) GetIntervalMs() uint32 {
+	if x != nil {
+		return x.IntervalMs
+	}
+	return 0
+}
+
+func (x *GetTrendResponse) GetPoints() []*TrendPoint {
+	if x != nil {
+		return x.Points
+	}
+	return nil
+}
+
+type TrendPoint struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The end of its interval, milliseconds since 1970-01-01 UTC.
+	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// True: the figures are lower bounds, and 0 means unknown. A subscription or a leader was new in
+	// the interval, or the leader of that time has restarted or does not answer.
+	Partial bool `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"`
+	// Messages at `time_ms`.
+	Unsettled uint64 `protobuf:"varint,3,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
+	// Messages in the interval. A message counts once for each subscription.
+	Stored  uint64 `protobuf:"varint,4,opt,name=stored,proto3" json:"stored,omitempty"`
+	Settled uint64 `protobuf:"varint,5,opt,name=settled,proto3" json:"settled,omitempty"`
+	// Failed attempts in the interval.
+	Failures      uint64 `protobuf:"varint,6,opt,name=failures,proto3" json:"failures,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrendPoint) Reset() {
+	*x = TrendPoint{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrendPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrendPoint) ProtoMessage() {}
+
+func (x *TrendPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrendPoint.ProtoReflect.Descriptor instead.
+func (*TrendPoint) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *TrendPoint) GetTimeMs() uint64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *TrendPoint) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *TrendPoint) GetUnsettled() uint64 {
+	if x != nil {
+		return x.Unsettled
+	}
+	return 0
+}
+
+func (x *TrendPoint) GetStored() uint64 {
+	if x != nil {
+		return x.Stored
+	}
+	return 0
+}
+
+func (x *TrendPoint) GetSettled() uint64 {
+	if x != nil {
+		return x.Settled
+	}
+	return 0
+}
+
+func (x *TrendPoint) GetFailures() uint64 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
 type StartRepairRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -924,7 +1121,7 @@ type StartRepairRequest struct {
 
 func (x *StartRepairRequest) Reset() {
 	*x = StartRepairRequest{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[10]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1133,7 @@ func (x *StartRepairRequest) String() string {
 func (*StartRepairRequest) ProtoMessage() {}
 
 func (x *StartRepairRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[10]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1146,7 @@ func (x *StartRepairRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartRepairRequest.ProtoReflect.Descriptor instead.
 func (*StartRepairRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{10}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StartRepairRequest) GetTopic() string {
@@ -1038,7 +1235,7 @@ type StartRepairResponse struct {
 
 func (x *StartRepairResponse) Reset() {
 	*x = StartRepairResponse{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[11]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1247,7 @@ func (x *StartRepairResponse) String() string {
 func (*StartRepairResponse) ProtoMessage() {}
 
 func (x *StartRepairResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[11]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1260,7 @@ func (x *StartRepairResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartRepairResponse.ProtoReflect.Descriptor instead.
 func (*StartRepairResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{11}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StartRepairResponse) GetRepair() *RepairInfo {
@@ -1087,7 +1284,7 @@ type ControlRepairRequest struct {
 
 func (x *ControlRepairRequest) Reset() {
 	*x = ControlRepairRequest{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[12]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1296,7 @@ func (x *ControlRepairRequest) String() string {
 func (*ControlRepairRequest) ProtoMessage() {}
 
 func (x *ControlRepairRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[12]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1309,7 @@ func (x *ControlRepairRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRepairRequest.ProtoReflect.Descriptor instead.
 func (*ControlRepairRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{12}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ControlRepairRequest) GetTopic() string {
@@ -1158,7 +1355,7 @@ type ControlRepairResponse struct {
 
 func (x *ControlRepairResponse) Reset() {
 	*x = ControlRepairResponse{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[13]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1170,7 +1367,7 @@ func (x *ControlRepairResponse) String() string {
 func (*ControlRepairResponse) ProtoMessage() {}
 
 func (x *ControlRepairResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[13]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1183,7 +1380,7 @@ func (x *ControlRepairResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRepairResponse.ProtoReflect.Descriptor instead.
 func (*ControlRepairResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{13}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{16}
 }
 
 type ListRepairsRequest struct {
@@ -1194,7 +1391,7 @@ type ListRepairsRequest struct {
 
 func (x *ListRepairsRequest) Reset() {
 	*x = ListRepairsRequest{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[14]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1403,7 @@ func (x *ListRepairsRequest) String() string {
 func (*ListRepairsRequest) ProtoMessage() {}
 
 func (x *ListRepairsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[14]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1416,7 @@ func (x *ListRepairsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepairsRequest.ProtoReflect.Descriptor instead.
 func (*ListRepairsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{14}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{17}
 }
 
 type ListRepairsResponse struct {
@@ -1231,7 +1428,7 @@ type ListRepairsResponse struct {
 
 func (x *ListRepairsResponse) Reset() {
 	*x = ListRepairsResponse{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[15]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1440,7 @@ func (x *ListRepairsResponse) String() string {
 func (*ListRepairsResponse) ProtoMessage() {}
 
 func (x *ListRepairsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[15]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1453,7 @@ func (x *ListRepairsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepairsResponse.ProtoReflect.Descriptor instead.
 func (*ListRepairsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{15}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListRepairsResponse) GetRepairs() []*RepairInfo {
@@ -1299,7 +1496,7 @@ type RepairInfo struct {
 
 func (x *RepairInfo) Reset() {
 	*x = RepairInfo{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[16]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1508,7 @@ func (x *RepairInfo) String() string {
 func (*RepairInfo) ProtoMessage() {}
 
 func (x *RepairInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[16]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1521,7 @@ func (x *RepairInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairInfo.ProtoReflect.Descriptor instead.
 func (*RepairInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{16}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RepairInfo) GetId() uint64 {
@@ -1464,7 +1661,7 @@ type FindOffsetRequest struct {
 
 func (x *FindOffsetRequest) Reset() {
 	*x = FindOffsetRequest{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[17]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1476,7 +1673,7 @@ func (x *FindOffsetRequest) String() string {
 func (*FindOffsetRequest) ProtoMessage() {}
 
 func (x *FindOffsetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[17]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1686,7 @@ func (x *FindOffsetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindOffsetRequest.ProtoReflect.Descriptor instead.
 func (*FindOffsetRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{17}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FindOffsetRequest) GetTopic() string {
@@ -1522,7 +1719,7 @@ type FindOffsetResponse struct {
 
 func (x *FindOffsetResponse) Reset() {
 	*x = FindOffsetResponse{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[18]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1731,7 @@ func (x *FindOffsetResponse) String() string {
 func (*FindOffsetResponse) ProtoMessage() {}
 
 func (x *FindOffsetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[18]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1744,7 @@ func (x *FindOffsetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindOffsetResponse.ProtoReflect.Descriptor instead.
 func (*FindOffsetResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{18}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FindOffsetResponse) GetOffset() uint64 {
@@ -1573,7 +1770,7 @@ type PreviewRetentionRequest struct {
 
 func (x *PreviewRetentionRequest) Reset() {
 	*x = PreviewRetentionRequest{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[19]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1782,7 @@ func (x *PreviewRetentionRequest) String() string {
 func (*PreviewRetentionRequest) ProtoMessage() {}
 
 func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[19]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1795,7 @@ func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{19}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PreviewRetentionRequest) GetTopic() string {
@@ -1648,7 +1845,7 @@ type PreviewRetentionResponse struct {
 
 func (x *PreviewRetentionResponse) Reset() {
 	*x = PreviewRetentionResponse{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[20]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1857,7 @@ func (x *PreviewRetentionResponse) String() string {
 func (*PreviewRetentionResponse) ProtoMessage() {}
 
 func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[20]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1870,7 @@ func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{20}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PreviewRetentionResponse) GetMessages() uint64 {
@@ -1700,7 +1897,7 @@ type UnsettledMessages struct {
 
 func (x *UnsettledMessages) Reset() {
 	*x = UnsettledMessages{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[21]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1712,7 +1909,7 @@ func (x *UnsettledMessages) String() string {
 func (*UnsettledMessages) ProtoMessage() {}
 
 func (x *UnsettledMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[21]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1725,7 +1922,7 @@ func (x *UnsettledMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsettledMessages.ProtoReflect.Descriptor instead.
 func (*UnsettledMessages) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{21}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnsettledMessages) GetSubscription() string {
@@ -1759,7 +1956,7 @@ type ListStepsRequest struct {
 
 func (x *ListStepsRequest) Reset() {
 	*x = ListStepsRequest{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[22]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1771,7 +1968,7 @@ func (x *ListStepsRequest) String() string {
 func (*ListStepsRequest) ProtoMessage() {}
 
 func (x *ListStepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[22]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1784,7 +1981,7 @@ func (x *ListStepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStepsRequest.ProtoReflect.Descriptor instead.
 func (*ListStepsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{22}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListStepsRequest) GetTopic() string {
@@ -1843,7 +2040,7 @@ type ListStepsResponse struct {
 
 func (x *ListStepsResponse) Reset() {
 	*x = ListStepsResponse{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[23]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2052,7 @@ func (x *ListStepsResponse) String() string {
 func (*ListStepsResponse) ProtoMessage() {}
 
 func (x *ListStepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[23]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2065,7 @@ func (x *ListStepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStepsResponse.ProtoReflect.Descriptor instead.
 func (*ListStepsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{23}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListStepsResponse) GetRecords() []*StepRecord {
@@ -1931,7 +2128,7 @@ type StepRecord struct {
 
 func (x *StepRecord) Reset() {
 	*x = StepRecord{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[24]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2140,7 @@ func (x *StepRecord) String() string {
 func (*StepRecord) ProtoMessage() {}
 
 func (x *StepRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[24]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2153,7 @@ func (x *StepRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRecord.ProtoReflect.Descriptor instead.
 func (*StepRecord) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{24}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StepRecord) GetTimeMs() uint64 {
@@ -2068,7 +2265,7 @@ type Excerpt struct {
 
 func (x *Excerpt) Reset() {
 	*x = Excerpt{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[25]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2080,7 +2277,7 @@ func (x *Excerpt) String() string {
 func (*Excerpt) ProtoMessage() {}
 
 func (x *Excerpt) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[25]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2093,7 +2290,7 @@ func (x *Excerpt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
 func (*Excerpt) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{25}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Excerpt) GetBeginning() []byte {
@@ -2126,7 +2323,7 @@ type RecordedEmit struct {
 
 func (x *RecordedEmit) Reset() {
 	*x = RecordedEmit{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[26]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2138,7 +2335,7 @@ func (x *RecordedEmit) String() string {
 func (*RecordedEmit) ProtoMessage() {}
 
 func (x *RecordedEmit) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[26]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2151,7 +2348,7 @@ func (x *RecordedEmit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedEmit.ProtoReflect.Descriptor instead.
 func (*RecordedEmit) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RecordedEmit) GetTopic() string {
@@ -2201,7 +2398,7 @@ type RecordedTimer struct {
 
 func (x *RecordedTimer) Reset() {
 	*x = RecordedTimer{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[27]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2410,7 @@ func (x *RecordedTimer) String() string {
 func (*RecordedTimer) ProtoMessage() {}
 
 func (x *RecordedTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[27]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2423,7 @@ func (x *RecordedTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedTimer.ProtoReflect.Descriptor instead.
 func (*RecordedTimer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RecordedTimer) GetSequence() uint64 {
@@ -2282,7 +2479,7 @@ type RecordedReply struct {
 
 func (x *RecordedReply) Reset() {
 	*x = RecordedReply{}
-	mi := &file_seriatim_v1_desk_proto_msgTypes[28]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2294,7 +2491,7 @@ func (x *RecordedReply) String() string {
 func (*RecordedReply) ProtoMessage() {}
 
 func (x *RecordedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_desk_proto_msgTypes[28]
+	mi := &file_seriatim_v1_desk_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2307,7 +2504,7 @@ func (x *RecordedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedReply.ProtoReflect.Descriptor instead.
 func (*RecordedReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RecordedReply) GetSequence() uint64 {
@@ -2404,7 +2601,22 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\x04R\awaiting\x12\x19\n" +
 	"\bfirst_ms\x18\a \x01(\x04R\afirstMs\x12\x17\n" +
 	"\alast_ms\x18\b \x01(\x04R\x06lastMs\x12\x1a\n" +
-	"\bexamples\x18\t \x03(\tR\bexamples\"\xeb\x02\n" +
+	"\bexamples\x18\t \x03(\tR\bexamples\";\n" +
+	"\x0fGetTrendRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"d\n" +
+	"\x10GetTrendResponse\x12\x1f\n" +
+	"\vinterval_ms\x18\x01 \x01(\rR\n" +
+	"intervalMs\x12/\n" +
+	"\x06points\x18\x02 \x03(\v2\x17.seriatim.v1.TrendPointR\x06points\"\xab\x01\n" +
+	"\n" +
+	"TrendPoint\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x04R\x06timeMs\x12\x18\n" +
+	"\apartial\x18\x02 \x01(\bR\apartial\x12\x1c\n" +
+	"\tunsettled\x18\x03 \x01(\x04R\tunsettled\x12\x16\n" +
+	"\x06stored\x18\x04 \x01(\x04R\x06stored\x12\x18\n" +
+	"\asettled\x18\x05 \x01(\x04R\asettled\x12\x1a\n" +
+	"\bfailures\x18\x06 \x01(\x04R\bfailures\"\xeb\x02\n" +
 	"\x12StartRepairRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2525,10 +2737,11 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x05value\x18\x06 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\"W\n" +
 	"\rRecordedReply\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12*\n" +
-	"\x05value\x18\x02 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value2\xaa\x05\n" +
+	"\x05value\x18\x02 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value2\xf3\x05\n" +
 	"\x04Desk\x12P\n" +
 	"\vGetOverview\x12\x1f.seriatim.v1.GetOverviewRequest\x1a .seriatim.v1.GetOverviewResponse\x12X\n" +
-	"\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12P\n" +
+	"\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12G\n" +
+	"\bGetTrend\x12\x1c.seriatim.v1.GetTrendRequest\x1a\x1d.seriatim.v1.GetTrendResponse\x12P\n" +
 	"\vStartRepair\x12\x1f.seriatim.v1.StartRepairRequest\x1a .seriatim.v1.StartRepairResponse\x12V\n" +
 	"\rControlRepair\x12!.seriatim.v1.ControlRepairRequest\x1a\".seriatim.v1.ControlRepairResponse\x12P\n" +
 	"\vListRepairs\x12\x1f.seriatim.v1.ListRepairsRequest\x1a .seriatim.v1.ListRepairsResponse\x12M\n" +
@@ -2549,7 +2762,7 @@ func file_seriatim_v1_desk_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_desk_proto_rawDescData
 }
 
-var file_seriatim_v1_desk_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_seriatim_v1_desk_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_seriatim_v1_desk_proto_goTypes = []any{
 	(*GetOverviewRequest)(nil),       // 0: seriatim.v1.GetOverviewRequest
 	(*GetOverviewResponse)(nil),      // 1: seriatim.v1.GetOverviewResponse
@@ -2561,27 +2774,30 @@ var file_seriatim_v1_desk_proto_goTypes = []any{
 	(*TopicSummary)(nil),             // 7: seriatim.v1.TopicSummary
 	(*SubscriptionSummary)(nil),      // 8: seriatim.v1.SubscriptionSummary
 	(*Cause)(nil),                    // 9: seriatim.v1.Cause
-	(*StartRepairRequest)(nil),       // 10: seriatim.v1.StartRepairRequest
-	(*StartRepairResponse)(nil),      // 11: seriatim.v1.StartRepairResponse
-	(*ControlRepairRequest)(nil),     // 12: seriatim.v1.ControlRepairRequest
-	(*ControlRepairResponse)(nil),    // 13: seriatim.v1.ControlRepairResponse
-	(*ListRepairsRequest)(nil),       // 14: seriatim.v1.ListRepairsRequest
-	(*ListRepairsResponse)(nil),      // 15: seriatim.v1.ListRepairsResponse
-	(*RepairInfo)(nil),               // 16: seriatim.v1.RepairInfo
-	(*FindOffsetRequest)(nil),        // 17: seriatim.v1.FindOffsetRequest
-	(*FindOffsetResponse)(nil),       // 18: seriatim.v1.FindOffsetResponse
-	(*PreviewRetentionRequest)(nil),  // 19: seriatim.v1.PreviewRetentionRequest
-	(*PreviewRetentionResponse)(nil), // 20: seriatim.v1.PreviewRetentionResponse
-	(*UnsettledMessages)(nil),        // 21: seriatim.v1.UnsettledMessages
-	(*ListStepsRequest)(nil),         // 22: seriatim.v1.ListStepsRequest
-	(*ListStepsResponse)(nil),        // 23: seriatim.v1.ListStepsResponse
-	(*StepRecord)(nil),               // 24: seriatim.v1.StepRecord
-	(*Excerpt)(nil),                  // 25: seriatim.v1.Excerpt
-	(*RecordedEmit)(nil),             // 26: seriatim.v1.RecordedEmit
-	(*RecordedTimer)(nil),            // 27: seriatim.v1.RecordedTimer
-	(*RecordedReply)(nil),            // 28: seriatim.v1.RecordedReply
-	(GroupResolution)(0),             // 29: seriatim.v1.GroupResolution
-	(*Message)(nil),                  // 30: seriatim.v1.Message
+	(*GetTrendRequest)(nil),          // 10: seriatim.v1.GetTrendRequest
+	(*GetTrendResponse)(nil),         // 11: seriatim.v1.GetTrendResponse
+	(*TrendPoint)(nil),               // 12: seriatim.v1.TrendPoint
+	(*StartRepairRequest)(nil),       // 13: seriatim.v1.StartRepairRequest
+	(*StartRepairResponse)(nil),      // 14: seriatim.v1.StartRepairResponse
+	(*ControlRepairRequest)(nil),     // 15: seriatim.v1.ControlRepairRequest
+	(*ControlRepairResponse)(nil),    // 16: seriatim.v1.ControlRepairResponse
+	(*ListRepairsRequest)(nil),       // 17: seriatim.v1.ListRepairsRequest
+	(*ListRepairsResponse)(nil),      // 18: seriatim.v1.ListRepairsResponse
+	(*RepairInfo)(nil),               // 19: seriatim.v1.RepairInfo
+	(*FindOffsetRequest)(nil),        // 20: seriatim.v1.FindOffsetRequest
+	(*FindOffsetResponse)(nil),       // 21: seriatim.v1.FindOffsetResponse
+	(*PreviewRetentionRequest)(nil),  // 22: seriatim.v1.PreviewRetentionRequest
+	(*PreviewRetentionResponse)(nil), // 23: seriatim.v1.PreviewRetentionResponse
+	(*UnsettledMessages)(nil),        // 24: seriatim.v1.UnsettledMessages
+	(*ListStepsRequest)(nil),         // 25: seriatim.v1.ListStepsRequest
+	(*ListStepsResponse)(nil),        // 26: seriatim.v1.ListStepsResponse
+	(*StepRecord)(nil),               // 27: seriatim.v1.StepRecord
+	(*Excerpt)(nil),                  // 28: seriatim.v1.Excerpt
+	(*RecordedEmit)(nil),             // 29: seriatim.v1.RecordedEmit
+	(*RecordedTimer)(nil),            // 30: seriatim.v1.RecordedTimer
+	(*RecordedReply)(nil),            // 31: seriatim.v1.RecordedReply
+	(GroupResolution)(0),             // 32: seriatim.v1.GroupResolution
+	(*Message)(nil),                  // 33: seriatim.v1.Message
 }
 var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	4,  // 0: seriatim.v1.GetOverviewResponse.overview:type_name -> seriatim.v1.Overview
@@ -2591,45 +2807,48 @@ var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	7,  // 4: seriatim.v1.Overview.topics:type_name -> seriatim.v1.TopicSummary
 	8,  // 5: seriatim.v1.Overview.subscriptions:type_name -> seriatim.v1.SubscriptionSummary
 	9,  // 6: seriatim.v1.Overview.causes:type_name -> seriatim.v1.Cause
-	16, // 7: seriatim.v1.Overview.repairs:type_name -> seriatim.v1.RepairInfo
+	19, // 7: seriatim.v1.Overview.repairs:type_name -> seriatim.v1.RepairInfo
 	5,  // 8: seriatim.v1.Overview.notes:type_name -> seriatim.v1.Finding
 	9,  // 9: seriatim.v1.Overview.retrying_causes:type_name -> seriatim.v1.Cause
-	29, // 10: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	30, // 11: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
-	16, // 12: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
-	16, // 13: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
-	29, // 14: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
-	21, // 15: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
-	24, // 16: seriatim.v1.ListStepsResponse.records:type_name -> seriatim.v1.StepRecord
-	25, // 17: seriatim.v1.StepRecord.state:type_name -> seriatim.v1.Excerpt
-	25, // 18: seriatim.v1.StepRecord.new_value:type_name -> seriatim.v1.Excerpt
-	26, // 19: seriatim.v1.StepRecord.emits:type_name -> seriatim.v1.RecordedEmit
-	27, // 20: seriatim.v1.StepRecord.timers:type_name -> seriatim.v1.RecordedTimer
-	28, // 21: seriatim.v1.StepRecord.replies:type_name -> seriatim.v1.RecordedReply
-	25, // 22: seriatim.v1.RecordedEmit.value:type_name -> seriatim.v1.Excerpt
-	25, // 23: seriatim.v1.RecordedTimer.value:type_name -> seriatim.v1.Excerpt
-	25, // 24: seriatim.v1.RecordedReply.value:type_name -> seriatim.v1.Excerpt
-	0,  // 25: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
-	2,  // 26: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
-	10, // 27: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
-	12, // 28: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
-	14, // 29: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
-	17, // 30: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
-	19, // 31: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
-	22, // 32: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
-	1,  // 33: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
-	3,  // 34: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
-	11, // 35: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
-	13, // 36: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
-	15, // 37: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
-	18, // 38: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
-	20, // 39: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
-	23, // 40: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
-	33, // [33:41] is the sub-list for method output_type
-	25, // [25:33] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	12, // 10: seriatim.v1.GetTrendResponse.points:type_name -> seriatim.v1.TrendPoint
+	32, // 11: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	33, // 12: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
+	19, // 13: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
+	19, // 14: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
+	32, // 15: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
+	24, // 16: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
+	27, // 17: seriatim.v1.ListStepsResponse.records:type_name -> seriatim.v1.StepRecord
+	28, // 18: seriatim.v1.StepRecord.state:type_name -> seriatim.v1.Excerpt
+	28, // 19: seriatim.v1.StepRecord.new_value:type_name -> seriatim.v1.Excerpt
+	29, // 20: seriatim.v1.StepRecord.emits:type_name -> seriatim.v1.RecordedEmit
+	30, // 21: seriatim.v1.StepRecord.timers:type_name -> seriatim.v1.RecordedTimer
+	31, // 22: seriatim.v1.StepRecord.replies:type_name -> seriatim.v1.RecordedReply
+	28, // 23: seriatim.v1.RecordedEmit.value:type_name -> seriatim.v1.Excerpt
+	28, // 24: seriatim.v1.RecordedTimer.value:type_name -> seriatim.v1.Excerpt
+	28, // 25: seriatim.v1.RecordedReply.value:type_name -> seriatim.v1.Excerpt
+	0,  // 26: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
+	2,  // 27: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
+	10, // 28: seriatim.v1.Desk.GetTrend:input_type -> seriatim.v1.GetTrendRequest
+	13, // 29: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
+	15, // 30: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
+	17, // 31: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
+	20, // 32: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
+	22, // 33: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
+	25, // 34: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
+	1,  // 35: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
+	3,  // 36: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
+	11, // 37: seriatim.v1.Desk.GetTrend:output_type -> seriatim.v1.GetTrendResponse
+	14, // 38: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
+	16, // 39: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
+	18, // 40: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
+	21, // 41: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
+	23, // 42: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
+	26, // 43: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
+	35, // [35:44] is the sub-list for method output_type
+	26, // [26:35] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_desk_proto_init() }
@@ -2645,7 +2864,7 @@ func file_seriatim_v1_desk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_desk_proto_rawDesc), len(file_seriatim_v1_desk_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

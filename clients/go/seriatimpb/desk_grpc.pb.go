@@ -20,6 +20,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Desk_GetOverview_FullMethodName      = "/seriatim.v1.Desk/GetOverview"
 	Desk_WatchOverview_FullMethodName    = "/seriatim.v1.Desk/WatchOverview"
+	Desk_GetTrend_FullMethodName         = "/seriatim.v1.Desk/GetTrend"
 	Desk_StartRepair_FullMethodName      = "/seriatim.v1.Desk/StartRepair"
 	Desk_ControlRepair_FullMethodName    = "/seriatim.v1.Desk/ControlRepair"
 	Desk_ListRepairs_FullMethodName      = "/seriatim.v1.Desk/ListRepairs"
@@ -44,6 +45,9 @@ type DeskClient interface {
 	GetOverview(ctx context.Context, in *GetOverviewRequest, opts ...grpc.CallOption) (*GetOverviewResponse, error)
 	// The same, at once and then every two seconds. While a repair runs, every second.
 	WatchOverview(ctx context.Context, in *WatchOverviewRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchOverviewResponse], error)
+	// The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+	// what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
+	GetTrend(ctx context.Context, in *GetTrendRequest, opts ...grpc.CallOption) (*GetTrendResponse, error)
 	// Starts a repair of groups that are parked now, those that have waited longest first. It
 	// resolves each of them at most once. After outcome unknown, look for it in ListRepairs.
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
@@ -105,6 +109,16 @@ func (c *deskClient) WatchOverview(ctx context.Context, in *WatchOverviewRequest
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Desk_WatchOverviewClient = grpc.ServerStreamingClient[WatchOverviewResponse]
+
+func (c *deskClient) GetTrend(ctx context.Context, in *GetTrendRequest, opts ...grpc.CallOption) (*GetTrendResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetTrendResponse)
+	err := c.cc.Invoke(ctx, Desk_GetTrend_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *deskClient) StartRepair(ctx context.Context, in *StartRepairRequest, opts ...grpc.CallOption) (*StartRepairResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -182,6 +196,9 @@ type DeskServer interface {
 	GetOverview(context.Context, *GetOverviewRequest) (*GetOverviewResponse, error)
 	// The same, at once and then every two seconds. While a repair runs, every second.
 	WatchOverview(*WatchOverviewRequest, grpc.ServerStreamingServer[WatchOverviewResponse]) error
+	// The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+	// what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
+	GetTrend(context.Context, *GetTrendRequest) (*GetTrendResponse, error)
 	// Starts a repair of groups that are parked now, those that have waited longest first. It
 	// resolves each of them at most once. After outcome unknown, look for it in ListRepairs.
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
@@ -220,6 +237,9 @@ func (UnimplementedDeskServer) GetOverview(context.Context, *GetOverviewRequest)
 }
 func (UnimplementedDeskServer) WatchOverview(*WatchOverviewRequest, grpc.ServerStreamingServer[WatchOverviewResponse]) error {
 	return status.Error(codes.Unimplemented, "method WatchOverview not implemented")
+}
+func (UnimplementedDeskServer) GetTrend(context.Context, *GetTrendRequest) (*GetTrendResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetTrend not implemented")
 }
 func (UnimplementedDeskServer) StartRepair(context.Context, *StartRepairRequest) (*StartRepairResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method StartRepair not implemented")
@@ -288,6 +308,24 @@ func _Desk_WatchOverview_Handler(srv interface{}, stream grpc.ServerStream) erro
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Desk_WatchOverviewServer = grpc.ServerStreamingServer[WatchOverviewResponse]
+
+func _Desk_GetTrend_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetTrendRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DeskServer).GetTrend(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Desk_GetTrend_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DeskServer).GetTrend(ctx, req.(*GetTrendRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Desk_StartRepair_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StartRepairRequest)
@@ -407,6 +445,10 @@ var Desk_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetOverview",
 			Handler:    _Desk_GetOverview_Handler,
+		},
+		{
+			MethodName: "GetTrend",
+			Handler:    _Desk_GetTrend_Handler,
 		},
 		{
 			MethodName: "StartRepair",

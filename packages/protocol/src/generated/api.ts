@@ -499,6 +499,11 @@ export interface DeskService extends ServiceDefinition {
   /** The same, at once and then every two seconds. While a repair runs, every second. */
   readonly WatchOverview: MethodDefinition<WatchOverviewRequest, WatchOverviewResponse>;
   /**
+   * The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+   * what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
+   */
+  readonly GetTrend: MethodDefinition<GetTrendRequest, GetTrendResponse>;
+  /**
    * Starts a repair of groups that are parked now, those that have waited longest first. It
    * resolves each of them at most once. After outcome unknown, look for it in ListRepairs.
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
@@ -536,12 +541,13 @@ export interface DeskService extends ServiceDefinition {
 }
 
 /** Any RPC of Desk. */
-export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset' | 'PreviewRetention' | 'ListSteps';
+export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'GetTrend' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset' | 'PreviewRetention' | 'ListSteps';
 
 /** For clients, and for `server.addService`. */
 export const deskService: DeskService = {
   GetOverview: smallMethod(DESK_SERVICE_NAME, 'GetOverview'),
   WatchOverview: smallMethod(DESK_SERVICE_NAME, 'WatchOverview'),
+  GetTrend: smallMethod(DESK_SERVICE_NAME, 'GetTrend'),
   StartRepair: smallMethod(DESK_SERVICE_NAME, 'StartRepair'),
   ControlRepair: smallMethod(DESK_SERVICE_NAME, 'ControlRepair'),
   ListRepairs: smallMethod(DESK_SERVICE_NAME, 'ListRepairs'),
@@ -768,6 +774,7 @@ export interface SmallCalls {
   readonly DescribeCaller: [DescribeCallerRequest, DescribeCallerResponse];
   readonly ListAuditEvents: [ListAuditEventsRequest, ListAuditEventsResponse];
   readonly GetOverview: [GetOverviewRequest, GetOverviewResponse];
+  readonly GetTrend: [GetTrendRequest, GetTrendResponse];
   readonly StartRepair: [StartRepairRequest, StartRepairResponse];
   readonly ControlRepair: [ControlRepairRequest, ControlRepairResponse];
   readonly ListRepairs: [ListRepairsRequest, ListRepairsResponse];
@@ -3392,6 +3399,36 @@ export interface Cause {
   readonly lastMs: number;
   /** Up to three of the groups. ExplainGroup gives their whole reason and their message. */
   readonly examples: readonly string[];
+}
+
+export interface GetTrendRequest {
+  /** Both empty: the sum of the subscriptions that the caller's overview has. */
+  readonly topic: string;
+  readonly name: string;
+}
+
+export interface GetTrendResponse {
+  /** Time between two points, in milliseconds. */
+  readonly intervalMs: number;
+  /** The oldest first. A point is missing if no node that answers has it. */
+  readonly points: readonly TrendPoint[];
+}
+
+export interface TrendPoint {
+  /** The end of its interval, milliseconds since 1970-01-01 UTC. */
+  readonly timeMs: number;
+  /**
+   * True: the figures are lower bounds, and 0 means unknown. A subscription or a leader was new in
+   * the interval, or the leader of that time has restarted or does not answer.
+   */
+  readonly partial: boolean;
+  /** Messages at `time_ms`. */
+  readonly unsettled: number;
+  /** Messages in the interval. A message counts once for each subscription. */
+  readonly stored: number;
+  readonly settled: number;
+  /** Failed attempts in the interval. */
+  readonly failures: number;
 }
 
 export interface StartRepairRequest {

@@ -862,6 +862,7 @@ class Admin:
         after: str = "",
         limit: int = 0,
         with_retrying: bool = False,
+        cause: str = "",
         timeout: Duration = 30,
     ) -> types.ListWaitingGroupsResponse:
         """Gives one page of the groups that are parked, paused by name, postponed or blocked,
@@ -873,7 +874,10 @@ class Admin:
                 UNSPECIFIED: all.
             prefix: As in ListParkedGroupsRequest.
             limit: As in ListParkedGroupsRequest, but 0 means 1,000.
-            with_retrying: Without a `kind`: also list the retrying groups.
+            with_retrying: Without a `kind`: also list the retrying groups. Below feature level
+                10 it has no effect.
+            cause: Only parked or retrying groups with this cause, as in ListParkedGroupsRequest.
+                Needs feature level 10.
         """
         fields: dict[str, object] = {
             "topic": topic,
@@ -883,6 +887,7 @@ class Admin:
             "after": after,
             "limit": limit,
             "with_retrying": with_retrying,
+            "cause": cause,
         }
         return self._invoker.call(
             "Subscriptions", "ListWaitingGroups", fields, types.ListWaitingGroupsResponse, timeout, repeatable=True
@@ -919,7 +924,8 @@ class Admin:
             any_waiting: The group may also be paused, postponed or blocked. Otherwise it must be
                 parked, and so it must below feature level 9. For the empty group, parked ones
                 with that head come first, so a repeat of the call can hit another partition.
-            with_retrying: The group may also be retrying. Needs feature level 10.
+            with_retrying: The group may also be retrying. All but RETRY of a named group then
+                need `head_sequence`. Below feature level 10 it has no effect.
             replacement: Only with REPLACE. It has the same group, or no group; the broker then
                 sets it.
         """

@@ -372,6 +372,84 @@ class Cause(google.protobuf.message.Message):
 global___Cause = Cause
 
 @typing.final
+class GetTrendRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    """Both empty: the sum of the subscriptions that the caller's overview has."""
+    name: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["name", b"name", "topic", b"topic"]) -> None: ...
+
+global___GetTrendRequest = GetTrendRequest
+
+@typing.final
+class GetTrendResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    INTERVAL_MS_FIELD_NUMBER: builtins.int
+    POINTS_FIELD_NUMBER: builtins.int
+    interval_ms: builtins.int
+    """Time between two points, in milliseconds."""
+    @property
+    def points(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TrendPoint]:
+        """The oldest first. A point is missing if no node that answers has it."""
+
+    def __init__(
+        self,
+        *,
+        interval_ms: builtins.int = ...,
+        points: collections.abc.Iterable[global___TrendPoint] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["interval_ms", b"interval_ms", "points", b"points"]) -> None: ...
+
+global___GetTrendResponse = GetTrendResponse
+
+@typing.final
+class TrendPoint(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TIME_MS_FIELD_NUMBER: builtins.int
+    PARTIAL_FIELD_NUMBER: builtins.int
+    UNSETTLED_FIELD_NUMBER: builtins.int
+    STORED_FIELD_NUMBER: builtins.int
+    SETTLED_FIELD_NUMBER: builtins.int
+    FAILURES_FIELD_NUMBER: builtins.int
+    time_ms: builtins.int
+    """The end of its interval, milliseconds since 1970-01-01 UTC."""
+    partial: builtins.bool
+    """True: the figures are lower bounds, and 0 means unknown. A subscription or a leader was new in
+    the interval, or the leader of that time has restarted or does not answer.
+    """
+    unsettled: builtins.int
+    """Messages at `time_ms`."""
+    stored: builtins.int
+    """Messages in the interval. A message counts once for each subscription."""
+    settled: builtins.int
+    failures: builtins.int
+    """Failed attempts in the interval."""
+    def __init__(
+        self,
+        *,
+        time_ms: builtins.int = ...,
+        partial: builtins.bool = ...,
+        unsettled: builtins.int = ...,
+        stored: builtins.int = ...,
+        settled: builtins.int = ...,
+        failures: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["failures", b"failures", "partial", b"partial", "settled", b"settled", "stored", b"stored", "time_ms", b"time_ms", "unsettled", b"unsettled"]) -> None: ...
+
+global___TrendPoint = TrendPoint
+
+@typing.final
 class StartRepairRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 

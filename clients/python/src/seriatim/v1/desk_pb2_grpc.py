@@ -30,6 +30,11 @@ class DeskStub(object):
                 request_serializer=seriatim_dot_v1_dot_desk__pb2.WatchOverviewRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_desk__pb2.WatchOverviewResponse.FromString,
                 )
+        self.GetTrend = channel.unary_unary(
+                '/seriatim.v1.Desk/GetTrend',
+                request_serializer=seriatim_dot_v1_dot_desk__pb2.GetTrendRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_desk__pb2.GetTrendResponse.FromString,
+                )
         self.StartRepair = channel.unary_unary(
                 '/seriatim.v1.Desk/StartRepair',
                 request_serializer=seriatim_dot_v1_dot_desk__pb2.StartRepairRequest.SerializeToString,
@@ -81,6 +86,14 @@ class DeskServicer(object):
 
     def WatchOverview(self, request, context):
         """The same, at once and then every two seconds. While a repair runs, every second.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetTrend(self, request, context):
+        """The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+        what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -151,6 +164,11 @@ def add_DeskServicer_to_server(servicer, server):
                     servicer.WatchOverview,
                     request_deserializer=seriatim_dot_v1_dot_desk__pb2.WatchOverviewRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_desk__pb2.WatchOverviewResponse.SerializeToString,
+            ),
+            'GetTrend': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetTrend,
+                    request_deserializer=seriatim_dot_v1_dot_desk__pb2.GetTrendRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_desk__pb2.GetTrendResponse.SerializeToString,
             ),
             'StartRepair': grpc.unary_unary_rpc_method_handler(
                     servicer.StartRepair,
@@ -229,6 +247,23 @@ class Desk(object):
         return grpc.experimental.unary_stream(request, target, '/seriatim.v1.Desk/WatchOverview',
             seriatim_dot_v1_dot_desk__pb2.WatchOverviewRequest.SerializeToString,
             seriatim_dot_v1_dot_desk__pb2.WatchOverviewResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetTrend(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Desk/GetTrend',
+            seriatim_dot_v1_dot_desk__pb2.GetTrendRequest.SerializeToString,
+            seriatim_dot_v1_dot_desk__pb2.GetTrendResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

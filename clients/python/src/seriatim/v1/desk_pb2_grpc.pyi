@@ -41,6 +41,14 @@ class DeskStub:
     ]
     """The same, at once and then every two seconds. While a repair runs, every second."""
 
+    GetTrend: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.GetTrendRequest,
+        seriatim.v1.desk_pb2.GetTrendResponse,
+    ]
+    """The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+    what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
+    """
+
     StartRepair: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.desk_pb2.StartRepairRequest,
         seriatim.v1.desk_pb2.StartRepairResponse,
@@ -115,6 +123,14 @@ class DeskAsyncStub:
         seriatim.v1.desk_pb2.WatchOverviewResponse,
     ]
     """The same, at once and then every two seconds. While a repair runs, every second."""
+
+    GetTrend: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.GetTrendRequest,
+        seriatim.v1.desk_pb2.GetTrendResponse,
+    ]
+    """The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+    what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
+    """
 
     StartRepair: grpc.aio.UnaryUnaryMultiCallable[
         seriatim.v1.desk_pb2.StartRepairRequest,
@@ -194,6 +210,16 @@ class DeskServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[collections.abc.Iterator[seriatim.v1.desk_pb2.WatchOverviewResponse], collections.abc.AsyncIterator[seriatim.v1.desk_pb2.WatchOverviewResponse]]:
         """The same, at once and then every two seconds. While a repair runs, every second."""
+
+    @abc.abstractmethod
+    def GetTrend(
+        self,
+        request: seriatim.v1.desk_pb2.GetTrendRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.desk_pb2.GetTrendResponse, collections.abc.Awaitable[seriatim.v1.desk_pb2.GetTrendResponse]]:
+        """The last hour of one subscription, or the sum of all, for charts. Each node keeps in memory
+        what it has seen as a leader. It also works without a quorum. Errors as GetOverview.
+        """
 
     @abc.abstractmethod
     def StartRepair(

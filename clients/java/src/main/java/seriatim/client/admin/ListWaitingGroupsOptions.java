@@ -34,9 +34,20 @@ public final class ListWaitingGroupsOptions {
     return this;
   }
 
-  /** Without a {@code kind}: also list the retrying groups. */
+  /**
+   * Without a {@code kind}: also list the retrying groups. Below feature level 10 it has no effect.
+   */
   public ListWaitingGroupsOptions withRetrying(boolean value) {
     wire.setWithRetrying(value);
+    return this;
+  }
+
+  /**
+   * Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
+   * level 10.
+   */
+  public ListWaitingGroupsOptions cause(String value) {
+    wire.setCause(WireValues.text(value));
     return this;
   }
 

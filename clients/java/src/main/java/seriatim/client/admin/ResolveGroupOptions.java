@@ -45,7 +45,10 @@ public final class ResolveGroupOptions {
     return this;
   }
 
-  /** The group may also be retrying. Needs feature level 10. */
+  /**
+   * The group may also be retrying. All but RETRY of a named group then need {@code headSequence}.
+   * Below feature level 10 it has no effect.
+   */
   public ResolveGroupOptions withRetrying(boolean value) {
     wire.setWithRetrying(value);
     return this;
