@@ -3,12 +3,12 @@ import { size } from '@seriatim/protocol/words';
 import { coverageOf, silentNodes } from './coverage.ts';
 import { failure, isStale, outage, overview } from './live.ts';
 import { Figure, FindingNotice, noneOf, Table, Unknown, UnknownValue } from './parts.tsx';
-import { isOver, problemsOf } from './verdict.ts';
+import { isOver, problemsOf, unreportedRetries } from './verdict.ts';
 
 /** The nodes, and the findings and notes that `seriatim doctor` shows too. */
 export function ClusterScreen({ overview: shown }: { overview: Overview }) {
   const { nodes } = shown;
-  const findings = problemsOf(shown);
+  const findings = [...problemsOf(shown), ...unreportedRetries(shown)];
   const notes = shown.notes?.filter(isOver) ?? [];
   const coverage = coverageOf(shown.topics);
   const isComplete = !isStale.value && outage.value === '';

@@ -95,10 +95,7 @@ export function WaitingGroups({
                 [...new Set([WAIT_KINDS[row.kind], ...(row.stuckSend ? ['blocked'] : [])])].join(', '),
               'Messages waiting': ({ waiting }) => waiting,
               Since: since,
-              ...(rows.some(({ untilMs }) => untilMs > 0) && {
-                'Next attempt': ({ untilMs }) =>
-                  untilMs === 0 ? '-' : untilMs > now() ? `in ${about(untilMs - now())}` : 'now',
-              }),
+              'Delay ends': ({ untilMs }) => (untilMs > now() ? `in ${about(untilMs - now())}` : '-'),
               Reason: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
             }}
           />

@@ -7,17 +7,24 @@ import { Facts, Figure, FindingNotice } from './parts.tsx';
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { href } from './route.ts';
 import { Trend } from './trend.tsx';
-import { isOver, problemsOf, type Verdict, verdictOf } from './verdict.ts';
+import {
+  isOver,
+  problemsOf,
+  RETRYING_RUNBOOK,
+  unreportedRetries,
+  type Verdict,
+  verdictOf,
+} from './verdict.ts';
 
 /** More problems of one runbook are folded, so that they don't push other kinds off the screen. */
 const ALIKE_MAX = 3;
-/** The runbooks for parked and for retrying groups. */
-const FAILURE_RUNBOOKS = [7, 27];
+const PARKED_RUNBOOK = 7;
 
 const HEADLINES: Readonly<Record<Verdict, readonly [tone: string, text: string]>> = {
   unknown: ['', 'The state of the cluster is unknown'],
   critical: ['bad', 'The cluster needs you now'],
   trouble: ['warning', 'Something needs your attention'],
+  retrying: ['', 'Some groups are retrying'],
   well: ['good', 'All is well'],
 };
 
@@ -33,7 +40,7 @@ export function OverviewScreen({ overview }: { overview: Overview }) {
         {count(subscriptions.length, 'subscription')}
         {token.value && ' that you may see'}.
       </p>
-      <Findings overview={overview} findings={problemsOf(overview)} />
+      <Findings overview={overview} findings={[...problemsOf(overview), ...unreportedRetries(overview)]} />
       {repairs.filter(isOpen).map((one) => (
         <RepairCard key={one.id} repair={one} hasTitle />
       ))}
@@ -92,7 +99,9 @@ function PlaceLink({ overview, finding }: { overview: Overview; finding: Finding
   );
   return (
     <>
-      {hasCauses && FAILURE_RUNBOOKS.includes(runbook) && <a href={href('parked')}>See why, and repair</a>}
+      {hasCauses && [PARKED_RUNBOOK, RETRYING_RUNBOOK].includes(runbook) && (
+        <a href={href('parked')}>See why, and repair</a>
+      )}
       <a href={href('subscriptions', topic, subscription)}>Open the subscription</a>
     </>
   );

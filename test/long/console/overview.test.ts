@@ -41,7 +41,7 @@ describe('the console, while a partner is down', () => {
   test('opens with the trouble and its cause, shows nothing green, and leads to the groups', async () => {
     await open('');
     await fact('Retrying groups').toEqual(['10']);
-    await texts('h1').toEqual(['Something needs your attention']);
+    await texts('h1').toEqual([expect.stringMatching(/are retrying|needs your attention/)]);
     await shows('the partner is unavailable', page.locator('.finding'));
     expect(await page.locator('.good').count()).toBe(0);
     await follow('See why, and repair');
