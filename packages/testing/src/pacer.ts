@@ -19,6 +19,8 @@ import type { VirtualClock } from './virtual-clock.ts';
 const LATE_FRACTION = 0.05;
 /** Jumps grow by this factor before a group's timer or a postponement, which can recur often. */
 const RECURRING_FACTOR = 30;
+/** The node gets this long to store the results of a delivery, before retries are gathered. */
+const STORE_MILLISECONDS = 20;
 /** A timer is never later than this fraction of a lease, so that consumers can extend in time. */
 const LEASE_FRACTION = 0.1;
 /** Jumps stop this long before a sleeping timer, so that the node can wake its group in time. */
@@ -72,13 +74,16 @@ export class Pacer {
     const isFiring = () => this.#nextDue() <= end && clock.now() < end + STUCK_MILLISECONDS_MAX;
     for (let deliveredAt = clock.now(); clock.now() < end || isFiring(); ) {
       const delivered = this.#node()?.delivered();
+      const retries = this.#gatheredRetries();
+      const quiet = clock.now() - deliveredAt;
+      const gathering = quiet >= STORE_MILLISECONDS && this.#sending().length === 0 ? retries.slack : 0;
       // The node ticks many times a second. Without growing jumps, a week would take minutes.
       const jump = Math.min(
         (clock.now() - (end - milliseconds)) * LATE_FRACTION,
-        (clock.now() - deliveredAt) * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION),
+        Math.max(gathering, quiet * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION)),
         this.#shortestLease() * LEASE_FRACTION,
       );
-      const nextEvent = Math.min(this.#nextRetry(), this.#nextDue(), this.#nextWake());
+      const nextEvent = Math.min(retries.latest, this.#nextDue(), this.#nextWake());
       const latest = Math.min(clock.now() + Math.floor(jump), nextEvent);
       clock.jumpTo(Math.min(Math.max(end, clock.now() + 1), Math.max(clock.nextTime, latest)));
       await this.#awaitHandlers();
@@ -224,6 +229,28 @@ export class Pacer {
   /** When the next back-off or postponement ends. Infinity: no group waits for one. */
   #nextRetry(): number {
     return Math.min(...this.#served().map(({ groups }) => groups.delays.nextTime));
+  }
+
+  /**
+   * With `retryFor`, each group has its own times, and a stop at each would take minutes. So these
+   * pauses may end late by a fraction. Returns when the next delay must end, and its `slack`.
+   */
+  #gatheredRetries(): { readonly latest: number; readonly slack: number } {
+    let next = { latest: Number.POSITIVE_INFINITY, slack: 0 };
+    const note = (end: number, slack: number): void => {
+      if (end + slack < next.latest) next = { latest: end + slack, slack };
+    };
+    for (const dispatcher of this.#served()) {
+      if (!dispatcher.settings().retryForMilliseconds) {
+        note(dispatcher.groups.delays.nextTime, 0);
+        continue;
+      }
+      const { rows } = dispatcher.progress;
+      for (const [, end] of delaysOf(dispatcher, 'postponed')) note(end, 0);
+      for (const [key, end] of delaysOf(dispatcher, 'failed'))
+        note(end, Math.floor(rows.delay(rows.find(key)) * LATE_FRACTION));
+    }
+    return next;
   }
 
   #nextEnd(cause: 'failed' | 'postponed'): number {

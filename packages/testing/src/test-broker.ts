@@ -132,7 +132,8 @@ export class TestBroker {
    * Lets time pass: milliseconds, or a text such as `500ms`, `30s`, `5m`, `24h` or `7d`. It waits
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
    * Each timer fires at its due time. It also waits for the emits and timer changes of steps.
-   * Throws DEADLINE if these continue for 10 virtual seconds without a pause.
+   * Throws DEADLINE if these continue for 10 virtual seconds without a pause. With `retryFor`, a
+   * back-off can last 5% longer.
    */
   async advance(time: Duration): Promise<void> {
     const milliseconds = readTimeOption(`${TIME(time, 'time')}`) as number;
