@@ -1879,7 +1879,8 @@ type ListWaitingGroupsRequest struct {
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32
 
-	// Without a Kind: also list the retrying groups. Below feature level 10 it has no effect.
+	// Without a Kind: also list the retrying groups. Below feature level 10, some or all of them
+	// can be missing.
 	WithRetrying bool
 
 	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
@@ -1969,8 +1970,8 @@ type ResolveGroupRequest struct {
 	// repeat of the call can hit another partition.
 	AnyWaiting bool
 
-	// The group may also be retrying. All but RETRY of a named group then need HeadSequence. Below
-	// feature level 10 it has no effect.
+	// The group may also be retrying. All but RETRY then need HeadSequence. Below feature level 10
+	// it has no effect.
 	WithRetrying bool
 
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.

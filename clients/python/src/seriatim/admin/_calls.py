@@ -875,7 +875,7 @@ class Admin:
             prefix: As in ListParkedGroupsRequest.
             limit: As in ListParkedGroupsRequest, but 0 means 1,000.
             with_retrying: Without a `kind`: also list the retrying groups. Below feature level
-                10 it has no effect.
+                10, some or all of them can be missing.
             cause: Only parked or retrying groups with this cause, as in ListParkedGroupsRequest.
                 Needs feature level 10.
         """
@@ -924,8 +924,8 @@ class Admin:
             any_waiting: The group may also be paused, postponed or blocked. Otherwise it must be
                 parked, and so it must below feature level 9. For the empty group, parked ones
                 with that head come first, so a repeat of the call can hit another partition.
-            with_retrying: The group may also be retrying. All but RETRY of a named group then
-                need `head_sequence`. Below feature level 10 it has no effect.
+            with_retrying: The group may also be retrying. All but RETRY then need
+                `head_sequence`. Below feature level 10 it has no effect.
             replacement: Only with REPLACE. It has the same group, or no group; the broker then
                 sets it.
         """

@@ -35,7 +35,8 @@ public final class ListWaitingGroupsOptions {
   }
 
   /**
-   * Without a {@code kind}: also list the retrying groups. Below feature level 10 it has no effect.
+   * Without a {@code kind}: also list the retrying groups. Below feature level 10, some or all of
+   * them can be missing.
    */
   public ListWaitingGroupsOptions withRetrying(boolean value) {
     wire.setWithRetrying(value);

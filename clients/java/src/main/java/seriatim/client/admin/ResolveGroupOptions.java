@@ -46,8 +46,8 @@ public final class ResolveGroupOptions {
   }
 
   /**
-   * The group may also be retrying. All but RETRY of a named group then need {@code headSequence}.
-   * Below feature level 10 it has no effect.
+   * The group may also be retrying. All but RETRY then need {@code headSequence}. Below feature
+   * level 10 it has no effect.
    */
   public ResolveGroupOptions withRetrying(boolean value) {
     wire.setWithRetrying(value);
