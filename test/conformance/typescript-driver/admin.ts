@@ -39,11 +39,13 @@ export async function administer(cluster: Cluster, command: AdminQuestion): Prom
       const parked = await listOf(groups.listParked(topic, command.subscription));
       return { names: parked.map(({ group }) => group) };
     }
-    case 'listWaiting':
-    case 'listRetrying': {
-      const kind = command.op === 'listRetrying' ? 'retrying' : undefined;
-      const waiting = await listOf(groups.listWaiting(topic, command.subscription, { kind }));
+    case 'listWaiting': {
+      const waiting = await listOf(groups.listWaiting(topic, command.subscription));
       return { names: waiting.map(({ group }) => group) };
+    }
+    case 'listRetrying': {
+      const retrying = await listOf(groups.listWaiting(topic, command.subscription, { kind: 'retrying' }));
+      return { names: retrying.map(({ group }) => group) };
     }
     case 'explain': {
       const { state, why } = await groups.get(topic, command.subscription, command.group);
