@@ -12,6 +12,13 @@ const AXIS = { stroke: '#7d8594', grid: { stroke: '#7d859426', width: 1 }, ticks
 
 const compact = new Intl.NumberFormat('en', { notation: 'compact' });
 
+/** A value between two gaps has no line, so it gets a dot. */
+function lonePoints({ data }: uPlot, series: number): number[] {
+  const values = [...(data[series] ?? [])];
+  const isKnown = (at: number): boolean => typeof values[at] === 'number';
+  return [...values.keys()].filter((at) => isKnown(at) && !isKnown(at - 1) && !isKnown(at + 1));
+}
+
 interface ChartProps {
   /** Milliseconds since 1970. */
   readonly times: number[];
@@ -30,7 +37,7 @@ export function Chart({ times, lines }: ChartProps) {
       ms: 1,
       cursor: { show: false },
       legend: { show: false },
-      padding: [10, 18, 0, 0],
+      padding: [16, 18, 0, 0],
       scales: {
         x: { range: ({ data }) => [Math.min(data[0]?.[0] ?? now(), now() - SHOWN_MILLISECONDS_MIN), now()] },
         y: { range: (_plot, _min, max) => [0, Math.max(3, max * 1.1)] },
@@ -42,7 +49,12 @@ export function Chart({ times, lines }: ChartProps) {
       series: [
         {},
         ...lines.flatMap(({ colour: stroke }) => [
-          { stroke, width: 1.5, dash: [4, 4], points: { size: 4, fill: stroke } },
+          {
+            stroke,
+            width: 1.5,
+            dash: [4, 4],
+            points: { show: false, filter: lonePoints, size: 5, fill: stroke },
+          },
           { stroke, width: 2, points: { show: false } },
         ]),
       ],

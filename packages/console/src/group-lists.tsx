@@ -95,7 +95,8 @@ export function WaitingGroups({
                 [...new Set([WAIT_KINDS[row.kind], ...(row.stuckSend ? ['blocked'] : [])])].join(', '),
               'Messages waiting': ({ waiting }) => waiting,
               Since: since,
-              'Delay ends': ({ untilMs }) => (untilMs > now() ? `in ${about(untilMs - now())}` : '-'),
+              'Delay ends': ({ untilMs }) =>
+                untilMs > now() ? <span class="whole">in {about(untilMs - now())}</span> : '-',
               Reason: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
             }}
           />

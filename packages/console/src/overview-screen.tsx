@@ -16,7 +16,7 @@ import {
   verdictOf,
 } from './verdict.ts';
 
-/** More problems of one runbook are folded, so that they don't push other kinds off the screen. */
+/** More problems of one kind are folded, so that they don't push other kinds off the screen. */
 const ALIKE_MAX = 3;
 const PARKED_RUNBOOK = 7;
 
@@ -60,7 +60,9 @@ export function OverviewScreen({ overview }: { overview: Overview }) {
 }
 
 function Findings({ overview, findings }: { overview: Overview; findings: readonly Finding[] }) {
-  const kindOf = ({ critical, runbook }: Finding): string => `${critical} ${runbook}`;
+  // One runbook covers several troubles. An advice has names only in the command after its colon.
+  const kindOf = ({ advice, critical, runbook }: Finding): string =>
+    `${critical} ${runbook} ${advice.split(':')[0]}`;
   const notice = (one: Finding) => (
     <FindingNotice {...one}>
       <PlaceLink overview={overview} finding={one} />
@@ -76,7 +78,7 @@ function Findings({ overview, findings }: { overview: Overview; findings: readon
             {alike.slice(0, ALIKE_MAX).map(notice)}
             {folded.length > 0 && (
               <details>
-                <summary>{count(folded.length, 'more problem')} with the same runbook</summary>
+                <summary>{count(folded.length, 'more problem')} of this kind</summary>
                 <div class="findings">{folded.map(notice)}</div>
               </details>
             )}

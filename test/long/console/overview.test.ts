@@ -130,16 +130,16 @@ describe('the console, while a partner is down', () => {
   });
 
   test('folds many problems of one kind, so that another kind stays in sight', async () => {
-    const finding = (runbook: number, problem: string) => ({ runbook, problem, advice: '', topic: '' });
+    const finding = (advice: string, problem: string) => ({ runbook: 6, problem, advice, topic: '' });
     const overview = {
       ...(await nodes.cluster.admin.cluster.overview()),
-      findings: [...'abcde'].map((problem) => finding(7, problem)),
-      notes: [finding(26, 'memory')],
+      findings: [...'abcde'].map((problem) => finding(`Resume: ${problem}`, problem)),
+      notes: [finding('Restart it.', 'stuck')],
     };
     await page.route('**/api/WatchOverview', (route) => route.fulfill({ json: { overview } }));
     await open('/');
     await page.reload();
-    await texts('.finding strong:visible').toEqual(['a', 'b', 'c', 'memory']);
+    await texts('.finding strong:visible').toEqual(['a', 'b', 'c', 'stuck']);
     await page.getByText('2 more problems').click();
     await texts('.finding strong:visible').toHaveLength(6);
   });

@@ -16,7 +16,8 @@ export async function startPartnerOutage(
   backoffMilliseconds: number,
 ): Promise<PartnerOutage> {
   const topic = 'webhooks';
-  await cluster.admin.topics.create({ name: topic, partitions: 2 });
+  // With one replica, no leader moves before the charts have sampled its failures.
+  await cluster.admin.topics.create({ name: topic, partitions: 2, replicas: 1 });
   await cluster.admin.subscriptions.create({
     topic,
     name: 'deliver',
@@ -28,12 +29,8 @@ export async function startPartnerOutage(
   let isDown = true;
   const consumer = cluster.consumer({ topic, subscription: 'deliver' });
   void consumer.run(({ group, value }) => {
-    if (isDown && String(value) === '1') {
-      const error = new Error(group < 'shop-7' ? 'the partner is unavailable' : 'the signature was refused');
-      // Screenshots must not show the directories of the machine that made them.
-      error.stack = `${error}\n    at post (/app/webhooks.js:31:9)`;
-      throw error;
-    }
+    if (isDown && String(value) === '1')
+      throw new Error(group < 'shop-7' ? 'the partner is unavailable' : 'the signature was refused');
     delivered.set(group, `${delivered.get(group) ?? ''}${value}`);
   });
   const producer = cluster.producer();
