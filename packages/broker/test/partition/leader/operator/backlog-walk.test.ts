@@ -3,7 +3,7 @@ import { renewSurveys } from '../../../../src/contracts/backlog-survey.ts';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import { timeSlices } from '../../../../src/runtime/time-slices.ts';
 import type { Setup } from '../../setup.ts';
-import { awake, send, sleep, subscribe, withGroups } from '../../sleep/sleeping.ts';
+import { awake, sleep, subscribe, withGroups } from '../../sleep/sleeping.ts';
 import { store } from '../append/appending.ts';
 import {
   consumer,
@@ -21,7 +21,7 @@ const HOUR = 3_600_000;
 /** The standing after a second, with a new survey. */
 async function surveyed(setup: Setup) {
   await pass(setup, 1_000);
-  await Promise.all([setup.partition.dispatch.survey(), turn(setup)]);
+  while (setup.partition.dispatch.survey() !== null) await turn(setup);
   return [...setup.partition.dispatch.standings()][0];
 }
 
@@ -55,8 +55,7 @@ it('counts sleeping groups with unsettled messages, and lets them sleep', async 
   const setup = await withGroups('abca');
   await sleep(setup);
   await subscribe(setup);
-  await send(setup, { group: 'd' });
-  expect(await surveyed(setup)).toMatchObject({ survey: { ready: 4 } });
+  expect(await surveyed(setup)).toMatchObject({ unsettled: 4, survey: { ready: 3 } });
   expect(awake(setup, 'abc')).toBe('');
 });
 
