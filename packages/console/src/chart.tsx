@@ -51,7 +51,7 @@ export function Chart({ times, lines }: ChartProps) {
         ...lines.flatMap(({ colour: stroke }) => [
           {
             stroke,
-            width: 1.5,
+            width: 2,
             dash: [4, 4],
             points: { show: false, filter: lonePoints, size: 5, fill: stroke },
           },
