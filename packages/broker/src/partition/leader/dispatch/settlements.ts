@@ -59,7 +59,16 @@ export type SettlementResult = ErrorCode | null | 'later';
 export interface SettlementsOptions
   extends Pick<
     DispatchContext,
-    'applied' | 'clock' | 'keepsStreaks' | 'limits' | 'outboxes' | 'partition' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+    | 'applied'
+    | 'clock'
+    | 'keepsStreaks'
+    | 'limits'
+    | 'outboxes'
+    | 'partition'
+    | 'pool'
+    | 'settings'
+    | 'state'
+    | 'tokenEpoch'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;

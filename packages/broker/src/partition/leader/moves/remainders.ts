@@ -102,12 +102,7 @@ export function hasRetriedLong(
  * True if a group waits here for an operator, retries or is postponed, or if that may have been so
  * until `since` or later. `group` is NO_GROUP if the partition has forgotten it.
  */
-function hasWaited(
-  clock: Time,
-  progress: SubscriptionProgress,
-  group: GroupNumber,
-  since: number,
-): boolean {
+function hasWaited(clock: Time, progress: SubscriptionProgress, group: GroupNumber, since: number): boolean {
   if (hasContinued(clock, progress, since)) return true;
   if (group < 0) return false;
   if (progress.rows.isRetryingKey(keyOfGroup(group))) return true;

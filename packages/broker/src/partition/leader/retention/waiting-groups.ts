@@ -15,7 +15,10 @@ import { orElse } from '../term/refusals.ts';
 const PREVIEW_HEADS_MAX = 1_000;
 
 /** What the search needs of its partition. */
-export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'settings' | 'state'>;
+export type WaitingGroupsOptions = Pick<
+  LeaderContext,
+  'clock' | 'definitions' | 'movesOf' | 'settings' | 'state'
+>;
 type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' | 'settings'>;
 
 /** A group whose unsettled messages lie at `from` or later. */
