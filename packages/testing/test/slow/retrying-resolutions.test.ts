@@ -120,6 +120,45 @@ describe.each(RESOLUTIONS)('%j', (resolution, expected) => {
   });
 });
 
+it.each(RESOLUTIONS.slice(1))('%j holds if the running attempt then succeeds', async (resolution, next) => {
+  const { broker, partner, resolve } = await setUp('a1 a2');
+  let answer = (): void => {};
+  partner.answer = new Promise((resolve) => {
+    answer = resolve;
+  });
+  partner.isDown = false;
+  const advanced = broker.advance('1h');
+  await vi.waitFor(() => expect(partner.attempts).toEqual(['a1']), 20_000);
+  await resolve(resolution, 1);
+  // The consumer has not heard of the lost lease yet, so it also handles a2. Neither counts.
+  answer();
+  await advanced;
+  await broker.drain();
+  expect(partner.handled).toEqual(['a1', 'a2', ...next]);
+});
+
+it('begins retryFor again with each retry, and keeps the messages', async () => {
+  const { broker, admin, partner, resolve } = await setUp('a1 a2', { retryFor: '3d' });
+  for (let round = 0; round < 2; round++) {
+    const before = await admin.groups.get('t', 's', 'a');
+    await resolve({ type: 'retry' });
+    await broker.advance('1s');
+    const after = await admin.groups.get('t', 's', 'a');
+    expect(after).toMatchObject({ failures: 1, headSequence: 1 });
+    expect(after.failingSinceMs).toBeGreaterThan(Number(before.failingSinceMs));
+  }
+  expect(partner.attempts).toEqual(['a1', 'a1']);
+});
+
+it('refuses an invalid retryFor', async () => {
+  const { subscriptions } = (await setUp('a1')).admin;
+  const refusal = { details: { field: 'retryFor' } };
+  for (const retryFor of ['3 days', 'Forever', '3', -1]) {
+    await expect(subscriptions.create({ topic: 't', name: 'u', retryFor })).rejects.toMatchObject(refusal);
+    await expect(subscriptions.alter('t', 's', { retryFor })).rejects.toMatchObject(refusal);
+  }
+});
+
 it.each(['a', ''])('a repeated skip in the group %j spares the next failing message', async (group) => {
   const { broker, partner, resolve } = await setUp(`${group}1 ${group}2`);
   await resolve({ type: 'skip' }, 1, group);
