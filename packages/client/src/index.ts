@@ -131,7 +131,7 @@ export {
 export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
 export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
 export { Postpone, type PostponeOptions } from './contracts/postpone.ts';
-export type { StoredMessage } from './contracts/record.ts';
+export type { Identified, StoredMessage } from './contracts/record.ts';
 export { RejectMessage } from './contracts/reject-message.ts';
 export type { SendId } from './contracts/send-id.ts';
 export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers, WithTimers } from './contracts/timer.ts';

@@ -122,6 +122,10 @@ class TypeWalk {
     } else if (type.flags & ts.TypeFlags.BooleanLike) this.#out.add(`${path}: boolean`);
     else if (!(type.flags & STRUCTURE)) {
       this.#out.add(`${path}: ${checker.typeToString(type)}`);
+      // A program that names no type argument gets the default.
+      const usual = type.getDefault();
+      for (const name of (usual && this.#named.get(symbolOf(usual) as ts.Symbol)) ?? [])
+        this.implied.add(`${path}: ${name}`);
     } else if (!this.#open.includes(type)) {
       this.#open.push(type);
       this.#object(path, type, given);
@@ -145,6 +149,11 @@ class TypeWalk {
     for (const base of type.isClassOrInterface() ? checker.getBaseTypes(type) : []) {
       if (isForeign(base)) this.#type(`${path} extends`, base, given);
       for (const name of this.#named.get(symbolOf(base) as ts.Symbol) ?? [])
+        this.implied.add(`${path}: ${name}`);
+    }
+    // What a program gets as `A & B` is still an `A`.
+    for (const part of !given && type.isIntersection() ? type.types : []) {
+      for (const name of this.#named.get(symbolOf(part) as ts.Symbol) ?? [])
         this.implied.add(`${path}: ${name}`);
     }
     for (const member of type.getProperties()) {

@@ -5,6 +5,7 @@ import { callback, invalidArgument, TIMER_MILLISECONDS_MAX } from '../contracts/
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
+import type { Identified } from '../contracts/record.ts';
 import { randomWord } from '../runtime/random-word.ts';
 import {
   CLOSE_OPTIONS,
@@ -99,7 +100,7 @@ export function embed(
 }
 
 /** A consumer with the option `steps`. It takes messages only with `run`. */
-export type StepConsumer = RunsSteps<ConsumedMessage, ReplyingStep> & Consumer;
+export type StepConsumer = RunsSteps<Identified<ConsumedMessage>, ReplyingStep> & Consumer;
 
 /**
  * A member of a subscription. It gets the messages of each group in order. While it holds the lease
@@ -119,7 +120,7 @@ export type StepConsumer = RunsSteps<ConsumedMessage, ReplyingStep> & Consumer;
  * }
  * ```
  */
-export class Consumer implements AsyncIterable<ConsumedMessage> {
+export class Consumer implements AsyncIterable<Identified<ConsumedMessage>> {
   readonly topic: string;
   readonly subscription: string;
   readonly name: string;
@@ -195,7 +196,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * Gives one message after another. The application settles each of them. Ends after {@link stop}
    * or {@link close}. Throws a {@link SeriatimError}.
    */
-  [Symbol.asyncIterator](): AsyncIterableIterator<ConsumedMessage, undefined> {
+  [Symbol.asyncIterator](): AsyncIterableIterator<Identified<ConsumedMessage>, undefined> {
     this.#beginLoop();
     const failure = (): SeriatimError | null => this.#failure;
     return new MessageIterator(this.#intake, failure, () => {
@@ -229,7 +230,10 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * `concurrency` and the time limits count tasks. All else is as for single messages.
    */
   // The type parameter lets a subclass override `run` with only the other signature.
-  run<Handler extends TaskHandler>(handler: Handler, options: TaskOptions): Promise<void>;
+  run<Handler extends TaskHandler<Identified<ConsumedMessage>>>(
+    handler: Handler,
+    options: TaskOptions,
+  ): Promise<void>;
   /**
    * Calls `handler` for each message: groups in parallel, and the messages of a group one after
    * another.
@@ -254,8 +258,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * await consumer.run(({ value, signal }) => bill(value, signal), { concurrency: 64 });
    * ```
    */
-  run(handler: MessageHandler, options?: MessageOptions): Promise<void>;
-  async run(handler: MessageHandler | TaskHandler, options: RunOptions = {}): Promise<void> {
+  run(handler: MessageHandler<Identified<ConsumedMessage>>, options?: MessageOptions): Promise<void>;
+  async run(handler: MessageHandler<never> | TaskHandler<never>, options: RunOptions = {}): Promise<void> {
     const call = callback<(...given: unknown[]) => void | Promise<void>>()(handler, 'handler');
     const {
       concurrency = DEFAULT_CONCURRENCY,

@@ -23,6 +23,7 @@ import {
 } from '@seriatim/protocol';
 import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
+import { type IdContent, idContentOf, setOwnId } from '../contracts/lazy-id.ts';
 import { keepsFailures, type PostponeOptions, postponeDelay } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 import { type FiredTimer, firedTimerOf } from '../contracts/timer.ts';
@@ -178,6 +179,8 @@ export class DeliveredMessage implements ConsumedMessage {
   readonly #run: DeliveredRun;
   readonly #step: number;
   #content: DecodedMessage | null = null;
+  /** Set with the content, before a handler can change that. */
+  #idContent: IdContent | null = null;
   #interrupted: AbortSignal | null = null;
 
   constructor(run: DeliveredRun, step: number) {
@@ -186,7 +189,13 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   get messageId(): string {
-    return messageIdOf(this);
+    const { topic, partition, offset, group, sequence, routeEpoch, timestamp } = this;
+    const { headers, value } = this.#idContent ?? this.#decoded();
+    return messageIdOf({ topic, partition, offset, group, sequence, routeEpoch, timestamp, headers, value });
+  }
+
+  set messageId(value: string) {
+    setOwnId(this, value);
   }
 
   get topic(): string {
@@ -410,6 +419,7 @@ export class DeliveredMessage implements ConsumedMessage {
         messageEnds[row] as number,
         this.group,
       );
+      this.#idContent = idContentOf(this.#content);
     }
     return this.#content;
   }

@@ -13,6 +13,7 @@ import { fields, nested, optional, text, wholeNumber } from '../contracts/argume
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
+import type { Identified } from '../contracts/record.ts';
 import { CreditAccount } from './credit.ts';
 import { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import { Lease } from './lease.ts';
@@ -65,7 +66,7 @@ const PLACE = fields<Omit<FakeMessage, keyof MessageContent>>(
  * await bill(fakeMessage({ group: 'order-17', value: 'paid' }));
  * ```
  */
-export function fakeMessage(given: FakeMessage): ConsumedMessage {
+export function fakeMessage(given: FakeMessage): Identified<ConsumedMessage> {
   const {
     topic = 'test',
     partition = 0,

@@ -21,13 +21,15 @@ import { signalIn, unwrapped } from './wrapped-signals.ts';
  * Handles one message. If it returns, the message is acknowledged; if it throws, the message
  * failed.
  */
-export type MessageHandler = (message: ConsumedMessage) => void | Promise<void>;
+export type MessageHandler<Message = ConsumedMessage> = (message: Message) => void | Promise<void>;
 
 /**
  * Handles the next messages of one group; there is at least one. If it returns, all are
  * acknowledged.
  */
-export type TaskHandler = (messages: [ConsumedMessage, ...ConsumedMessage[]]) => void | Promise<void>;
+export type TaskHandler<Message = ConsumedMessage> = (
+  messages: [Message, ...Message[]],
+) => void | Promise<void>;
 
 /** How many tasks of one group are handled in a row before another group has its turn. */
 const TURN_TASKS = 64;

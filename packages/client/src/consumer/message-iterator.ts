@@ -1,5 +1,6 @@
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { SeriatimError } from '../contracts/error.ts';
+import type { Identified } from '../contracts/record.ts';
 import { tracingChannel } from '../contracts/tracing.ts';
 import { type DeliveredMessage, type DeliveredRun, type Delivery, settleChannel } from './delivery.ts';
 import { WAITING_MILLISECONDS_MAX } from './demand.ts';
@@ -69,7 +70,7 @@ abstract class TakingIterator<T> implements AsyncIterableIterator<T, undefined> 
 }
 
 /** Gives one message after another. It waits only between deliveries. */
-export class MessageIterator extends TakingIterator<ConsumedMessage> {
+export class MessageIterator extends TakingIterator<Identified<ConsumedMessage>> {
   /** The deliveries that it has begun: an ordinary one, and one that goes before it. */
   #usual: Cursor | null = null;
   #first: Cursor | null = null;
@@ -82,7 +83,7 @@ export class MessageIterator extends TakingIterator<ConsumedMessage> {
     this.intake.demand.ready(1);
   }
 
-  protected override take(): ConsumedMessage | null {
+  protected override take(): Identified<ConsumedMessage> | null {
     const now = this.intake.touch();
     this.#ended(now);
     const message = this.#next(now);
@@ -146,9 +147,9 @@ function cursorOf(delivery: Delivery | null): Cursor | null {
 }
 
 /** Messages of one partition that arrived together, sorted into groups. */
-export class ConsumedBatch implements Iterable<ConsumedMessage> {
+export class ConsumedBatch implements Iterable<Identified<ConsumedMessage>> {
   readonly partition: number;
-  readonly messages: readonly ConsumedMessage[];
+  readonly messages: readonly Identified<ConsumedMessage>[];
   /** The runs that gave messages. The others were dropped, and must not be acknowledged. */
   readonly #runs: DeliveredRun[] = [];
 
@@ -165,7 +166,7 @@ export class ConsumedBatch implements Iterable<ConsumedMessage> {
     if (receiveChannel.hasSubscribers) for (const message of messages) received(message);
   }
 
-  [Symbol.iterator](): Iterator<ConsumedMessage> {
+  [Symbol.iterator](): Iterator<Identified<ConsumedMessage>> {
     return this.messages[Symbol.iterator]();
   }
 

@@ -1,11 +1,6 @@
 import type { Buffer } from 'node:buffer';
-import {
-  type DecodedFetchResponse,
-  type DecodedMessage,
-  decodeMessage,
-  type Header,
-  messageIdOf,
-} from '@seriatim/protocol';
+import { type DecodedFetchResponse, decodeMessage, type Header } from '@seriatim/protocol';
+import { idContentOf, withLazyId } from './lazy-id.ts';
 import type { LegacyRouteEpoch } from './legacy.ts';
 import { type FiredTimer, firedTimerOf } from './timer.ts';
 
@@ -16,9 +11,10 @@ export interface StoredMessage extends LegacyRouteEpoch {
    * id is the same at each delivery and for readers, and after a rewind or a restore. A new message
    * has another id, even if it gets the offset or the sequence of a lost one.
    *
-   * It is computed when you read it, so a copy such as `{ ...message }` might not have it.
+   * It is computed when you read it, so a copy such as `{ ...message }` might not have it. Nor
+   * need a message that you build yourself. The type {@link Identified} requires it.
    */
-  readonly messageId: string;
+  readonly messageId?: string | undefined;
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -53,10 +49,13 @@ export interface StoredMessage extends LegacyRouteEpoch {
   readonly timer?: FiredTimer | undefined;
 }
 
+/** A message from a consumer or a reader, which always has its `messageId`. */
+export type Identified<Message> = Message & { readonly messageId: string };
+
 /** The messages of one response, in their order. */
-export function messagesOf(topic: string, response: DecodedFetchResponse): StoredMessage[] {
+export function messagesOf(topic: string, response: DecodedFetchResponse): Identified<StoredMessage>[] {
   const { partition, bytes, messageStarts, messageEnds, runOffsets } = response;
-  const stored: StoredMessage[] = [];
+  const stored: Identified<StoredMessage>[] = [];
   let row = 0;
   for (let run = 0; run < response.runLengths.length; run++) {
     const count = response.runLengths[run] as number;
@@ -68,58 +67,39 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
       const end = messageEnds[row];
       if (start === undefined || end === undefined)
         throw new RangeError(`run ${run} has fewer messages than ${count}`);
-      const place = {
+      // Naming the fields is faster than a spread.
+      const { key, value, group, producerTimestamp, headers } = decodeMessage(bytes, start, end);
+      const message = {
         topic,
         partition,
         offset: first + step,
         sequence: sequence === 0 ? 0 : sequence + step,
         routeEpoch,
+        life: routeEpoch,
         timestamp: response.runTimestampsMs[run] ?? 0,
+        key,
+        value,
+        group,
+        producerTimestamp,
+        headers,
       };
-      stored.push(new FetchedMessage(place, decodeMessage(bytes, start, end)));
+      const timer = headers.length === 0 ? undefined : firedTimerOf(headers);
+      const content = idContentOf(message);
+      const source = {
+        topic,
+        partition,
+        offset: message.offset,
+        sequence: message.sequence,
+        routeEpoch,
+        timestamp: message.timestamp,
+        group,
+        headers: content.headers,
+        value: content.value,
+      };
+      stored.push(withLazyId<StoredMessage>(timer === undefined ? message : { ...message, timer }, source));
     }
   }
   if (row !== messageStarts.length)
     throw new RangeError(`${messageStarts.length} messages, but the runs have ${row}`);
   return stored;
-}
-
-type Place = Pick<StoredMessage, 'topic' | 'partition' | 'offset' | 'sequence' | 'routeEpoch' | 'timestamp'>;
-
-/** Its data are own fields, so that programs can copy it. An inherited getter costs nothing. */
-class FetchedMessage implements StoredMessage {
-  declare readonly topic: string;
-  declare readonly partition: number;
-  declare readonly offset: number;
-  declare readonly sequence: number;
-  declare readonly routeEpoch: number;
-  declare readonly life: number;
-  declare readonly timestamp: number;
-  declare readonly key: Buffer;
-  declare readonly value: Buffer;
-  declare readonly group: string;
-  declare readonly producerTimestamp: number;
-  declare readonly headers: readonly Header[];
-  declare readonly timer?: FiredTimer;
-
-  constructor(place: Place, content: DecodedMessage) {
-    this.topic = place.topic;
-    this.partition = place.partition;
-    this.offset = place.offset;
-    this.sequence = place.sequence;
-    this.routeEpoch = place.routeEpoch;
-    this.life = place.routeEpoch;
-    this.timestamp = place.timestamp;
-    this.key = content.key;
-    this.value = content.value;
-    this.group = content.group;
-    this.producerTimestamp = content.producerTimestamp;
-    this.headers = content.headers;
-    const timer = content.headers.length === 0 ? undefined : firedTimerOf(content.headers);
-    if (timer !== undefined) this.timer = timer;
-  }
-
-  get messageId(): string {
-    return messageIdOf(this);
-  }
 }

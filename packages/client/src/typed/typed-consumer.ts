@@ -14,6 +14,7 @@ import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { RunsSteps } from '../consumer/steps/step.ts';
 import { callback } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
+import type { Identified } from '../contracts/record.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { SchemaResult, StandardSchema } from './standard-schema.ts';
@@ -33,7 +34,7 @@ export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
 }
 
 type Result = SchemaResult<unknown>;
-type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
+type TypedTask<Value> = [Identified<TypedMessage<Value>>, ...Identified<TypedMessage<Value>>[]];
 
 /** A typed consumer with steps. It parks a group whose stored state does not fit. */
 export type TypedStepConsumer<
@@ -42,7 +43,7 @@ export type TypedStepConsumer<
   StateInput = unknown,
   State = StateInput,
   Reply = unknown,
-> = RunsSteps<TypedMessage<Output>, TypedReplyingStep<Input, StateInput, State, Reply>> &
+> = RunsSteps<Identified<TypedMessage<Output>>, TypedReplyingStep<Input, StateInput, State, Reply>> &
   TypedConsumer<Output>;
 
 /**
@@ -92,7 +93,10 @@ export class TypedConsumer<Value> {
    * schema never reaches the handler. It is rejected, and the schema's issues are the reason. If
    * the schema throws, the message fails and comes again.
    */
-  run(handler: (message: TypedMessage<Value>) => unknown, options?: MessageOptions): Promise<void>;
+  run(
+    handler: (message: Identified<TypedMessage<Value>>) => unknown,
+    options?: MessageOptions,
+  ): Promise<void>;
   async run(handler: (given: never) => unknown, options?: RunOptions): Promise<void> {
     const call = callback<(given: unknown, step?: JsonStep) => unknown>()(handler, 'handler');
     const { messagesPerTask, ...others } = RUN_OPTIONS(options, 'options');

@@ -10,7 +10,8 @@ import type { Consumer } from '../consumer/consumer.ts';
 import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
 import { invalidArgument, object, orIgnored } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import type { StoredMessage } from '../contracts/record.ts';
+import { idSourceOf, withLazyId } from '../contracts/lazy-id.ts';
+import type { Identified, StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
 import {
   DEFAULT_PRODUCER_CONFIG,
@@ -205,7 +206,9 @@ export class TypedTopic<Input, Output = Input> {
    * Reads stored messages, as {@link Reader.read} does. At a value that does not fit, it throws as
    * {@link parse} does.
    */
-  read(options: Omit<ReadOptions, 'topic'> = {}): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
+  read(
+    options: Omit<ReadOptions, 'topic'> = {},
+  ): AsyncGenerator<Identified<TypedStoredMessage<Output>>, void, void> {
     return beginNow(() => {
       object(options ?? {}, 'options');
       const messages = new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name });
@@ -215,16 +218,16 @@ export class TypedTopic<Input, Output = Input> {
 
   async *#parsed(
     messages: AsyncIterable<StoredMessage>,
-  ): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
+  ): AsyncGenerator<Identified<TypedStoredMessage<Output>>, void, void> {
     for await (const message of messages)
-      yield Object.assign(new IdSource(message), message, { value: await this.parse(message) });
+      yield withLazyId({ ...message, value: await this.parse(message) }, idSourceOf(message));
   }
 
   /**
    * Gives the value of a message from an untyped consumer or reader. Throws INVALID_MESSAGE if it
    * does not fit. The error's `details` then have the message's place and the schema's `issues`.
    */
-  async parse(stored: Omit<StoredMessage, 'life' | 'messageId'>): Promise<Output> {
+  async parse(stored: Omit<StoredMessage, 'life'>): Promise<Output> {
     object(stored, 'message');
     const { value, group, sequence, partition, offset } = stored;
     const result = await readValue(this.#schema, textOrBytes(value, 'value'));
@@ -233,18 +236,5 @@ export class TypedTopic<Input, Output = Input> {
     const message = `message ${sequence} of group "${group}" in topic ${this.name}: ${describeIssues(issues)}`;
     const details = { topic: this.name, group, sequence, partition, offset, issues };
     throw new SeriatimError('INVALID_MESSAGE', message, { details });
-  }
-}
-
-/** Gives a parsed copy the id of its message. The id of a timer depends on the stored value. */
-class IdSource {
-  readonly #stored: StoredMessage;
-
-  constructor(stored: StoredMessage) {
-    this.#stored = stored;
-  }
-
-  get messageId(): string {
-    return this.#stored.messageId;
   }
 }

@@ -1,10 +1,12 @@
 /** Consumers and readers agree on the id of a message, and no two messages share one. */
+import { deepStrictEqual } from 'node:assert';
 import { type ConsumedMessage, PartitionProducer, RejectMessage, type Step } from '@seriatim/client';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
 const group = 'g';
-const idsOf = (messages: readonly { readonly messageId: string }[]) => messages.map((one) => one.messageId);
+const idsOf = (messages: readonly Pick<ConsumedMessage, 'messageId'>[]) =>
+  messages.map((one) => one.messageId);
 
 async function setUp(settings: { steps?: boolean; timersInOrder?: boolean } = {}, topic = {}) {
   const broker = await TestBroker.start();
@@ -84,7 +86,7 @@ it('tells equal messages without a group apart', async () => {
 
 it('differs in another topic, and in a new topic of the same name', async () => {
   const { admin, broker, cluster } = await setUp();
-  const ids = new Set<string>();
+  const ids = new Set<unknown>();
   for (const name of ['a', 'b', 'b', 'b']) {
     const before = broker.now;
     await admin.topics.create({ name, partitions: 1 });
@@ -166,8 +168,46 @@ it('is not read when a message is copied or forwarded', async () => {
   const { broker, cluster, send } = await setUp();
   await send('x');
   const messages = await broker.messages('t');
-  const read = vi.spyOn(Object.getPrototypeOf(messages[0]), 'messageId', 'get');
+  const read = vi.spyOn(messages[0] as { messageId: string }, 'messageId', 'get');
   onTestFinished(() => read.mockRestore());
   await cluster.producer().send('t', [...messages, ...messages.map((one) => ({ ...one }))]);
   expect(read).not.toHaveBeenCalled();
+});
+
+it("leaves a reader's message equal to a plain object", async () => {
+  const { broker, send } = await setUp();
+  await send('x');
+  const messages = await broker.messages('t');
+  const copies = messages.map((one) => ({ ...one }));
+  deepStrictEqual(messages, copies);
+  expect(messages).toStrictEqual(copies);
+  expect(idsOf(copies)).toEqual([undefined]);
+});
+
+it('stays if a program changes the message first, unless it sets an id of its own', async () => {
+  const { broker, send, stored, work } = await setUp();
+  await send('x', { timers: { later: { after: '1s', value: 'y' } } });
+  const seen = work();
+  await broker.advance('2s');
+  const ids = await stored();
+  const read = await broker.messages('t');
+  for (const message of read) Object.assign(message, { topic: 'other', group: 'other' });
+  for (const { headers, value } of [...seen, ...read]) {
+    value.fill(0);
+    (headers as unknown[]).length = 0;
+  }
+  expect(ids).toHaveLength(2);
+  expect([idsOf(seen), idsOf(read)]).toEqual([ids, ids]);
+  for (const message of [...seen, ...read])
+    expect(Object.assign(message, { messageId: 'own' }).messageId).toBe('own');
+});
+
+it("differs for each copy that has a timer's headers", async () => {
+  const { broker, send, stored } = await setUp();
+  await send('x', { timers: { later: { after: '1s', value: 'y' } } });
+  await broker.advance('2s');
+  const [, fired] = await broker.messages('t');
+  for (const to of [group, group, 'other', 'other']) await send('y', { group: to, headers: fired?.headers });
+  expect((await broker.messages('t')).filter(({ timer }) => timer)).toHaveLength(5);
+  expect(new Set(await stored()).size).toBe(6);
 });
