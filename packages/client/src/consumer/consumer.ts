@@ -258,7 +258,12 @@ export class Consumer implements AsyncIterable<Identified<ConsumedMessage>> {
    * await consumer.run(({ value, signal }) => bill(value, signal), { concurrency: 64 });
    * ```
    */
-  run(handler: MessageHandler<Identified<ConsumedMessage>>, options?: MessageOptions): Promise<void>;
+  run<Handler extends MessageHandler<Identified<ConsumedMessage>>>(
+    handler: Handler,
+    options?: MessageOptions,
+  ): Promise<void>;
+  /** The same for a handler that needs no `messageId`. A subclass can override this signature. */
+  run(handler: MessageHandler, options?: MessageOptions): Promise<void>;
   async run(handler: MessageHandler<never> | TaskHandler<never>, options: RunOptions = {}): Promise<void> {
     const call = callback<(...given: unknown[]) => void | Promise<void>>()(handler, 'handler');
     const {

@@ -93,10 +93,12 @@ export class TypedConsumer<Value> {
    * schema never reaches the handler. It is rejected, and the schema's issues are the reason. If
    * the schema throws, the message fails and comes again.
    */
-  run(
-    handler: (message: Identified<TypedMessage<Value>>) => unknown,
+  run<Handler extends (message: Identified<TypedMessage<Value>>) => unknown>(
+    handler: Handler,
     options?: MessageOptions,
   ): Promise<void>;
+  /** The same for a handler that needs no `messageId`. A subclass can override this signature. */
+  run(handler: (message: TypedMessage<Value>) => unknown, options?: MessageOptions): Promise<void>;
   async run(handler: (given: never) => unknown, options?: RunOptions): Promise<void> {
     const call = callback<(given: unknown, step?: JsonStep) => unknown>()(handler, 'handler');
     const { messagesPerTask, ...others } = RUN_OPTIONS(options, 'options');
