@@ -44,6 +44,8 @@ expectTypeOf(consumer).toExtend<RunsSteps>();
 expectTypeOf(typed).toExtend<RunsSteps<TypedMessage<number>, TypedStep<number, number>>>();
 expectTypeOf<RunsSteps>().toEqualTypeOf<RunsSteps<ConsumedMessage, Step>>();
 
+expectTypeOf<Omit<ConsumedMessage, 'messageId'>>().toExtend<ConsumedMessage>();
+
 const receipt = { partition: 0, offset: 0, sequence: 1, duplicate: false };
 expectTypeOf(receipt).toExtend<Receipt>();
 expectTypeOf({ ...receipt, name: 'reminder' }).toExtend<TimerReceipt>();
