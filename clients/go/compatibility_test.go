@@ -38,8 +38,10 @@ func TestAProgramInTheStyleOfTheFirstReleaseRuns(t *testing.T) {
 	equal(t, string(s.result().Effects.State), "new")
 }
 
-// The same holds for the settings of a subscription, and for a resolution.
+// The same holds for the settings of a subscription, a resolution, and a delivery.
 var (
 	_ = SubscriptionConfig{FromStart(), 5, "", 0, 0, 0, false, nil, false}
 	_ = Resolution[string]{ResolveRetry, "", 0, false, Audit{}}
+	_ = Record[string]{"g", "v", nil, nil, 0, 0, 1, 1, time.Time{}, &FiredTimer{"n", time.Time{}}, 0}
+	_ = Delivery[string]{Record[string]{}, 1, FencingToken{}}
 )

@@ -271,7 +271,7 @@ func ExampleWithRetryFor() {
 	}
 }
 
-func ExampleRecord_MessageID() {
+func ExampleTopic_MessageID() {
 	var partner interface {
 		IsRateLimited() bool
 		Charge(ctx context.Context, idempotencyKey string, cents int) error
@@ -280,7 +280,7 @@ func ExampleRecord_MessageID() {
 		if partner.IsRateLimited() {
 			return seriatim.Postpone(5 * time.Second).KeepFailures()
 		}
-		return partner.Charge(ctx, m.MessageID(), m.Value.Cents)
+		return partner.Charge(ctx, orders.MessageID(m.Record), m.Value.Cents)
 	}
 	if err := billing.Worker(seriatim.WorkerOptions{}, handle).Run(ctx); err != nil {
 		log.Fatal(err)

@@ -5,7 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"runtime"
 	"strconv"
+	"sync"
+	"weak"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
@@ -13,20 +16,38 @@ import (
 // docs/reference/message-ids.md has the rule, which all clients share.
 const messageIDBytes, dueDigitsMax = 16, 15
 
-// MessageID gives 32 hexadecimal digits that identify the message, also among topics. They are the
-// same at each delivery, after a rewind and after a restore. Use them to recognize a repeat.
-func (r Record[T]) MessageID() string {
+// MessageID gives 32 hexadecimal digits that identify a message of this topic, also among topics.
+// They are the same at each delivery, after a rewind and after a restore. Use them to recognize a
+// repeat. If you serialize a record, take its id first: that of a timer needs the stored bytes.
+func (t *Topic[T]) MessageID(record Record[T]) string {
+	kept, _ := keptTimerParts.Load(weak.Make(record.Timer))
+	runtime.KeepAlive(record.Timer)
+	timer, _ := kept.([]string)
+	return record.messageID(t.name, timer)
+}
+
+func (r Record[T]) messageID(topic string, timer []string) string {
 	stamp := strconv.FormatInt(r.Timestamp.UnixMilli(), 10)
 	switch {
 	case r.Group == "":
-		return hashParts("p", r.topic, decimal(uint64(r.Partition)), decimal(r.Offset), stamp)
-	case r.timerParts != nil:
-		return hashParts(append([]string{"t", r.topic, r.Group, decimal(r.Sequence)}, r.timerParts...)...)
+		return hashParts("p", topic, decimal(uint64(r.Partition)), decimal(r.Offset), stamp)
+	case timer != nil:
+		return hashParts(append([]string{"t", topic, r.Group, decimal(r.Sequence)}, timer...)...)
 	}
-	return hashParts("g", r.topic, r.Group, decimal(r.Sequence), decimal(r.RouteEpoch), stamp)
+	return hashParts("g", topic, r.Group, decimal(r.Sequence), decimal(r.RouteEpoch), stamp)
 }
 
-// MessageIDs gives the [Record.MessageID] of each message of a [Task]. Pass the context of the
+// keptTimerParts has the timerParts of each record's FiredTimer, until the garbage collector frees
+// it. A field would break released programs, which compare both structs with their own literals.
+var keptTimerParts sync.Map
+
+func keepTimerParts(timer *FiredTimer, parts []string) {
+	var key any = weak.Make(timer)
+	keptTimerParts.Store(key, parts)
+	runtime.AddCleanup(timer, keptTimerParts.Delete, key)
+}
+
+// MessageIDs gives the [Topic.MessageID] of each message of a [Task]. Pass the context of the
 // [Handler], before you change the bytes of a value. Another context gives nil.
 func MessageIDs(ctx context.Context) []string {
 	handled, ok := ctx.Value(handledKey{}).(*handledMessages)
@@ -36,10 +57,9 @@ func MessageIDs(ctx context.Context) []string {
 	var ids []string
 	for at := handled.from; at < handled.to; at++ {
 		m := handled.task.Messages[at]
-		record := Record[[]byte]{topic: handled.topic, Group: m.MessageGroup}
-		record.timerParts = timerParts(decodeHeaders(m.Headers), m.Value)
+		record := Record[[]byte]{Group: m.MessageGroup}
 		record.place(handled.task, at)
-		ids = append(ids, record.MessageID())
+		ids = append(ids, record.messageID(handled.topic, timerParts(decodeHeaders(m.Headers), m.Value)))
 	}
 	return ids
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"runtime"
 	"testing"
+	"weak"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
@@ -21,10 +23,11 @@ func TestMessageIDsMatchTheSharedSamples(t *testing.T) {
 	must(t, err)
 	must(t, json.Unmarshal(data, &samples))
 	n, ids := startNode(t), make(chan []string, 1)
-	subscription := NewTopic(n.client(), samples[0].Topic, Text()).Subscription("s")
-	go subscription.Worker(WorkerOptions{}, func(ctx context.Context, m *Delivery[string]) error {
+	topic := NewTopic(n.client(), samples[0].Topic, Text())
+	go topic.Subscription("s").Worker(WorkerOptions{}, func(ctx context.Context, m *Delivery[string]) error {
 		clear(m.Headers)
-		ids <- append(MessageIDs(ctx), m.MessageID())
+		runtime.GC()
+		ids <- append(MessageIDs(ctx), topic.MessageID(m.Record))
 		return nil
 	}).Run(t.Context())
 	s := receive(t, n.streams)
@@ -43,4 +46,18 @@ func TestMessageIDsMatchTheSharedSamples(t *testing.T) {
 		s.result()
 	}
 	equal(t, MessageIDs(t.Context()), nil)
+}
+
+func TestThePartsOfATimerAreFreedWithIt(t *testing.T) {
+	timer, freed := new(FiredTimer), make(chan bool, 1)
+	keepTimerParts(timer, []string{"1", "name", "value"})
+	key := weak.Make(timer)
+	go func() {
+		for isKept := true; isKept && t.Context().Err() == nil; {
+			runtime.GC()
+			_, isKept = keptTimerParts.Load(key)
+		}
+		freed <- true
+	}()
+	receive(t, freed)
 }

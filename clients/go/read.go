@@ -60,7 +60,7 @@ func (t *Topic[T]) read(ctx context.Context, options ReadOptions, follows bool) 
 					Timestamp:  time.UnixMilli(m.timestampMs),
 					Missed:     m.missed,
 				}
-				err := record.fill(t, m.Message)
+				err := record.fill(t.codec, m.Message)
 				if !yield(record, err) {
 					return false
 				}

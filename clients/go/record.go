@@ -27,9 +27,6 @@ type Record[T any] struct {
 	// Missed counts the messages just before this one that retention or a deletion has removed.
 	// Only the read of one group sets it.
 	Missed uint64
-
-	topic      string
-	timerParts []string // What the id of a timer's message needs of the stored bytes.
 }
 
 // Position gives the message's place in its group, for [FromAfter].
@@ -46,15 +43,17 @@ func (r *Record[T]) place(task *pb.Task, at int) {
 
 // fill sets the fields that come from the message itself. After an error, only the value is
 // missing.
-func (r *Record[T]) fill(topic *Topic[T], m *pb.Message) error {
-	r.topic, r.Group, r.Key = topic.name, m.MessageGroup, m.Key
+func (r *Record[T]) fill(codec Codec[T], m *pb.Message) error {
+	r.Group, r.Key = m.MessageGroup, m.Key
 	if len(m.Headers) > 0 {
 		r.Headers = decodeHeaders(m.Headers)
 		r.Timer = firedTimer(r.Headers)
-		r.timerParts = timerParts(r.Headers, m.Value)
+		if r.Timer != nil {
+			keepTimerParts(r.Timer, timerParts(r.Headers, m.Value))
+		}
 	}
 	var err error
-	r.Value, err = decode(topic.codec, "message", m.Value)
+	r.Value, err = decode(codec, "message", m.Value)
 	return err
 }
 

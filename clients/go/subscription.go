@@ -151,5 +151,5 @@ func (s *subscription[T]) batch(in *invocation) (*Batch[T], error) {
 
 func (s *subscription[T]) fillRecord(record *Record[T], in *invocation, at int) error {
 	record.place(in.task, at)
-	return record.fill(s.topic, in.task.Messages[at])
+	return record.fill(s.topic.codec, in.task.Messages[at])
 }

@@ -31,7 +31,7 @@ func (d *driver) read(ctx context.Context, c command) error {
 		}
 		d.write(object{
 			"event": "message", "id": c.ID, "group": m.Group, "value": m.Value,
-			"sequence": m.Sequence, "routeEpoch": m.RouteEpoch, "messageId": m.MessageID(),
+			"sequence": m.Sequence, "routeEpoch": m.RouteEpoch, "messageId": d.topic(c).MessageID(m),
 		})
 		if count++; c.Follow != nil && count == *c.Follow {
 			break

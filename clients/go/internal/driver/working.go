@@ -63,7 +63,7 @@ func (d *driver) handle(ctx context.Context, work command, b *batch, s *step) er
 	id, finish := d.addHandler()
 	event := object{
 		"event": "task", "task": id, "group": b.Group, "attempt": b.Attempt, "token": [4]uint64(b.Token),
-		"messages": describe(b.Messages),
+		"messages": describe(d.topic(work), b.Messages),
 	}
 	if s != nil {
 		if state, ok := s.State(); ok {
@@ -94,11 +94,11 @@ func (d *driver) handle(ctx context.Context, work command, b *batch, s *step) er
 	return c.handlerError()
 }
 
-func describe(records []seriatim.Record[string]) []object {
+func describe(topic *seriatim.Topic[string], records []seriatim.Record[string]) []object {
 	var messages []object
 	for _, m := range records {
 		message := object{
-			"value": m.Value, "sequence": m.Sequence, "headers": m.Headers, "messageId": m.MessageID(),
+			"value": m.Value, "sequence": m.Sequence, "headers": m.Headers, "messageId": topic.MessageID(m),
 		}
 		if m.Timer != nil {
 			message["timer"] = object{"name": m.Timer.Name, "dueMs": m.Timer.Due.UnixMilli()}
