@@ -1,10 +1,11 @@
+import copy
 import dataclasses
 import json
 from pathlib import Path
 
 import pytest
 
-from seriatim import Record, Worker
+from seriatim import Message, Postpone, Record, Worker
 from seriatim.v1.work_pb2 import WorkResponse
 
 SAMPLES = json.loads((Path(__file__).parents[3] / "proto/message-ids.json").read_bytes())
@@ -35,9 +36,16 @@ def test_ids_match_the_shared_samples_also_in_a_copy(node, client, start, is_typ
         stream.result()
         [message] = tasks.pop().messages
         assert message.message_id == dataclasses.replace(message).message_id == sample["messageId"], sample["case"]
+        assert copy.deepcopy(message).message_id == sample["messageId"]
 
 
 def test_a_record_from_the_broker_equals_one_that_a_test_builds():
     built, received = Record("v", "g", 1), Record("v", "g", 1, _topic="t", _timer_parts=(1, "n", b"v"))
     assert (built, repr(built)) == (received, repr(received))
     assert built.message_id != Record("v", "g", 2).message_id
+
+
+def test_released_dataclasses_keep_their_fields():
+    assert dataclasses.astuple(Record("v", "g", 1)) == ("v", "g", 1, b"", {}, 0, 0, 0, 0, 0)
+    assert dataclasses.astuple(Message(b"v", 1)) == (b"v", 1, b"", {}, 0, 0)
+    assert dataclasses.astuple(Postpone(1, "why")) == (1, "why")

@@ -116,7 +116,7 @@ class Postpone(Exception):
 
     seconds: float
     reason: str = ""
-    keep_failures: bool = False
+    keep_failures = False  # As a field, it would shift the arguments of a derived dataclass.
 
     def __init__(self, seconds: float | timedelta, reason: str = "", *, keep_failures: bool = False):
         self.seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else seconds

@@ -1,6 +1,6 @@
 """A stored message with its decoded value."""
 
-from dataclasses import dataclass, field
+from dataclasses import InitVar, dataclass, field
 from datetime import datetime
 from typing import Generic, NamedTuple, Self, TypeVar
 
@@ -30,8 +30,16 @@ class Position(NamedTuple):
         return cls(int(parts[0]), int(parts[1]))
 
 
+class _IdParts:
+    """What only the id needs. As fields, these would show in `asdict` and `astuple`."""
+
+    __slots__ = ("_timer_parts", "_topic")
+    _topic: str
+    _timer_parts: Parts
+
+
 @dataclass(slots=True)
-class Record(Generic[V]):
+class Record(_IdParts, Generic[V]):
     """A message that a handler or a reader gets."""
 
     value: V
@@ -47,8 +55,12 @@ class Record(Generic[V]):
     """The broker's time, since 1970-01-01 UTC."""
     removed_before: int = 0
     """In a read of one group: how many messages just before this one are not stored any more."""
-    _topic: str = field(default="", kw_only=True, repr=False, compare=False)
-    _timer_parts: Parts = field(default=(), kw_only=True, repr=False, compare=False)
+    _topic: InitVar[str] = field(default="", kw_only=True)
+    _timer_parts: InitVar[Parts] = field(default=(), kw_only=True)
+
+    def __post_init__(self, _topic: str, _timer_parts: Parts) -> None:
+        self._topic = _topic
+        self._timer_parts = _timer_parts
 
     @property
     def message_id(self) -> str:
@@ -74,3 +86,7 @@ class Record(Generic[V]):
     def position(self) -> Position:
         """Give it as `after` to continue a read behind this message."""
         return Position(self.route_epoch, self.sequence)
+
+
+# The defaults would hide the slots, from which `dataclasses.replace` copies each InitVar.
+del Record._topic, Record._timer_parts  # type: ignore[misc]

@@ -1,7 +1,7 @@
 """What the handler of a `Worker` gets."""
 
 import threading
-from dataclasses import dataclass, field
+from dataclasses import InitVar, dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING
 
@@ -14,8 +14,14 @@ from .v1 import message_pb2
 _MADE_AT_FIRST_USE = {"cancelled": threading.Event, "effects": message_pb2.Effects}
 
 
+class _HasOrigin:
+    """What only the id needs. As a field, it would show in `asdict` and `astuple`."""
+
+    _origin: Origin
+
+
 @dataclass(frozen=True)
-class Message:
+class Message(_HasOrigin):
     """A message of a task, as bytes."""
 
     value: bytes
@@ -26,7 +32,10 @@ class Message:
     offset: int = 0
     timestamp_ms: int = 0
     """The broker's time, since 1970-01-01 UTC."""
-    _origin: Origin = field(default=("", "", 0, 0), kw_only=True, repr=False, compare=False)
+    _origin: InitVar[Origin] = field(default=("", "", 0, 0), kw_only=True)
+
+    def __post_init__(self, _origin: Origin) -> None:
+        object.__setattr__(self, "_origin", _origin)
 
     @property
     def message_id(self) -> str:
