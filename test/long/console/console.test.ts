@@ -362,8 +362,8 @@ describe('the console', () => {
     await nodes.startAll();
     await shows('No group has unsettled messages.');
     await shows('live from node 3');
-    // A group is still parked, so only the nodes are green.
-    expect(await badgeColours()).not.toContain(GREEN);
+    // A group of another subscription is still parked.
+    await page.locator('header .badge:not(.good)', { hasText: 'live from node 3' }).waitFor();
     await follow('Cluster');
     await expect.poll(badgeColours, SOON).toContain(GREEN);
     await banner().waitFor({ state: 'detached' });
