@@ -39,9 +39,9 @@ export interface GroupResolveOptions extends ResolveOptions {
   readonly parkedOnly?: boolean | undefined;
   /**
    * The group may also be retrying, whatever `parkedOnly` says. All but a retry then need
-   * `headSequence`. An attempt that is running loses its lease, except after a retry. Until its
-   * consumer hears of that, it can handle later messages too. To prevent that, pause the group
-   * first. Below feature level 10 this option has no effect.
+   * `headSequence`. They end the lease of a running attempt. While its consumer also holds later
+   * messages, as in a batch, they are refused with `OVERLOADED`.
+   * Below feature level 10 this option has no effect.
    * @defaultValue false
    */
   readonly withRetrying?: boolean | undefined;

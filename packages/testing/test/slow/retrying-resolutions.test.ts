@@ -1,6 +1,6 @@
 /** What operators can do with retrying groups, against the code of a real node. */
 import { once } from 'node:events';
-import type { GroupResolution, NewSubscription } from '@seriatim/client';
+import type { ConsumedMessage, GroupResolution, NewSubscription } from '@seriatim/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
@@ -53,7 +53,7 @@ async function setUp(values: string, settings: Partial<NewSubscription> = {}) {
     groups.resolve('t', 's', group, resolution, { withRetrying: true, headSequence });
   const repair = (resolution: GroupResolution, more = {}) =>
     repairs.create({ topic: 't', subscription: 's', cause: 'all', retrying: true, resolution, ...more });
-  return { broker, admin: cluster.admin, partner, waiting, resolve, repair };
+  return { broker, admin: cluster.admin, consumer, partner, waiting, resolve, repair };
 }
 
 it('lists retrying groups only on request, and by their cause', async () => {
@@ -130,11 +130,39 @@ it.each(RESOLUTIONS.slice(1))('%j holds if the running attempt then succeeds', a
   const advanced = broker.advance('1h');
   await vi.waitFor(() => expect(partner.attempts).toEqual(['a1']), 20_000);
   await resolve(resolution, 1);
-  // The consumer has not heard of the lost lease yet, so it also handles a2. Neither counts.
+  // The consumer has not heard of the lost lease yet.
   answer();
   await advanced;
   await broker.drain();
-  expect(partner.handled).toEqual(['a1', 'a2', ...next]);
+  expect(partner.handled).toEqual(['a1', ...next]);
+});
+
+describe.each(RESOLUTIONS.slice(1))('%j while a loop holds later messages', (resolution, next) => {
+  it.each(['fails', 'succeeds'])('waits for the attempt, which %s', async (end) => {
+    const { broker, admin, consumer, resolve, repair } = await setUp('a1 a2', { backoff: '1m' });
+    await consumer.close();
+    const loop = broker.cluster.consumer({ topic: 't', subscription: 's' });
+    const held: ConsumedMessage[] = [];
+    void (async () => {
+      for await (const batch of loop.batches()) held.push(...batch);
+    })();
+    const values = (): string[] => held.map(({ value }) => `${value}`);
+    await broker.advance('1m');
+    expect(values()).toEqual(['a1', 'a2']);
+    held[0]?.extend(3_600_000);
+    await expect(resolve(resolution, 1)).rejects.toThrow('also holds later messages');
+    await repair(resolution);
+    await broker.advance('5s');
+    expect(await admin.groups.get('t', 's', 'a')).toMatchObject({ failures: 1, headSequence: 1 });
+    const [first, second] = held.splice(0);
+    if (end === 'fails') first?.nack();
+    else second?.ack();
+    await broker.advance('5s');
+    expect(values()).toEqual(end === 'fails' ? next : []);
+    held.at(-1)?.ack();
+    await broker.advance('5s');
+    expect(await admin.repairs.list()).toMatchObject([{ state: 'done', succeeded: 1 }]);
+  });
 });
 
 it('begins retryFor again with each retry, and keeps the messages', async () => {

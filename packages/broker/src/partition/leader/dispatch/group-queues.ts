@@ -392,6 +392,9 @@ export class GroupQueues {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
     }
+    // A failed head comes alone, so that an operator can resolve it during the attempt.
+    if (progress.rows.retrying > 0 && progress.rows.isRetryingKey(key) && handlesSingly(lease.holder))
+      lease.group.singleMessages ||= 1;
     if ((flags & (FLAG_REWOUND | FLAG_POSTPONED)) === 0) return;
     // These flags stop leases from being resumed. The new holder must be able to resume. Until
     // this change is replicated, a new leader refuses to resume it, and delivers the group again.
@@ -402,7 +405,7 @@ export class GroupQueues {
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
       // A step can't end early, so the same task could be postponed at the same place for ever.
       if (this.split.delete(key) || this.#options.settings().steps)
-        lease.group.singleMessages = lease.holder.sink.taskMessages ?? 0;
+        lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }
@@ -415,4 +418,9 @@ export class GroupQueues {
     pool.releaseAll(group.readAhead);
     group.readAheadMessages = 0;
   }
+}
+
+/** False for a loop and for tasks of several messages, which must get their whole batch again. */
+function handlesSingly({ sink: { groupMessages = 0, taskMessages = 0 } }: LeaseHolder): boolean {
+  return groupMessages > 0 && taskMessages <= 1;
 }

@@ -136,6 +136,8 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       requireHead(operation, action, before);
       if (action.type === 'replace') requireNoTimerBefore(operation, before);
       if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
+      const isOnlyRetrying = whyNotWaiting(operation, action, before) !== null;
+      if (isOnlyRetrying && action.type !== 'retry') requireNoLaterInFlight(operation);
       // A consumer that resumes an earlier lease would settle the head without its replacement.
       const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
       return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
@@ -205,6 +207,19 @@ function whyNotWaiting(
 
 function isPausedIn(dispatcher: SubscriptionDispatcher, key: GroupKey, { flags }: Row): boolean {
   return (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
+}
+
+/**
+ * A consumer handles what it holds until it hears that its lease has ended. A recall would not
+ * help, because it does not stop a batch that has begun.
+ */
+function requireNoLaterInFlight({ dispatcher: { groups, recovery }, key }: Operation): void {
+  if (recovery.open)
+    throw new RefusalError('NOT_READY', 'the new leader does not know all leases yet; try again');
+  const group = groups.active.get(key);
+  if (group === undefined || group.inFlightMessages + group.missingMessages <= 1) return;
+  const message = 'an attempt is running, and its consumer also holds later messages of the group';
+  throw new RefusalError('OVERLOADED', `${message}; try again when the attempt has ended`);
 }
 
 /** A replacement is delivered first, and its step could cancel a timer that was due before it. */
