@@ -320,6 +320,17 @@ groups:
             has {{ $labels.state }} groups. A message has waited {{ $value | humanizeDuration }}.
           runbook_url: docs/operating/runbooks/topics.md#29-messages-wait-in-a-group
 
+      # Dead letters leave no backlog. A single one leaves the range before the alert fires.
+      - alert: SeriatimDeadLetters
+        expr: sum by (job, topic, subscription) (rate(seriatim_subscription_dead_letters_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            keeps sending dead letters.
+          runbook_url: docs/operating/runbooks/topics.md#30-messages-become-dead-letters
+
       # The count of losses stays until a reset, so only its rise fires.
       - alert: SeriatimMessagesLost
         expr: seriatim:lost:steady - min_over_time(seriatim:lost:steady[1h]) > 0

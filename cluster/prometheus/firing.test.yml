@@ -351,6 +351,21 @@ tests:
               summary: "Subscription s of topic t has postponed groups. A message has waited 12m 0s."
               runbook_url: docs/operating/runbooks/topics.md#29-messages-wait-in-a-group
 
+  - name: one dead letter, and later a stream of them
+    interval: 1m
+    input_series:
+      - series: 'seriatim_subscription_dead_letters_total{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "0 1x13 2+50x15"
+    alert_rule_test:
+      - { alertname: SeriatimDeadLetters, eval_time: 12m, exp_alerts: [] }
+      - alertname: SeriatimDeadLetters
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Subscription s of topic t keeps sending dead letters."
+              runbook_url: docs/operating/runbooks/topics.md#30-messages-become-dead-letters
+
   - name: a few more losses while the leader changes, and both leaders report
     interval: 1m
     input_series:

@@ -31,8 +31,6 @@ export interface BacklogSurvey {
   /** See StuckGroups. */
   readonly stuck: number;
   readonly oldest: OldestMessages;
-  /** The most failures of a retrying group's head. */
-  readonly failuresMax: number;
   /** Unlike the totals, it includes the losses of groups that wait, which nobody reads. */
   readonly lost: number;
 }

@@ -245,6 +245,8 @@ export interface SubscriptionStanding {
   readonly consumers: number;
   /** Failed attempts. The count begins at 0 with each term and each reset. */
   readonly failures: number;
+  /** Stored dead letters, counted like `failures`. */
+  readonly deadLetters: number;
   /** Absent if there is no recent one. See {@link PartitionDispatch.survey}. */
   readonly survey?: BacklogSurvey | undefined;
   /** Absent for a subscription without steps. */

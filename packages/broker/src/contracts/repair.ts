@@ -19,9 +19,12 @@ export interface SubscriptionFigures
   readonly id: number;
   /** Absent in the reports of older nodes. */
   readonly ratesUnknown?: boolean | undefined;
-  /** As in BacklogSurvey. Both are absent without a survey, and in the reports of older nodes. */
+  /** As in BacklogSurvey. Absent without a survey, and in the reports of older nodes. */
   readonly oldest?: OldestMessages | undefined;
+  /** The most failures of a retrying group's head. Absent in the reports of older nodes. */
   readonly failuresMax?: number | undefined;
+  /** The cause of a recent dead letter. Absent without one, and in the reports of older nodes. */
+  readonly deadLetterCause?: string | undefined;
   /** Absent in the reports of older nodes. */
   readonly retryingCauses?: readonly CauseFigures[] | undefined;
   readonly causes: readonly CauseFigures[];

@@ -135,7 +135,7 @@ export class TimeSlices {
  * Walks of one kind do not wait for those of another: a thousand long lists must not stop readers
  * and producers. `upkeep` is a node's regular walks over all topics or shards.
  */
-export type WalkKind = 'lists' | 'records' | 'metrics' | 'upkeep' | 'background' | 'images';
+export type WalkKind = 'lists' | 'records' | 'metrics' | 'upkeep' | 'background' | 'images' | 'surveys';
 
 const ofClock = new WeakMap<Time, Readonly<Record<WalkKind, TimeSlices>>>();
 
@@ -159,6 +159,7 @@ function slicesOf(clock: Time): Readonly<Record<WalkKind, TimeSlices>> {
       upkeep: new TimeSlices(clock),
       background: new TimeSlices(clock),
       images: new TimeSlices(clock),
+      surveys: new TimeSlices(clock),
     };
     ofClock.set(clock, slices);
   }

@@ -90,6 +90,11 @@ test('load, a rolling restart and old losses fire nothing, but a dead node and n
     await work(2);
     await nodes.startAll();
     await expect.poll(async () => (await nodes.http(node, '/readyz')).status).toBe(200);
+    // Virtual minutes pass in milliseconds, so a link that is about to connect would count as cut.
+    for (const peer of nodes.nodes) {
+      const page = async () => (await nodes.http(peer, '/metrics')).text();
+      await expect.poll(page).not.toMatch(/^seriatim_peer_(?:up\S* 0|detour\S* [1-9])$/m);
+    }
     await work(4);
   }
   await work(10);

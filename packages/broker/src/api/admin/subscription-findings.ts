@@ -47,9 +47,16 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
   if (!one.paused) yield* waitingGroupFindings(one);
 }
 
-/** Retries that have not lasted long. Scripts take any finding for a fault, so these are notes. */
+/** Dead letters and young retries. Scripts take any finding for a fault, so these are notes. */
 export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding> {
-  const { failuresMax = 0, groupsRetrying = 0 } = one;
+  const { topic, name, deadLetterCause, failuresMax = 0, groupsRetrying = 0 } = one;
+  if (deadLetterCause !== undefined) {
+    yield finding(
+      30,
+      `Subscription ${name} of ${topic} has recently sent messages to its dead-letter topic. One cause is ${JSON.stringify(deadLetterCause)}.`,
+      'Fix the cause. If all messages fail, pause the subscription meanwhile.',
+    );
+  }
   const age = one.oldest?.retrying ?? 0;
   if (groupsRetrying === 0 || isOld(age)) return;
   if (failuresMax >= NOTED_FAILURES || age >= NOTED_MILLISECONDS) yield retryingFinding(one);
@@ -57,9 +64,11 @@ export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding
 
 function retryingFinding(one: ReportedSubscription): Finding {
   const { topic, name, groupsRetrying = 0, oldest, retryingCauses = [] } = one;
+  const age = oldest?.retrying;
+  const waited = age === undefined ? '' : ` The oldest message has waited ${about(age)}.`;
   return finding(
     27,
-    `${has(one, groupsRetrying, 'retrying group')}. The oldest message has waited ${about(oldest?.retrying ?? 0)}.${causeText(retryingCauses)}`,
+    `${has(one, groupsRetrying, 'retrying group')}.${waited}${causeText(retryingCauses)}`,
     `Fix the cause. The groups then continue with their next attempt. To list the causes: npx seriatim group causes ${topic} ${name}`,
   );
 }

@@ -69,7 +69,12 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     counter(
       'seriatim_subscription_failures_total',
       'Failed attempts to handle a message since the start, in partitions led here.',
-      failuresOf(node),
+      totalOf(node, 'failures'),
+    ),
+    counter(
+      'seriatim_subscription_dead_letters_total',
+      'Messages that went to the dead-letter topic since the start, in partitions led here.',
+      totalOf(node, 'deadLetters'),
     ),
     gauge(
       'seriatim_retention_overdue',
@@ -192,19 +197,19 @@ function byState(
 
 /**
  * Adds up what the leaders have counted between scrapes. A plain sum would fall when a leadership
- * ends, and Prometheus would take all that is left for new failures.
+ * ends, and Prometheus would take all that is left for a rise.
  */
-function failuresOf({ partitions, state }: OpenNode): Series {
+function totalOf({ partitions, state }: OpenNode, figure: 'failures' | 'deadLetters'): Series {
   const totals = new Map<SubscriptionId, number>();
   const scraped = new WeakMap<Partition, ReadonlyMap<SubscriptionId, number>>();
   return by(['topic', 'subscription'], function* () {
     for (const partition of [...partitions.all()]) {
       const counts = new Map<SubscriptionId, number>();
-      for (const { failures, subscription } of partition.dispatch.standings()) {
+      for (const { [figure]: count, subscription } of partition.dispatch.standings()) {
         const before = scraped.get(partition)?.get(subscription) ?? 0;
-        const added = failures >= before ? failures - before : failures;
+        const added = count >= before ? count - before : count;
         totals.set(subscription, (totals.get(subscription) ?? 0) + added);
-        if (failures > 0) counts.set(subscription, failures);
+        if (count > 0) counts.set(subscription, count);
       }
       if (counts.size > 0) scraped.set(partition, counts);
       else scraped.delete(partition);

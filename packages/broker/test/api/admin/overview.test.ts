@@ -165,3 +165,11 @@ test('keeps each kind of finding, and a cause of each subscription, when it cuts
   const causes = [...'abbb'].map((subscription, groups) => ({ ...CAUSE, topic: 't', subscription, groups }));
   expect(fairCauses(causes, 2)).toEqual([causes[3], causes[0]]);
 });
+
+test('notes dead letters, and retries whose age is unknown', () => {
+  const { notes } = troublesWith({ failuresMax: 3, groupsRetrying: 2 }, { deadLetterCause: 'HTTP 400' });
+  expect(notes.map(({ problem }) => problem)).toEqual([
+    expect.stringContaining('dead-letter topic. One cause is "HTTP 400"'),
+    'Subscription s of t has 2 retrying groups.',
+  ]);
+});

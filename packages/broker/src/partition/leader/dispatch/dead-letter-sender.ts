@@ -67,6 +67,9 @@ export interface DeadLetterSenderOptions
  * forgotten the group, or has letters of the group from another partition or an earlier epoch.
  */
 export class DeadLetterSender {
+  /** The letters that this sender has stored, and the last one with its monotonic time. */
+  stored = 0;
+  last: { readonly at: number; readonly group: string; readonly reason: string } | null = null;
   readonly #options: DeadLetterSenderOptions;
   /** The groups whose flagged rows may not be applied yet. */
   readonly #unapplied = new NumberQueue<GroupKey>();
@@ -268,6 +271,8 @@ export class DeadLetterSender {
       this.add(key);
       return;
     }
+    this.stored++;
+    this.last = { at: this.#options.clock.now(), group: letter.group, reason: letter.reason };
     const row = rows.find(key);
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);

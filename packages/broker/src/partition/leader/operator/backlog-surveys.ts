@@ -4,6 +4,7 @@ import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { Walk } from '../term/walk.ts';
 import { BacklogWalk } from './backlog-walk.ts';
 import { stuckGroups } from './subscription-meter.ts';
 
@@ -14,7 +15,7 @@ const REST_MILLISECONDS_MAX = 30_000;
 /** An older survey says nothing about the present. Scrapes come at least every two minutes. */
 const AGE_MILLISECONDS_MAX = 150_000;
 
-const NO_BACKLOG: BacklogSurvey = { ready: 0, stuck: 0, oldest: {}, failuresMax: 0, lost: 0 };
+const NO_BACKLOG: BacklogSurvey = { ready: 0, stuck: 0, oldest: {}, lost: 0 };
 
 export interface BacklogSurveysOptions extends Pick<LeaderContext, 'clock' | 'term'> {
   readonly outboxes: Pick<Outboxes, 'isBlocked' | 'isStuck'>;
@@ -64,9 +65,12 @@ export class BacklogSurveys {
 
   async #survey(dispatcher: SubscriptionDispatcher): Promise<void> {
     const { clock, outboxes } = this.#options;
+    // The wait for a turn counts, so that a node with many surveys repeats them less often.
+    const begunAt = clock.now();
+    const slices = new Walk(this.#options, 'surveys');
+    if (slices.over) await slices.next();
     if (dispatcher.ended) return;
     const { id } = dispatcher.applied;
-    const begunAt = clock.now();
     const stuck = stuckGroups(dispatcher)?.groups ?? 0;
     const isAllBlocked = dispatcher.settings().steps === true && outboxes.isBlocked(id);
     const isBlocked = (key: GroupKey): boolean => isAllBlocked || outboxes.isStuck(id, key);

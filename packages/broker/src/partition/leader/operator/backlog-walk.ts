@@ -55,14 +55,13 @@ export class BacklogWalk {
   readonly #active: ReadonlySet<GroupKey>;
   readonly #unscanned = new Set<GroupKey>();
   #ready = 0;
-  #failuresMax = 0;
   #lost: number;
 
   /** `isBlocked`: true if the outbox keeps the group from getting messages. */
   constructor(dispatcher: SubscriptionDispatcher, isBlocked: (key: GroupKey) => boolean) {
     this.#dispatcher = dispatcher;
     this.#isBlocked = isBlocked;
-    this.#slices = new Walk(dispatcher);
+    this.#slices = new Walk(dispatcher, 'surveys');
     this.#now = delayTime(dispatcher.clock);
     this.#active = new Set(dispatcher.groups.active.keys());
     this.#lost = dispatcher.progress.lost;
@@ -79,7 +78,7 @@ export class BacklogWalk {
       await this.#readHeads(first);
       oldest[state] = Math.max(0, Math.round(this.#dispatcher.clock.wallTime() - first.timestamp));
     }
-    return { ready: this.#ready, oldest, failuresMax: this.#failuresMax, lost: this.#lost };
+    return { ready: this.#ready, oldest, lost: this.#lost };
   }
 
   async #visitActive(): Promise<void> {
@@ -117,6 +116,7 @@ export class BacklogWalk {
     let bytes = 0;
     const read = async (offset: number): Promise<EntriesFound> => {
       if (bytes >= READ_BYTES_MAX) return { entries: [], nextOffset: state.nextOffset };
+      if (this.#slices.over) await this.#slices.next();
       const found = await log.read(offset, READ_BYTES);
       for (const { data } of found.entries) bytes += data.length;
       return found;
@@ -194,7 +194,6 @@ export class BacklogWalk {
     const mayBeDelayed = state === 'retrying' || state === 'postponed';
     const isDue = mayBeDelayed && !isHeld && (groups.delays.get(key) ?? this.#now) <= this.#now;
     if (state === 'ready' || isDue) this.#ready++;
-    if (state === 'retrying') this.#failuresMax = Math.max(this.#failuresMax, progress.rows.failures(row));
     const oldest = this.#oldest.get(state) ?? {
       offset: Number.POSITIVE_INFINITY,
       timestamp: Number.POSITIVE_INFINITY,

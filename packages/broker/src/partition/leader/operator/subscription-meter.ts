@@ -1,4 +1,4 @@
-import { addCause, largestCauses } from '../../../contracts/causes.ts';
+import { addCause, causeOf, largestCauses } from '../../../contracts/causes.ts';
 import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../../contracts/repair.ts';
 import { backlogOf } from '../dispatch/backlog.ts';
 import type { Lease } from '../dispatch/lease.ts';
@@ -6,6 +6,8 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { type AppliedSubscription, eachParked, eachRetrying } from './parked-groups.ts';
 
 const CAUSES_MAX = 50;
+/** A dead letter is reported for this long. */
+const DEAD_LETTER_MILLISECONDS: number = 10 * 60_000;
 /** Rates over a longer time say nothing about the present. */
 const RATE_MILLISECONDS_MAX = 60_000;
 /** A held group is stuck after this time without an acknowledgement, and after two lease times. */
@@ -40,6 +42,7 @@ export class SubscriptionMeter {
       unsettled,
       lost,
       ...failed,
+      deadLetterCause: deadLetterCause(dispatcher),
       groupsRunning: dispatcher.groups.leases.size,
       consumers: dispatcher.consumers.length,
       storedPerSecond: rate(now.stored - last.stored),
@@ -70,26 +73,37 @@ async function failedFigures(
 ): Promise<
   Pick<
     SubscriptionFigures,
-    'groupsParked' | 'parkedMessages' | 'causes' | 'groupsRetrying' | 'retryingCauses'
+    'groupsParked' | 'parkedMessages' | 'causes' | 'groupsRetrying' | 'retryingCauses' | 'failuresMax'
   >
 > {
-  const parked = await causesOf(subscription, eachParked);
-  const retrying = await causesOf(subscription, eachRetrying);
+  const { causes: parked } = await causesOf(subscription, eachParked);
+  const { causes: retrying, failuresMax } = await causesOf(subscription, eachRetrying);
   return {
     groupsParked: parked.reduce((sum, { groups }) => sum + groups, 0),
     parkedMessages: parked.reduce((sum, { waiting }) => sum + waiting, 0),
     causes: largestCauses(parked, CAUSES_MAX),
     groupsRetrying: subscription.applied.rows.retrying,
     retryingCauses: largestCauses(retrying, CAUSES_MAX),
+    failuresMax,
   };
 }
 
-async function causesOf(subscription: AppliedSubscription, each: typeof eachParked): Promise<CauseFigures[]> {
+async function causesOf(
+  subscription: AppliedSubscription,
+  each: typeof eachParked,
+): Promise<{ readonly causes: CauseFigures[]; readonly failuresMax: number }> {
   const causes = new Map<string, CauseFigures>();
-  await each(subscription, ({ cause: { id, text }, group, time }, _row, waiting) => {
+  let failuresMax = 0;
+  await each(subscription, ({ cause: { id, text }, group, time }, row, waiting) => {
+    failuresMax = Math.max(failuresMax, row.failures);
     addCause(causes, { id, text, groups: 1, waiting, firstMs: time, lastMs: time, examples: [group] });
   });
-  return [...causes.values()];
+  return { causes: [...causes.values()], failuresMax };
+}
+
+function deadLetterCause({ clock, letters: { last } }: SubscriptionDispatcher): string | undefined {
+  if (last === null || clock.now() - last.at > DEAD_LETTER_MILLISECONDS) return undefined;
+  return causeOf(last.reason, last.group).text;
 }
 
 /** Finds the groups whose handlers seem to hang. */

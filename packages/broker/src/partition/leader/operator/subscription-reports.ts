@@ -28,7 +28,7 @@ export class SubscriptionReports {
   *standings(): IterableIterator<SubscriptionStanding> {
     const { outboxes, retention, subscriptions } = this.#options;
     for (const [id, dispatcher] of subscriptions.dispatchers) {
-      const { consumers, groups, progress, settlements, totals } = dispatcher;
+      const { consumers, groups, letters, progress, settlements, totals } = dispatcher;
       const survey = this.surveys.of(dispatcher);
       yield {
         subscription: id,
@@ -39,6 +39,7 @@ export class SubscriptionReports {
         running: groups.leases.size,
         consumers: consumers.length,
         failures: settlements.failures,
+        deadLetters: letters.stored,
         survey,
         steps: dispatcher.settings().steps ? outboxes.figures(id) : undefined,
         kept: retention.keptFor(id),
@@ -65,7 +66,6 @@ export class SubscriptionReports {
         lost: Math.max(measured.lost, survey?.lost ?? 0),
         oldest: survey?.oldest,
         oldestUnsettledMs: Math.max(0, ...Object.values(survey?.oldest ?? {})),
-        failuresMax: survey?.failuresMax,
         groupsReady: survey?.ready ?? 0,
         groupsBlocked: outboxes.stuckGroups(id).length,
         kept: retention.keptFor(id),

@@ -372,3 +372,16 @@ describe('a head that goes to the dead-letter topic', () => {
     expect(one.contents().at(-1)).toBe('a:3');
   });
 });
+
+it('counts dead letters, and reports the cause of the last one for 10 minutes', async () => {
+  const setup = await subscribed(SKIP);
+  await produce(setup, 'a1');
+  fail(await consumer(setup, 'one'), 'a:1');
+  await progress(setup);
+  await turn(setup);
+  const { dispatch } = setup.partition;
+  expect([...dispatch.standings()]).toMatchObject([{ deadLetters: 1 }]);
+  expect(await dispatch.figures()).toMatchObject([{ deadLetterCause: 'poison' }]);
+  await pass(setup, 600_001);
+  expect(await dispatch.figures()).toMatchObject([{ deadLetterCause: undefined }]);
+});

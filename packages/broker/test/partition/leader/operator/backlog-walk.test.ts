@@ -74,7 +74,7 @@ it('gives each state its own age, also at a new leader without a consumer', asyn
   await produce(setup, 'a2 b2 c2 f2');
   const oldest = { parked: 7_000, retrying: 6_000, postponed: 5_000, running: 4_000, ready: 2_000 };
   const counts = { parked: 1, retrying: 1, running: 1, consumers: 1, failures: 2 };
-  expect(await surveyed(setup)).toMatchObject({ ...counts, survey: { ready: 1, oldest, failuresMax: 1 } });
+  expect(await surveyed(setup)).toMatchObject({ ...counts, survey: { ready: 1, oldest } });
   await nextLeader(setup);
   expect((await surveyed(setup)).survey).toMatchObject({
     ready: 2,
@@ -120,4 +120,18 @@ it('does not wait for a disk that hangs, and leaves the figures unknown', async 
   await pass(setup, 500);
   await renewed;
   expect([...setup.partition.dispatch.standings()]).toMatchObject([{ unsettled: 1, survey: undefined }]);
+});
+
+it('waits for its own turn, and lets an overview pass with the failures', async () => {
+  const setup = await subscribed();
+  await produce(setup, 'a1');
+  const one = await consumer(setup, 'one');
+  one.nack(one.open[0], HOUR);
+  await progress(setup);
+  const rest = vi.fn();
+  timeSlices(setup.clock, 'surveys').interruptions = { isOver: () => true, rest };
+  void setup.partition.dispatch.survey();
+  await turn(setup);
+  expect(rest).toHaveBeenCalledOnce();
+  expect(await setup.partition.dispatch.figures()).toMatchObject([{ oldest: undefined, failuresMax: 1 }]);
 });
