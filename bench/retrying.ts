@@ -6,9 +6,11 @@
  * 100,000 groups and a pause of 5 minutes, 333 retries a second come due. Due retries give way to
  * healthy groups, so the output also has the retries that have run.
  */
+
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { crc32 } from 'node:zlib';
 import type { ConsumedMessage } from '@seriatim/client';
 import { ProcessCluster } from '../test/support/process-cluster.ts';
 import { bulkSend, secondsSince } from './support/bulk-send.ts';
@@ -58,7 +60,9 @@ function handle(message: ConsumedMessage): void {
   }
   if (message.attempt > 1) counts.retries++;
   // The first pause spreads the groups evenly, as they are after hours of an outage.
-  const delay = Math.ceil(pauseMilliseconds * (message.attempt > 1 ? 1 : Math.random()));
+  const delay = Math.ceil(
+    pauseMilliseconds * (message.attempt > 1 ? 1 : (crc32(message.group) + 1) / 2 ** 32),
+  );
   // No two reasons are equal, which is the most work for the list by cause.
   message.nack({ delay, reason: `HTTP 503 from ${message.group}, request ${randomUUID()}` });
 }

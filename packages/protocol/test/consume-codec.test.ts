@@ -46,6 +46,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       takesTurns: fc.boolean(),
       fillsTasks: fc.boolean(),
       parks: fc.boolean(),
+      keepsFailures: fc.boolean(),
       leaderNode: fc.nat(),
       firstSequence: natural,
       lastSequence: natural,

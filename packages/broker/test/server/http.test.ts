@@ -51,7 +51,9 @@ function metrics(): NodeMetrics {
     pauses: () => ({ count: 2 }),
     cachedBytes: () => 10,
   } as unknown as ShardHost;
-  const standings = () => [{ subscription: 6, unsettled: 40, lost: 0, parked: 2, failures: 0, deadLetters: 0 }];
+  const standings = () => [
+    { subscription: 6, unsettled: 40, lost: 0, parked: 2, failures: 0, deadLetters: 0 },
+  ];
   const partition = {
     shard,
     timerFigures: () => ({ pending: 3, bytes: 30, fired: 1, overdueMilliseconds: 1_500 }),

@@ -83,7 +83,8 @@ export interface NewSubscription
   /**
    * The policy applies when a message has failed for this long, such as `'3d'`, and never with
    * `'forever'`. Only crashes of consumers then count for `maxDeliveries`, and the back-off is
-   * spread at random. 0 turns it off. Needs feature level 10.
+   * spread at random. 0 turns it off. `create` ignores an invalid value, with a warning. Needs
+   * feature level 10.
    * @defaultValue off
    */
   readonly retryFor?: Duration | undefined;
@@ -230,7 +231,7 @@ const NEW_FIELDS = fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
   { topic: nameText, name: nameText, start: optional(START), steps: optional(flag), ...SETTINGS },
   ['id', 'generation', 'paused', 'ready'],
   { leaseMilliseconds: 'holdMilliseconds' },
-  { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max },
+  { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max, retryFor: FOREVER },
 );
 
 /** Checks and copies a subscription to create. A described one may be passed back. */

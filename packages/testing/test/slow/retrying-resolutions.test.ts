@@ -178,13 +178,15 @@ it('begins retryFor again with each retry, and keeps the messages', async () => 
   expect(partner.attempts).toEqual(['a1', 'a1']);
 });
 
-it('refuses an invalid retryFor', async () => {
+it('refuses an invalid retryFor in a change, and takes it for a foreign field in a creation', async () => {
   const { subscriptions } = (await setUp('a1')).admin;
   const refusal = { details: { field: 'retryFor' } };
-  for (const retryFor of ['3 days', 'Forever', '3', -1]) {
-    await expect(subscriptions.create({ topic: 't', name: 'u', retryFor })).rejects.toMatchObject(refusal);
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  for (const retryFor of ['3 days', 'Forever', '3', -1])
     await expect(subscriptions.alter('t', 's', { retryFor })).rejects.toMatchObject(refusal);
-  }
+  await subscriptions.create({ topic: 't', name: 'u', retryFor: '3 days' });
+  expect(warn.mock.calls.join()).toContain('retryFor');
+  warn.mockRestore();
 });
 
 it.each(['a', ''])('a repeated skip in the group %j spares the next failing message', async (group) => {

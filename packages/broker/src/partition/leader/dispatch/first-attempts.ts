@@ -1,4 +1,4 @@
-import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 /** True if a consumer holds a group whose head has not failed. Retries promise no progress. */
 export function runsFirstAttempt({ groups, progress: { rows } }: SubscriptionDispatcher): boolean {
