@@ -175,7 +175,7 @@ function worker({ cluster }: ProcessCluster, topic: string, steps = false): Cons
   return consumer;
 }
 
-/** The texts of the findings and notes that the console shows when it opens. */
+/** The texts of the banner, findings and notes that the console shows when it opens. */
 async function firstScreen(nodes: ProcessCluster, name: string): Promise<string[]> {
   const page = await browser.newPage({ viewport: { width: 1_140, height: 860 } });
   await page.goto(`http://127.0.0.1:${nodes.ports[nodes.nodes.findIndex(({ running }) => running)]?.http}/`);
@@ -184,7 +184,7 @@ async function firstScreen(nodes: ProcessCluster, name: string): Promise<string[
   if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true });
   // The screen folds the fourth and later problems of a kind.
   for (const fold of await page.locator('.findings summary').all()) await fold.click();
-  const texts = await page.locator('.finding:visible').allInnerTexts();
+  const texts = await page.locator('.banner, .finding:visible').allInnerTexts();
   await page.close();
   return texts;
 }
