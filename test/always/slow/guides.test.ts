@@ -167,11 +167,12 @@ describe('the client reference', () => {
     expect(tableOf('NewTopic')).toMatchObject(asDocumented({ partitions, ...DEFAULT_TOPIC_SETTINGS }));
     const created = await broker.cluster.admin.subscriptions.create({ topic: 't', name: 's' });
     const documented = defaultsOf('NewSubscription');
-    expect(Object.keys(documented)).toHaveLength(11);
+    expect(Object.keys(documented)).toHaveLength(12);
     const steps = {
       steps: created.steps ?? false,
       timersInOrder: created.timersInOrder ?? false,
       emitsTo: created.emitsTo ?? 'none',
+      retryFor: created.retryForMilliseconds ?? 'off',
     };
     expect(
       asDocumented({ ...created, ...steps, deadLetterTopic: created.deadLetterTopic || 'none' }),

@@ -175,4 +175,5 @@ export const EVENT = {
   stepProblem: '',
   decidedRows: 0,
   parks: false,
+  keepsFailures: false,
 };
