@@ -13,7 +13,7 @@ import {
   POISON_POLICY_SKIP,
 } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
-import { delayTime, monotonicOf } from '../../../contracts/node-time.ts';
+import { delayTime, monotonicOf, timeAgo } from '../../../contracts/node-time.ts';
 import { type GroupExplanation, RETRY_FOREVER } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
@@ -95,7 +95,7 @@ function nextIfReady(dispatcher: SubscriptionDispatcher, key: GroupKey): string 
 function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince: number): string {
   const { poisonPolicy, retryForMilliseconds = 0 } = settings();
   if (retryForMilliseconds === RETRY_FOREVER) return 'The retries have no time limit.';
-  const left = retryForMilliseconds - (clock.wallTime() - failingSince);
+  const left = Math.min(retryForMilliseconds, failingSince - timeAgo(clock, retryForMilliseconds));
   const result =
     poisonPolicy === POISON_POLICY_SKIP ? 'it goes to the dead-letter topic' : 'the group is parked';
   return `If the message ${left > 0 ? `still fails in ${about(left)}` : 'fails again'}, ${result}.`;

@@ -42,6 +42,17 @@ async function setUp(retryForMilliseconds: number, level = 10) {
   return { setup, act, attempt };
 }
 
+it('leaves a gap of the clock out of the time, and out of its explanation', async () => {
+  const { setup, attempt } = await setUp(HOUR);
+  await attempt();
+  await pass(setup, HOUR);
+  Object.assign(setup.clock, { ago: (age: number) => setup.clock.wall - age - HOUR / 2 });
+  expect(await attempt()).toMatchObject({
+    state: GROUP_STATE_DELAYED,
+    next: expect.stringContaining('still fails in 29 minutes'),
+  });
+});
+
 it('parks by the time since the first failure, through a pause and a restart', async () => {
   const { setup, act, attempt } = await setUp(HOUR);
   const { at } = await attempt();
