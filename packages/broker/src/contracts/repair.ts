@@ -64,6 +64,8 @@ export interface PlannedGroup {
    * it is 0 for unknown, `parkedAt` counts, which is the last failure. Needs feature level 10.
    */
   readonly failingSince?: number;
+  /** Only for a retrying group that was chosen by its cause: the id of that cause. */
+  readonly cause?: string;
   readonly headSequence: number;
   /** Its dead letters so far. One more is a failure. */
   readonly deadLetters: number;

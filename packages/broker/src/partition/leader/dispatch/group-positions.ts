@@ -60,6 +60,7 @@ export class GroupPositions {
     rows.setPosition(row, group.routeEpoch, group.settled, group.next);
     if (hasNewHead) {
       rows.forgetHead(row);
+      if (group.lease !== null) group.lease.precedesRetry = false;
       if (group.lease !== null && group.lease.suspect !== 'no') clearSuspicion(group.lease);
     }
     progress.touch(group.key);

@@ -24,6 +24,11 @@ export class Lease {
   /** True if the group is paused. The holder can settle its messages, but gets no more. */
   paused = false;
   /**
+   * True if an operator asked for a retry during this attempt at the head. If the attempt fails,
+   * that does not count, and the next one comes at once.
+   */
+  precedesRetry = false;
+  /**
    * The last sequence that the consumer had when it resumed. Messages up to this sequence are not
    * delivered again: they count as in flight as soon as they are read.
    */

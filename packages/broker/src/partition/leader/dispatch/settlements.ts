@@ -120,7 +120,7 @@ export class Settlements {
   /**
    * Counts a failure of the group's head and ends the lease. Normally the group then waits for
    * `delay` milliseconds. With `atOnce`, or when the retries are over, the group is parked instead,
-   * or its head goes to the dead-letter topic.
+   * or its head goes to the dead-letter topic. For an exception, see {@link Lease.precedesRetry}.
    */
   #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, isCrash = false): void {
     const { groups, progress, positions, clock, keepsStreaks, limits, settings, onDeadLetter } =
@@ -131,6 +131,10 @@ export class Settlements {
     this.failures++;
     positions.pointAtHead(group);
     groups.leaveToIndex(group);
+    if (lease?.precedesRetry && !atOnce) {
+      groups.wake(key, true);
+      return;
+    }
     const row = progress.rowOf(key);
     const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
     const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
@@ -317,9 +321,9 @@ export class Settlements {
   }
 
   /**
-   * Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. The
-   * run of failures ends too, unless the holder asks to keep it, or has postponed a suspect without
-   * handling it.
+   * Ends the lease and delays the group. The suspicion and the run of failures end, unless the
+   * holder asks to keep them because it has not tried the work. The failures also stay if it has
+   * postponed a suspect without handling it.
    */
   #postpone(group: ActiveGroup, { kind, milliseconds, reason }: Settlement): null {
     const { groups, progress, clock, limits } = this.#options;
@@ -328,8 +332,9 @@ export class Settlements {
     const isUnhandled = lease?.suspect === 'given' && lease.holder.identity.announces;
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
-    rows.setFlags(row, (rows.flags(row) & ~FLAG_SUSPECT) | FLAG_POSTPONED);
     const asksToKeep = kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
+    const cleared = asksToKeep ? 0 : FLAG_SUSPECT;
+    rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
     // The failure of a whole task does not count, so the next attempt must not be one again.
     if (asksToKeep && group.singleMessages > 0) groups.split.add(key);

@@ -14,6 +14,7 @@ import {
   SubscriptionRows,
 } from '../../state/subscription-rows.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
+import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LaterStays } from '../moves/later-stays.ts';
 import type { MovedStatesOptions } from '../steps/moved-states.ts';
@@ -290,16 +291,18 @@ export class GroupOperator {
     // one in the log.
     if (!keepsReason && reason === '') progress.rows.details.delete(key);
     else if (!keepsReason) progress.rows.details.set(key, { reason, time });
-    const restarts = type === 'rewind' || (isResolution(action) && !keepsAttempt(operation, before));
+    const kept = leaseKeptByRetry(operation, before);
+    if (kept !== null) kept.precedesRetry = kept.group.inFlightMessages > 0;
+    const restarts = type === 'rewind' || (isResolution(action) && kept === null);
     dispatcher.takeRow(key, outcome.row, { restarts, replacement, totals });
     return whenApplied;
   }
 }
 
-/** A retry needs no new attempt if one is running. It would run beside that one. */
-function keepsAttempt({ dispatcher, key, action }: Operation, before: Row): boolean {
-  if (action.type !== 'retry' || !takesRetrying(action, before)) return false;
-  return (dispatcher.groups.active.get(key)?.lease ?? null) !== null;
+/** A retry lets a running attempt end first, so that two never run side by side. */
+function leaseKeptByRetry({ dispatcher, key, action }: Operation, before: Row): Lease | null {
+  if (action.type !== 'retry' || !takesRetrying(action, before)) return null;
+  return dispatcher.groups.active.get(key)?.lease ?? null;
 }
 
 /** True if the group still waits for the reason that its row has. */

@@ -172,7 +172,7 @@ function whyNotResolvable(operation: Operation, action: ResolvingAction, row: Ro
   const hasMoved = dispatcher.state.former.has(groupOfKey(key));
   // Its later stays are discarded first, and the group must not continue here meanwhile.
   if (hasMoved && type === 'discard' && !isPausedIn(dispatcher, key, row))
-    return 'the group has moved; to discard it, pause it first';
+    return 'the group has moved; to discard it, pause it first, and then resolve it by its name';
   if (settled < dispatcher.state.lastSequenceOf(key)) return null;
   if (!hasMoved) return 'the group has no message that waits';
   // A discard reaches the later stays too.

@@ -2,6 +2,7 @@
 
 import { ERRORS, encodeGroupField, GROUP_STATE_PAUSED, RefusalError } from '@seriatim/protocol';
 import { reasonInOneLine } from '@seriatim/protocol/words';
+import { causeOf } from '../../../contracts/causes.ts';
 import type { GroupResult, PlannedGroup } from '../../../contracts/repair.ts';
 import type { Resolution } from '../../../contracts/subscription.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
@@ -84,11 +85,11 @@ function isParkedAsPlanned(
   return (rows.flagsOf(key) & FLAG_PARKED) !== 0 && rows.details.get(key)?.time === parkedAt;
 }
 
-/** True if the group still retries the planned head, or these retries have parked it. */
+/** True if the group still fails at the planned head for the planned cause, parked or not. */
 function failsAsPlanned(
   dispatcher: SubscriptionDispatcher,
   key: GroupKey,
-  { failingSince, headSequence, parkedAt }: PlannedGroup,
+  { cause, failingSince, group, headSequence, parkedAt }: PlannedGroup,
 ): boolean {
   const row = knownRow(dispatcher, key);
   if (row === null || row.failures === 0 || (row.flags & (FLAG_PAUSED | FLAG_DEAD_LETTERING)) !== 0)
@@ -97,6 +98,8 @@ function failsAsPlanned(
     ? row.streak?.since === failingSince
     : (dispatcher.applied.rows.details.get(key)?.time ?? 0) === parkedAt;
   if (!isSameStreak) return false;
+  const reason = dispatcher.progress.rows.details.get(key)?.reason ?? '';
+  if (cause !== undefined && causeOf(reason, group).id !== cause) return false;
   // If the head is not known now, the action reads and checks it.
   return (
     timerAhead(dispatcher, key, row) === undefined || headSequenceOf(dispatcher, key, row) === headSequence

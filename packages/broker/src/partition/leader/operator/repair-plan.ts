@@ -44,6 +44,7 @@ export async function planRetrying(
       ...one,
       headSequence: timer?.sequence ?? one.headSequence,
       failingSince: row.streak?.since ?? 0,
+      ...(causeId !== ALL_CAUSES && { cause: causeId }),
     });
   }
   return { ...oldest, groups };

@@ -26,12 +26,13 @@ async function setUp(retryForMilliseconds: number, level = 10) {
   const answer = async <T>(asked: Promise<T>): Promise<T> => (await Promise.all([asked, turn(setup)]))[0];
   const act = (action: GroupAction) => answer(leader().act(ID, 'a', action, setup.clock.time + 1_000));
   /** A new consumer makes the next attempt. Returns the explanation of the group after it. */
-  const attempt = async (end: 'fail' | 'crash' | 'next fails' = 'fail') => {
+  const attempt = async (end: 'fail' | 'crash' | 'next fails' | 'rate limit' = 'fail') => {
     await pass(setup, 30_000);
     const one = await consumer(setup, `at-${setup.clock.time}`);
     if (end === 'next fails') one.ack(one.open[0]);
-    if (end === 'crash') one.begin(one.open[0]);
-    else one.nack(one.open[0], 10_000);
+    if (end === 'crash' || end === 'rate limit') one.begin(one.open[0]);
+    if (end === 'rate limit') one.postpone(one.open[0], 10_000, end, true);
+    else if (end !== 'crash') one.nack(one.open[0], 10_000);
     const at = setup.clock.wall;
     await progress(setup);
     void one.attachment?.detach(end === 'crash' ? 'broken' : 'clean');
@@ -90,6 +91,15 @@ it('counts only crashes for maxDeliveries, also through a restart', async () => 
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
   await restart(setup);
   expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
+  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
+});
+
+it('counts the crashes between postponements that keep the failures, and only those', async () => {
+  const { attempt } = await setUp(RETRY_FOREVER);
+  await attempt('crash');
+  for (let left = 3; left > 0; left--) expect(await attempt('rate limit')).toMatchObject({ failures: 0 });
+  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 1 });
+  await attempt('rate limit');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
 });
 

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { causeOf } from '../../../../src/contracts/causes.ts';
 import type { Resolution, SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import { store } from '../append/appending.ts';
 import { consumer, nextLeader, produce, progress, subscribed, turn } from '../dispatch/subscribed.ts';
@@ -85,4 +86,50 @@ test('a message without a group is skipped although other groups lie before it',
   );
   await progress(setup);
   expect([(await skip).settled, worker.open]).toEqual([1, []]);
+});
+
+/** Group b has failed for "bad schema", a repair has planned it, and its second attempt runs. */
+async function retrying(type: 'retry' | 'skip', cause = 'all') {
+  const setup = await subscribed({ retryForMilliseconds: 3_600_000 }, {}, {}, { featureLevel: () => 10 });
+  const { administration, state } = setup.partition;
+  const deadline = setup.clock.time + 60_000;
+  await produce(setup, 'b1 b2');
+  const worker = await consumer(setup, 'one');
+  const fail = async (reason: string, delay = 30_000): Promise<void> => {
+    worker.nack(worker.open[0], delay, reason);
+    await progress(setup);
+  };
+  await fail('bad schema', 0);
+  const { groups } = await administration.planRetrying(ID, cause, 10, deadline);
+  const ask = () => administration.repair(ID, groups, { type, who: '', why: '' }, deadline);
+  const step = async () => (await Promise.all([ask(), turn(setup)]))[0][0]?.type;
+  return { setup, worker, fail, step, actions: () => state.subscriptions.get(ID)?.actions.length };
+}
+
+test.each([
+  ['database down', causeOf('bad schema', 'b').id, 'failed', 0],
+  ['bad schema', causeOf('bad schema', 'b').id, 'pending', 1],
+  ['database down', 'all', 'pending', 1],
+])('after a failure for "%s", a skip of the cause %s is %s', async (reason, cause, result, skips) => {
+  const { fail, step, actions } = await retrying('skip', cause);
+  await fail(reason);
+  expect([await step(), actions()]).toEqual([result, skips]);
+});
+
+test('a retry during an attempt is judged by the next one, which comes at once', async () => {
+  const { worker, fail, step } = await retrying('retry');
+  await step();
+  await fail('timeout');
+  expect([await step(), worker.open[0]?.sequence]).toEqual(['pending', 1]);
+  await fail('timeout');
+  expect([await step(), worker.open]).toEqual(['failed', []]);
+});
+
+test('a retry during an attempt does not excuse a failure of the next message', async () => {
+  const { setup, worker, fail, step } = await retrying('retry');
+  await step();
+  worker.ack(worker.open[0]);
+  await progress(setup);
+  await fail('timeout');
+  expect(await step()).toBe('failed');
 });
