@@ -4,8 +4,8 @@ import { ALL_CAUSES, type CauseFigures } from './repair.ts';
 import type { ParkedFilter } from './subscription.ts';
 
 const TEXT_LENGTH_MAX = 300;
-const EXAMPLES_MAX = 3;
-/** Texts that a {@link causeFinder} remembers in each of its tables. */
+export const EXAMPLES_MAX = 3;
+/** Texts that {@link remembering} keeps for one function. */
 const KNOWN_TEXTS_MAX = 1_024;
 /** Stack lines of JavaScript, Java, .NET and Python. A change here changes the ids of causes. */
 const STACK_LINE = /^\s+(?:at |at?$|File "|\.\.\. )/;
@@ -30,18 +30,20 @@ const PART = new RegExp(
   'giu',
 );
 
-type NamedCause = Pick<CauseFigures, 'id' | 'text'>;
+export type NamedCause = Pick<CauseFigures, 'id' | 'text'>;
+
+/** The groups of one cause share one object. */
+const nameOnce = remembering(named);
 
 /** The reason without stack lines, and with `*` for ids, numbers and the name of the group. */
 export function causeOf(reason: string, group: string): NamedCause {
-  return named(masked(withoutName(withoutStackLines(reason), group)));
+  return nameOnce(masked(withoutName(withoutStackLines(reason), group)));
 }
 
 /** A {@link causeOf} for one walk over many groups. It works on equal texts only once. */
 export function causeFinder(): typeof causeOf {
   const shorten = remembering(withoutStackLines);
-  const name = remembering(named);
-  const find = remembering((text) => name(masked(text)));
+  const find = remembering((text) => nameOnce(masked(text)));
   return (reason, group) => find(withoutName(shorten(reason), group));
 }
 
@@ -49,7 +51,8 @@ function remembering<Result>(compute: (text: string) => Result): (text: string) 
   const known = new Map<string, Result>();
   return (text) => {
     const result = known.get(text) ?? compute(text);
-    if (known.size < KNOWN_TEXTS_MAX) known.set(text, result);
+    if (known.size >= KNOWN_TEXTS_MAX) known.clear();
+    known.set(text, result);
     return result;
   };
 }

@@ -1,6 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
 import { PagedMap, SharedPages } from '@seriatim/storage';
+import type { NamedCause } from '../../contracts/causes.ts';
 import type { GroupKey } from './group-key.ts';
 
 /** The group has unsettled messages below the floor. It reads them through its index. */
@@ -85,6 +86,8 @@ export interface RowDetail {
   readonly reason: string;
   /** Since when the row has its flags; milliseconds since 1970. */
   readonly time: number;
+  /** The cause of the reason, once a leader has worked it out. It is not replicated. */
+  cause?: NamedCause | undefined;
 }
 
 const KEY = 0;

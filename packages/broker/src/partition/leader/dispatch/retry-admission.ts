@@ -10,8 +10,10 @@ const WAITING_MAX = 64;
 const LOADED_RETRIES_PER_SECOND = 100;
 /** A subscription that settles so many messages is under load, even if none of them waits. */
 const LOAD_MESSAGES_PER_SECOND_MIN = 2_000;
-/** The rate is measured over this time, and load counts for twice as long. */
+/** The rate is measured over this time. Waiting groups count as load for twice as long. */
 const SAMPLE_MILLISECONDS = 100;
+/** A high rate counts as load for this long, because batches leave gaps between them. */
+const RATE_LOAD_MILLISECONDS = 2_000;
 /** Under load, retries get one in so many leases, because a failing call is often a slow one. */
 const LEASES_PER_RETRY = 16;
 /** A partition admits one retry in this time, even if the earlier ones hang. */
@@ -91,8 +93,8 @@ export class RetryAdmission {
       perSecond = (1_000 * partitionCount() * (progress.done - this.#sample.done)) / (now - this.#sample.at);
       this.#sample = { at: now, done: progress.done };
     }
-    if (othersWait || perSecond >= LOAD_MESSAGES_PER_SECOND_MIN)
-      this.#loadedUntil = now + 2 * SAMPLE_MILLISECONDS;
+    if (perSecond >= LOAD_MESSAGES_PER_SECOND_MIN) this.#loadedUntil = now + RATE_LOAD_MILLISECONDS;
+    else if (othersWait) this.#loadedUntil = Math.max(this.#loadedUntil, now + 2 * SAMPLE_MILLISECONDS);
     return now < this.#loadedUntil;
   }
 

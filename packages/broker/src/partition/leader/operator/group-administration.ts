@@ -98,7 +98,7 @@ import { GroupOperator } from './group-operator.ts';
 import { repairGroups } from './group-repair.ts';
 import { blockageOf, isHeadGone, keyOf } from './group-standing.ts';
 import { recallLeases } from './lease-recall.ts';
-import { eachParked, type Parking } from './parked-groups.ts';
+import { eachParked } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';
 import { planParked, planRetrying } from './repair-plan.ts';
 import { subscriptionLag } from './subscription-lag.ts';
@@ -237,9 +237,10 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<readonly ParkedGroupStatus[]> {
     return this.#by(deadline, async () => {
       return this.#parkedPage(subscription, async (dispatcher) => {
-        const first = new FirstItems<Parking>(limit, byGroupName);
-        await eachParked(dispatcher, (one) => {
-          if (selects(filter, one.group, () => one.cause.id)) first.add(one);
+        const first = new FirstItems<{ key: GroupKey; group: string }>(limit, byGroupName);
+        await eachParked(dispatcher, ({ cause, key }) => {
+          const group = dispatcher.state.nameOf(key);
+          if (selects(filter, group, () => cause.id)) first.add({ key, group });
         });
         return first.take().map(({ key }) => key);
       });

@@ -1,4 +1,4 @@
-import { causeFinder, type causeOf } from '../../../contracts/causes.ts';
+import { causeFinder, type NamedCause } from '../../../contracts/causes.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, type Row, type RowDetail } from '../../state/subscription-rows.ts';
@@ -9,16 +9,15 @@ import { waiting } from './group-outcome.ts';
 /** The last failure of a parked or retrying group. */
 export interface Parking {
   readonly key: GroupKey;
-  readonly group: string;
-  readonly cause: ReturnType<typeof causeOf>;
+  readonly cause: NamedCause;
   readonly time: number;
+  /** The first failure of a retrying group, if its row has it. Otherwise it equals `time`. */
+  readonly since: number;
 }
 
 /** A subscription's replicated progress in a partition. It needs no definition. */
-export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state' | 'term'>;
-
-/** By the detail of a row, which is replaced when it changes. */
-const parkings = new WeakMap<object, Parking>();
+export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state' | 'term'> &
+  Partial<Pick<SubscriptionDispatcher, 'progress'>>;
 
 type Take = (parking: Parking, row: Row, waiting: number) => void;
 
@@ -71,18 +70,19 @@ async function eachDetail(
 }
 
 function visitor(subscription: AppliedSubscription, take: Take): Visit {
-  const { applied, state } = subscription;
+  const { applied, progress, state } = subscription;
   const findCause = causeFinder();
+  const causeOfDetail = (key: GroupKey, { reason }: RowDetail): NamedCause => {
+    const proposed = progress?.rows.details.get(key);
+    return (proposed?.reason === reason && proposed.cause) || findCause(reason, state.nameOf(key));
+  };
   return (at, detail) => {
     const key = applied.rows.key(at);
-    let parking = parkings.get(detail);
-    if (parking === undefined) {
-      // After a reset these rows are old, and the group may have left memory.
-      if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) return;
-      const group = state.nameOf(key);
-      parking = { key, group, cause: findCause(detail.reason, group), time: detail.time };
-      parkings.set(detail, parking);
-    }
+    // After a reset these rows are old, and the group may have left memory.
+    if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) return;
+    detail.cause ??= causeOfDetail(key, detail);
+    const streak = applied.rows.isRetrying(at) ? applied.rows.streaks.get(key) : undefined;
+    const parking = { key, cause: detail.cause, time: detail.time, since: streak?.since || detail.time };
     const row = applied.rows.row(at);
     const isEmpty = key !== UNGROUPED_KEY && state.records.lastOffset(groupOfKey(key)) < state.lowWatermark;
     take(parking, row, isEmpty ? 0 : Math.max(0, waiting(subscription, key, row)));

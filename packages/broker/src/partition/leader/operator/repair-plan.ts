@@ -59,14 +59,14 @@ async function oldestOf(
 ): Promise<PartitionPlan> {
   const groups = new FirstItems<PlannedGroup>(groupsMax, (a, b) => a.parkedAt - b.parkedAt);
   let text = '';
-  await each(dispatcher, ({ group, cause, time }, { routeEpoch, settled, flags, deadLetters }, waiting) => {
+  await each(dispatcher, ({ key, cause, time }, { routeEpoch, settled, flags, deadLetters }, waiting) => {
     if (causeId !== ALL_CAUSES && causeId !== cause.id) return;
     // Somebody wants a paused group to stay as it is.
     if ((flags & FLAG_PAUSED) !== 0) return;
     text = causeId === ALL_CAUSES ? 'all causes' : cause.text;
     const goalSequence = settled + Math.min(waiting, GOAL_MESSAGES);
     groups.add({
-      group,
+      group: dispatcher.state.nameOf(key),
       partition,
       routeEpoch,
       parkedAt: time,

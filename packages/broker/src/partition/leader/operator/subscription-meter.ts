@@ -1,4 +1,4 @@
-import { addCause, causeOf, largestCauses } from '../../../contracts/causes.ts';
+import { causeOf, EXAMPLES_MAX, largestCauses } from '../../../contracts/causes.ts';
 import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../../contracts/repair.ts';
 import { backlogOf } from '../dispatch/backlog.ts';
 import type { Lease } from '../dispatch/lease.ts';
@@ -88,15 +88,26 @@ async function failedFigures(
   };
 }
 
+type Tally = { -readonly [Figure in keyof CauseFigures]: CauseFigures[Figure] };
+
 async function causesOf(
   subscription: AppliedSubscription,
   each: typeof eachParked,
 ): Promise<{ readonly causes: CauseFigures[]; readonly failuresMax: number }> {
-  const causes = new Map<string, CauseFigures>();
+  const causes = new Map<string, Tally>();
   let failuresMax = 0;
-  await each(subscription, ({ cause: { id, text }, group, time }, row, waiting) => {
+  await each(subscription, ({ cause, key, since, time }, row, waiting) => {
     failuresMax = Math.max(failuresMax, row.failures);
-    addCause(causes, { id, text, groups: 1, waiting, firstMs: time, lastMs: time, examples: [group] });
+    let tally = causes.get(cause.id);
+    if (tally === undefined) {
+      tally = { ...cause, groups: 0, waiting: 0, firstMs: since, lastMs: time, examples: [] };
+      causes.set(cause.id, tally);
+    }
+    tally.groups++;
+    tally.waiting += waiting;
+    tally.firstMs = Math.min(tally.firstMs, since);
+    tally.lastMs = Math.max(tally.lastMs, time);
+    if (tally.groups <= EXAMPLES_MAX) tally.examples = [...tally.examples, subscription.state.nameOf(key)];
   });
   return { causes: [...causes.values()], failuresMax };
 }

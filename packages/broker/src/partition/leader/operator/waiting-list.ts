@@ -1,4 +1,5 @@
 /** Lists the groups of a partition that are parked, paused, postponed, blocked or retrying. */
+
 import {
   GROUP_STATE_DELAYED,
   WAIT_KIND_BLOCKED,
@@ -9,6 +10,7 @@ import {
   WAIT_KIND_UNSPECIFIED,
 } from '@seriatim/protocol';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
+import { ALL_CAUSES } from '../../../contracts/repair.ts';
 import type { StuckSend } from '../../../contracts/steps.ts';
 import type { WaitingFilter, WaitingGroupStatus } from '../../../contracts/subscription.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
@@ -94,9 +96,8 @@ async function firstGroups(
     if (selects(byName, group, () => '')) first.add({ ref: new GroupRef(state, key), group, kind });
   };
   if (filter.cause) {
-    const byCause = { ...filter, cause: filter.cause };
-    const takeOfCause = ({ key, group, cause }: Parking): void => {
-      if (selects(byCause, group, () => cause.id)) take(key);
+    const takeOfCause = ({ key, cause }: Parking): void => {
+      if (filter.cause === ALL_CAUSES || filter.cause === cause.id) take(key);
     };
     await eachParked(dispatcher, takeOfCause);
     if (withRetrying) await eachRetrying(dispatcher, takeOfCause);
