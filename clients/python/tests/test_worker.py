@@ -350,3 +350,18 @@ def test_a_program_that_forgets_to_close_sends_all_and_logs_failures(node, progr
     assert child.wait(WAIT) == 0
     assert node.stored["g"] == [b"a"]
     assert b"TOO_MANY_GROUPS" in child.stderr.read()
+
+
+@pytest.mark.parametrize(("is_async", "returned"), [(False, Postpone(1)), (True, Reject("never"))])
+def test_warns_once_of_a_returned_signal(node, client, start, caplog, is_async, returned):
+    def handle(task):
+        task.effects = Effects(state=b"done")
+        return asyncio.sleep(0, returned) if is_async else returned
+
+    worker = Worker(client, "t", "s", handle)
+    start(lambda: asyncio.run(worker.run_async()) if is_async else worker.run())
+    stream = node.stream()
+    for number in (1, 2):
+        stream.give(number, "g", b"a")
+        assert stream.result().outcome == TASK_OUTCOME_DONE
+    assert caplog.text.count("raise it instead") == 1

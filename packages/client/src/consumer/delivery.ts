@@ -337,7 +337,7 @@ export class DeliveredMessage implements ConsumedMessage {
 
   postpone(delay: Duration, reason: unknown = '', options?: PostponeOptions): boolean {
     const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
-    const kind = keepsFailures(options)
+    const kind = keepsFailures(reason, options)
       ? SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
       : SETTLEMENT_KIND_POSTPONE;
     return this.#fail('nack', { kind, ...row });

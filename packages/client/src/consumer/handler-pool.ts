@@ -12,6 +12,7 @@ import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
+import { ReturnedSignals } from './returned-signals.ts';
 import { OpenStep } from './steps/open-step.ts';
 import type { SuspectGate } from './suspect-gate.ts';
 import { fillTask, type Task } from './task.ts';
@@ -102,6 +103,7 @@ export class HandlerPool {
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
   readonly #ahead = new Ahead();
+  readonly #returned = new ReturnedSignals();
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
   readonly #ready = new Fifo<PooledGroup>();
@@ -260,8 +262,9 @@ export class HandlerPool {
       this.#work(group, rest);
     };
     const running = this.#watch.begin(task, group.begunAt, fail);
-    working.then(() => {
+    working.then((result) => {
       if (!this.#watch.end(running)) return;
+      this.#returned.check(result);
       this.#handled(group, task);
       this.#work(group, rest);
     }, fail);
@@ -279,7 +282,9 @@ export class HandlerPool {
 
   #call(task: Task, step: OpenStep | null): Promise<void> | null {
     const result = this.#handler(task, step);
-    return isPromise(result) ? Promise.resolve(result) : null;
+    if (isPromise(result)) return Promise.resolve(result);
+    this.#returned.check(result);
+    return null;
   }
 
   /** As `#call`, but it tells tracing tools, and runs in the context that one chose. */
@@ -294,7 +299,10 @@ export class HandlerPool {
         inContext = AsyncResource.bind(handle);
       },
     };
-    const succeed = (): void => processEndChannel.publish({ start, failed: false, error: undefined });
+    const succeed = (result?: unknown): void => {
+      this.#returned.check(result);
+      processEndChannel.publish({ start, failed: false, error: undefined });
+    };
     const fail = (error: unknown): never => {
       if (isPostpone(signalIn(error))) succeed();
       else processEndChannel.publish({ start, failed: true, error });

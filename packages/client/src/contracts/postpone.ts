@@ -1,5 +1,5 @@
 import { NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { accepting, type Duration, flag, fromDuration, orIgnored } from './arguments.ts';
+import { accepting, type Duration, fields, flag, fromDuration, orIgnored, warnIgnored } from './arguments.ts';
 import { isError, reasonOf } from './reason.ts';
 
 /** All copies of this package share the symbol, but each has its own class. */
@@ -43,18 +43,34 @@ export class Postpone extends Error {
     super(reasonOf(reason), options);
     this.name = 'Postpone';
     Object.defineProperty(this, 'delayMilliseconds', { value: postponeDelay(delay), enumerable: true });
-    this.keepFailures = keepsFailures(options);
+    this.keepFailures = keepsFailures(reason, options);
     Object.defineProperty(this, BRAND, { value: true });
   }
 }
 
 export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
 
-const checkFlag = orIgnored(flag);
+const checkOptions = orIgnored(fields<PostponeOptions>({ keepFailures: orIgnored(flag) }, ['cause']));
 
-/** An invalid value only causes a warning, because an error would count as a failure. */
-export const keepsFailures = (options: PostponeOptions | undefined): boolean =>
-  checkFlag(options?.keepFailures, 'keepFailures') ?? false;
+/** A wrong or misplaced option only causes a warning, because an error would count as a failure. */
+export function keepsFailures(reason: unknown, options: PostponeOptions | undefined): boolean {
+  if (isOptions(reason))
+    warnIgnored(
+      'keepFailures',
+      'it is in the place of the reason',
+      '; pass (delay, reason, { keepFailures })',
+    );
+  return checkOptions(options, 'options of postpone')?.keepFailures ?? false;
+}
+
+function isOptions(reason: unknown): boolean {
+  try {
+    return typeof reason === 'object' && reason !== null && 'keepFailures' in reason && !isError(reason);
+  } catch {
+    // Any value is a valid reason, even a revoked proxy.
+    return false;
+  }
+}
 
 /** Replaces a delay that is over. A missing `Retry-After` gives 0, and must not cause a flood. */
 const OVER_MILLISECONDS = 1_000;

@@ -9,6 +9,7 @@ import {
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import { isPromise, type TaskHandler } from '../consumer/handler-pool.ts';
+import { ReturnedSignals } from '../consumer/returned-signals.ts';
 import type { ConsumerStatus } from '../consumer/status-watch.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { RunsSteps } from '../consumer/steps/step.ts';
@@ -60,6 +61,7 @@ export class TypedConsumer<Value> {
   readonly #replySchema: StandardSchema;
   readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
+  readonly #returned = new ReturnedSignals();
 
   /** @hidden Use {@link TypedTopic.consumer} to create one. */
   constructor(
@@ -142,7 +144,9 @@ export class TypedConsumer<Value> {
       const stepState = new StepState(step, this.#stateSchema, this.#stateWarnings, state);
       const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema);
       const result = handler(task, typed);
-      return isPromise(result) ? Promise.resolve(result).then(() => typed.end()) : typed.end();
+      return isPromise(result)
+        ? Promise.resolve(result).then((value) => this.#endStep(typed, value))
+        : this.#endStep(typed, result);
     };
     const withState = (result: Result): unknown => {
       if (first.settled) return undefined;
@@ -156,6 +160,11 @@ export class TypedConsumer<Value> {
     const state = stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored);
     if (!('then' in state)) return withState(state);
     return Promise.resolve(state).then(withState, (error) => this.#unfitStates.threw(first, error));
+  }
+
+  #endStep(step: JsonStep, result: unknown): unknown {
+    this.#returned.check(result);
+    return step.end();
   }
 
   async #handle(
@@ -173,7 +182,7 @@ export class TypedConsumer<Value> {
     }
     const last = task.at(-1);
     // The lease may have ended while an asynchronous schema was at work.
-    if (last?.settled === false) await handler(task);
+    if (last?.settled === false) this.#returned.check(await handler(task));
     // After the acknowledgement, the error hits the message that caused it.
     if (failure !== null && last?.ack() !== false) throw failure.error;
   }

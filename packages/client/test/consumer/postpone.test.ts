@@ -91,3 +91,18 @@ it('ignores an invalid keepFailures with a warning, and takes null for no option
     expect(new Postpone(1, '', options as never).keepFailures).toBe(false);
   expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('"keepFailures"')]);
 });
+
+it.each([
+  [{ keepFailures: true }, undefined, 'in the place of the reason'],
+  ['x', true, 'an object'],
+  ['x', { keepFailure: true }, 'the nearest known one is "keepFailures"'],
+])('warns once of the reason %j with the options %j', (reason, options, text) => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  expect(new Postpone(1, new Postpone(1), { cause: 1, keepFailures: true }).keepFailures).toBe(true);
+  expect(warn).not.toHaveBeenCalled();
+  fakeMessage({ group: 'a', value: '' }).postpone(1, reason, options as never);
+  expect(warn).toHaveBeenCalledOnce();
+  expect(new Postpone(1, reason, options as never).keepFailures).toBe(false);
+  expect(warn.mock.calls.map(([line]) => line)).toEqual([expect.stringContaining(text)]);
+});

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from logging import DEBUG, ERROR
 from typing import Any, Protocol
 
-from .._errors import SeriatimError, log
+from .._errors import Postpone, Reject, SeriatimError, log
 from .._task import Message, Task
 from .._wire import headers_of
 from ..v1 import work_pb2 as api
@@ -40,6 +40,7 @@ class Setup:
     runs_on_loop: bool
     is_stopping: bool = False
     has_warned_of_failures: bool = False  # It has logged that a node can't keep failures.
+    has_warned_of_return: bool = False  # It has logged that a handler returned a signal.
 
 
 class Job:
@@ -154,18 +155,30 @@ class Job:
         while isinstance(value, Future):
             value = value.result()
         if self._setup.loop and inspect.isawaitable(value):
-            self._setup.loop.call_soon_threadsafe(lambda: self._spawn(_settled(value), context.copy()))
+            self._setup.loop.call_soon_threadsafe(lambda: self._spawn(self._settled(value), context.copy()))
             return True
         if inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value):
             text = "the handler has not run: it yields, or it needs `run_async`"
             self._owner.abort(self, SeriatimError("INVALID_ARGUMENT", text))
             return True
+        self._warn_if_signal(value)
         return False
+
+    async def _settled(self, value: object) -> None:
+        while isinstance(value, Future) or inspect.isawaitable(value):
+            value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
+        self._warn_if_signal(value)
+
+    def _warn_if_signal(self, value: object) -> None:
+        if isinstance(value, (Postpone, Reject)) and not self._setup.has_warned_of_return:
+            self._setup.has_warned_of_return = True
+            text = "%s: the handler returned a %s, which counts as success; raise it instead"
+            log.warning(text, self._setup.name, type(value).__name__)
 
     async def _call_on_loop(self) -> None:
         value = await self._call()  # type: ignore[misc]
         if value is not None:
-            await _settled(value)
+            await self._settled(value)
         # Ending here saves a turn of the loop. The callback remains for all other ends.
         if self._future:  # An eager task can come here before `_spawn` knows it.
             self._future.remove_done_callback(self._end_on_loop)
@@ -266,8 +279,3 @@ class Owner(Protocol):
     def abort(self, job: Job, error: BaseException) -> None: ...
 
     def resume(self, job: Job) -> None: ...
-
-
-async def _settled(value: object) -> None:
-    while isinstance(value, Future) or inspect.isawaitable(value):
-        value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
