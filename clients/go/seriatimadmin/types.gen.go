@@ -1069,7 +1069,8 @@ type Overview struct {
 	// What is over but worth knowing, such as the stalls of a node; at most 200.
 	Notes []Finding
 
-	// As Causes, for the retrying groups. `first_ms` and `last_ms` are times of last failures.
+	// As Causes, for the retrying groups. `first_ms` is the earliest WaitingGroup.since_ms among
+	// them, and `last_ms` is the latest failure.
 	RetryingCauses []Cause
 }
 
@@ -1913,7 +1914,8 @@ type WaitingGroup struct {
 	// Why it waits, for people.
 	Reason string
 
-	// zero: not known.
+	// zero: not known. For a retrying group, it is the head's first failure if the broker has
+	// recorded it, as with `retry_for_ms`, and otherwise the last one.
 	Since time.Time
 
 	// When its delay ends, in the same unit; zero: it has none.

@@ -213,7 +213,8 @@ type Overview struct {
 	Repairs []*RepairInfo `protobuf:"bytes,8,rep,name=repairs,proto3" json:"repairs,omitempty"`
 	// What is over but worth knowing, such as the stalls of a node; at most 200.
 	Notes []*Finding `protobuf:"bytes,9,rep,name=notes,proto3" json:"notes,omitempty"`
-	// As `causes`, for the retrying groups. `first_ms` and `last_ms` are times of last failures.
+	// As `causes`, for the retrying groups. `first_ms` is the earliest WaitingGroup.since_ms among
+	// them, and `last_ms` is the latest failure.
 	RetryingCauses []*Cause `protobuf:"bytes,10,rep,name=retrying_causes,json=retryingCauses,proto3" json:"retrying_causes,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

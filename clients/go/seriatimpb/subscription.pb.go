@@ -4023,7 +4023,8 @@ type WaitingGroup struct {
 	Failures uint32 `protobuf:"varint,6,opt,name=failures,proto3" json:"failures,omitempty"`
 	// Why it waits, for people.
 	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Milliseconds since 1970-01-01 UTC; 0: not known.
+	// Milliseconds since 1970-01-01 UTC; 0: not known. For a retrying group, it is the head's first
+	// failure if the broker has recorded it, as with `retry_for_ms`, and otherwise the last one.
 	SinceMs uint64 `protobuf:"varint,8,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// When its delay ends, in the same unit; 0: it has none.
 	UntilMs uint64 `protobuf:"varint,9,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`

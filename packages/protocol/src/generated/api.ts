@@ -2886,7 +2886,10 @@ export interface WaitingGroup {
   readonly failures: number;
   /** Why it waits, for people. */
   readonly reason: string;
-  /** Milliseconds since 1970-01-01 UTC; 0: not known. */
+  /**
+   * Milliseconds since 1970-01-01 UTC; 0: not known. For a retrying group, it is the head's first
+   * failure if the broker has recorded it, as with `retry_for_ms`, and otherwise the last one.
+   */
   readonly sinceMs: number;
   /** When its delay ends, in the same unit; 0: it has none. */
   readonly untilMs: number;
@@ -3303,7 +3306,10 @@ export interface Overview {
   readonly repairs: readonly RepairInfo[];
   /** What is over but worth knowing, such as the stalls of a node; at most 200. */
   readonly notes?: readonly Finding[];
-  /** As `causes`, for the retrying groups. `first_ms` and `last_ms` are times of last failures. */
+  /**
+   * As `causes`, for the retrying groups. `first_ms` is the earliest WaitingGroup.since_ms among
+   * them, and `last_ms` is the latest failure.
+   */
   readonly retryingCauses: readonly Cause[];
 }
 

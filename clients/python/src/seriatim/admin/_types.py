@@ -663,7 +663,9 @@ class Overview:
     notes: Sequence[Finding] = ()
     """What is over but worth knowing, such as the stalls of a node; at most 200."""
     retrying_causes: Sequence[Cause] = ()
-    """As `causes`, for the retrying groups. `first` and `last` are times of last failures."""
+    """As `causes`, for the retrying groups. `first` is the earliest WaitingGroup.since_ms among
+    them, and `last` is the latest failure.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1173,7 +1175,9 @@ class WaitingGroup:
     reason: str = ""
     """Why it waits, for people."""
     since: datetime | None = None
-    """A point in time; None: not known."""
+    """A point in time; None: not known. For a retrying group, it is the head's first failure if
+    the broker has recorded it, as with `retry_for`, and otherwise the last one.
+    """
     until: datetime | None = None
     """When its delay ends, in the same unit; None: it has none."""
     stuck_send: UnsentMessages | None = None

@@ -118,7 +118,9 @@ class Overview(google.protobuf.message.Message):
 
     @property
     def retrying_causes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Cause]:
-        """As `causes`, for the retrying groups. `first_ms` and `last_ms` are times of last failures."""
+        """As `causes`, for the retrying groups. `first_ms` is the earliest WaitingGroup.since_ms among
+        them, and `last_ms` is the latest failure.
+        """
 
     def __init__(
         self,

@@ -1945,7 +1945,9 @@ class WaitingGroup(google.protobuf.message.Message):
     reason: builtins.str
     """Why it waits, for people."""
     since_ms: builtins.int
-    """Milliseconds since 1970-01-01 UTC; 0: not known."""
+    """Milliseconds since 1970-01-01 UTC; 0: not known. For a retrying group, it is the head's first
+    failure if the broker has recorded it, as with `retry_for_ms`, and otherwise the last one.
+    """
     until_ms: builtins.int
     """When its delay ends, in the same unit; 0: it has none."""
     @property

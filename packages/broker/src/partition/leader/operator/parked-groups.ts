@@ -12,6 +12,8 @@ export interface Parking {
   readonly group: string;
   readonly cause: ReturnType<typeof causeOf>;
   readonly time: number;
+  /** The first failure of a retrying group, if its row has it. Otherwise it equals `time`. */
+  readonly since: number;
 }
 
 /** A subscription's replicated progress in a partition. It needs no definition. */
@@ -80,7 +82,9 @@ function visitor(subscription: AppliedSubscription, take: Take): Visit {
       // After a reset these rows are old, and the group may have left memory.
       if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) return;
       const group = state.nameOf(key);
-      parking = { key, group, cause: findCause(detail.reason, group), time: detail.time };
+      const streak = applied.rows.isRetrying(at) ? applied.rows.streaks.get(key) : undefined;
+      const { reason, time } = detail;
+      parking = { key, group, cause: findCause(reason, group), time, since: streak?.since ?? time };
       parkings.set(detail, parking);
     }
     const row = applied.rows.row(at);

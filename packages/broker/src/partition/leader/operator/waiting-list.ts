@@ -136,6 +136,7 @@ async function statusOf(
   const isHeadKnown = row !== null && timerAhead(dispatcher, key, row) !== undefined;
   const blockedAt = stuck === undefined ? 0 : Math.round(clock.wallTime() - stuck.milliseconds);
   const detail = kind === WAIT_KIND_BLOCKED ? { reason: '', time: blockedAt } : applied.rows.details.get(key);
+  const streak = kind === WAIT_KIND_RETRYING ? applied.rows.streaks.get(key) : undefined;
   return {
     group,
     kind,
@@ -143,7 +144,7 @@ async function statusOf(
     waiting: row === null ? 0 : Math.max(0, waiting(dispatcher, key, row)),
     failures: row?.failures ?? 0,
     reason: detail?.reason ?? '',
-    sinceMs: detail?.time ?? 0,
+    sinceMs: streak?.since ?? detail?.time ?? 0,
     untilMs: groups.delays.get(key) === undefined ? 0 : untilOf(dispatcher, key, GROUP_STATE_DELAYED),
     stuckSend: stuck ?? null,
   };

@@ -59,8 +59,8 @@ public final class Overview {
   }
 
   /**
-   * As {@code causes}, for the retrying groups. {@code first} and {@code last} are times of last
-   * failures.
+   * As {@code causes}, for the retrying groups. {@code first} is the earliest WaitingGroup.since_ms
+   * among them, and {@code last} is the latest failure.
    */
   public List<Cause> retryingCauses() {
     return WireValues.list(wire.getRetryingCausesList(), Cause::new);

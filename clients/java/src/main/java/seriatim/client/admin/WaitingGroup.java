@@ -47,7 +47,10 @@ public final class WaitingGroup {
     return wire.getReason();
   }
 
-  /** Since when it waits; empty: not known. */
+  /**
+   * Since when it waits; empty: not known. For a retrying group, it is the head's first failure if
+   * the broker has recorded it, as with {@code retryFor}, and otherwise the last one.
+   */
   public Optional<Instant> since() {
     return WireValues.instant(wire.getSinceMs());
   }
