@@ -22,6 +22,8 @@ const VALUE = 'x'.repeat(100);
 const HEALTHY_GROUPS = 1_000;
 /** The producer sends this many healthy messages at a time, and stays at most two batches ahead. */
 const BATCH_MESSAGES = 8_000;
+/** Leaders gather while no healthy messages come, and spread again in this time. */
+const WARM_UP_MILLISECONDS = 12_000;
 const WAIT_SECONDS_MAX = 300;
 
 const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
@@ -73,8 +75,6 @@ async function compare(): Promise<void> {
     `${groups} retrying groups, of which ${Math.round(groups / Number(values.pause))} a second come due`,
   );
   const ratios: number[] = [];
-  // A cold first rate would make the first ratio look better.
-  await loadDuring(pause(1_000 * seconds));
   let before = await measure('without');
   for (let round = 0; round < Number(values.rounds); round++) {
     await beginOutage();
@@ -105,7 +105,7 @@ async function beginOutage(): Promise<void> {
 
 /** Returns the healthy messages a second, after a time to warm up. */
 async function measure(label: string): Promise<number> {
-  await loadDuring(pause(250 * seconds));
+  await loadDuring(pause(WARM_UP_MILLISECONDS));
   const { handled, retries } = counts;
   const start = performance.now();
   await loadDuring(pause(1_000 * seconds));

@@ -1,5 +1,7 @@
 /** Applies the commands of subscriptions that change more than one table, or have listeners. */
+
 import type { Entry } from '@seriatim/raft';
+import { causeOf } from '../../contracts/causes.ts';
 import type { CommandTarget } from './command-target.ts';
 import { groupOfKey, UNGROUPED_KEY } from './group-key.ts';
 import type { DecodedSteps } from './steps/step-command.ts';
@@ -21,6 +23,10 @@ export function applyPosition(state: CommandTarget, position: Position, { index 
 export function applyStanding(state: CommandTarget, standing: Standing): void {
   state.subscriptions.applyStanding(standing, state.now(), {
     has: (group) => state.names.has(group),
+    causeOf: (key, reason) =>
+      key > UNGROUPED_KEY && state.names.has(groupOfKey(key))
+        ? causeOf(reason, state.nameOf(key))
+        : undefined,
     hasMessagesAfter(key, sequence) {
       if (key === UNGROUPED_KEY) return sequence < state.nextOffset;
       const group = groupOfKey(key);

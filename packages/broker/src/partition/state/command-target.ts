@@ -1,5 +1,5 @@
 import type { AppendHeader } from './append-header.ts';
-import type { GroupNumber } from './group-key.ts';
+import type { GroupKey, GroupNumber } from './group-key.ts';
 import type { StateTables } from './image-sections.ts';
 import type { MemoryTail } from './memory-tail.ts';
 import type { StateListeners } from './state-listeners.ts';
@@ -17,6 +17,7 @@ export interface CommandTarget extends Readonly<StateTables> {
   readonly tail: MemoryTail;
   readonly traffic: TrafficMeter;
   now(): number;
+  nameOf(key: GroupKey): string;
   addGroup(group: GroupNumber, name: Uint8Array, start: number, end: number): void;
   timersChanged(group: GroupNumber): void;
 }

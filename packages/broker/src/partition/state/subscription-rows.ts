@@ -86,7 +86,7 @@ export interface RowDetail {
   readonly reason: string;
   /** Since when the row has its flags; milliseconds since 1970. */
   readonly time: number;
-  /** The cause of the reason, once a leader has worked it out. It is not replicated. */
+  /** The cause of the reason, once this replica has worked it out. Images don't have it. */
   cause?: NamedCause | undefined;
 }
 

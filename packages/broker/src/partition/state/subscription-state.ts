@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { NamedCause } from '../../contracts/causes.ts';
 import {
   ENDED,
   type GroupKey,
@@ -45,6 +46,8 @@ interface KnownGroups {
   has(group: GroupNumber): boolean;
   /** True if the group may have messages after this sequence, here or in a later partition. */
   hasMessagesAfter(key: GroupKey, sequence: number): boolean;
+  /** Undefined if the group has no name in memory. */
+  causeOf(key: GroupKey, reason: string): NamedCause | undefined;
 }
 
 /**
@@ -326,7 +329,9 @@ function applyRow(
   if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
   // Without a streak, the time must stay as nodes before feature level 10 have it.
   if (isPostponed || (hasStreak && isNewAttempt)) {
-    rows.details.set(key, { reason, time: head.time });
+    // Otherwise a new leader's first list would need seconds for the causes of 100,000 groups.
+    const cause = hasStreak ? groups.causeOf(key, reason) : undefined;
+    rows.details.set(key, { reason, time: head.time, cause });
   } else if (reason === '' && (flags & FLAGS_BLOCKING) === 0) {
     rows.details.delete(key);
   } else {
@@ -334,7 +339,8 @@ function applyRow(
     // before and still has.
     const same = flagsBefore === flags || (flagsBefore & flags & FLAGS_FAILED) !== 0;
     const detail = same ? rows.details.get(key) : undefined;
-    rows.details.set(key, { reason: reason || (detail?.reason ?? ''), time: detail?.time ?? head.time });
+    if (detail === undefined || (reason !== '' && reason !== detail.reason))
+      rows.details.set(key, { reason, time: detail?.time ?? head.time });
   }
   if ((flags & FLAG_REPLACED) === 0) rows.replacements.delete(key);
   // A new flag shows an action of the broker itself.

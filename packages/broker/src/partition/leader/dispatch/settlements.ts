@@ -11,7 +11,6 @@ import {
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
-import { causeOf } from '../../../contracts/causes.ts';
 import { delayTime } from '../../../contracts/node-time.ts';
 import type { CheckedStep } from '../../../contracts/steps.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
@@ -140,10 +139,7 @@ export class Settlements {
     const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
     const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
     if (keepsStreaks()) rows.streaks.set(key, streak);
-    const text = cutText(reason, limits.reasonBytesMax);
-    // A list would need seconds to find the causes of 100,000 groups at once.
-    const cause = causeOf(text, this.#options.state.nameOf(key));
-    rows.details.set(key, { reason: text, time: clock.wallTime(), cause });
+    rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
     if (atOnce || isLastFailure(clock, settings(), { failures, streak, isCrash })) {
       const flag = poisonPolicy === POLICY_SKIP ? FLAG_DEAD_LETTERING : FLAG_PARKED;
@@ -348,7 +344,6 @@ export class Settlements {
     rows.details.set(key, {
       reason: error || cutText(reason, limits.reasonBytesMax),
       time: clock.wallTime(),
-      cause: error ? rows.details.get(key)?.cause : undefined,
     });
     progress.touch(key);
     groups.delays.set(key, delayTime(clock) + milliseconds);

@@ -16,8 +16,7 @@ export interface Parking {
 }
 
 /** A subscription's replicated progress in a partition. It needs no definition. */
-export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state' | 'term'> &
-  Partial<Pick<SubscriptionDispatcher, 'progress'>>;
+export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state' | 'term'>;
 
 type Take = (parking: Parking, row: Row, waiting: number) => void;
 
@@ -70,17 +69,13 @@ async function eachDetail(
 }
 
 function visitor(subscription: AppliedSubscription, take: Take): Visit {
-  const { applied, progress, state } = subscription;
+  const { applied, state } = subscription;
   const findCause = causeFinder();
-  const causeOfDetail = (key: GroupKey, { reason }: RowDetail): NamedCause => {
-    const proposed = progress?.rows.details.get(key);
-    return (proposed?.reason === reason && proposed.cause) || findCause(reason, state.nameOf(key));
-  };
   return (at, detail) => {
     const key = applied.rows.key(at);
     // After a reset these rows are old, and the group may have left memory.
     if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) return;
-    detail.cause ??= causeOfDetail(key, detail);
+    detail.cause ??= findCause(detail.reason, state.nameOf(key));
     const streak = applied.rows.isRetrying(at) ? applied.rows.streaks.get(key) : undefined;
     const parking = { key, cause: detail.cause, time: detail.time, since: streak?.since || detail.time };
     const row = applied.rows.row(at);
