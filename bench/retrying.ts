@@ -22,8 +22,9 @@ const VALUE = 'x'.repeat(100);
 const HEALTHY_GROUPS = 1_000;
 /** The producer sends this many healthy messages at a time, and stays at most two batches ahead. */
 const BATCH_MESSAGES = 8_000;
-/** Leaders gather while no healthy messages come, and spread again in this time. */
-const WARM_UP_MILLISECONDS = 12_000;
+/** A light load for this time gathers the leaders on one node, as the start of an outage does. */
+const LIGHT_MILLISECONDS = 6_000;
+const WARM_UP_MILLISECONDS = 6_000;
 const WAIT_SECONDS_MAX = 300;
 
 const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
@@ -105,6 +106,7 @@ async function beginOutage(): Promise<void> {
 
 /** Returns the healthy messages a second, after a time to warm up. */
 async function measure(label: string): Promise<number> {
+  await lightLoad();
   await loadDuring(pause(WARM_UP_MILLISECONDS));
   const { handled, retries } = counts;
   const start = performance.now();
@@ -112,9 +114,26 @@ async function measure(label: string): Promise<number> {
   const perSecond = (count: number): number => Math.round(count / secondsSince(start));
   const rate = perSecond(counts.handled - handled);
   console.log(
-    `${label}: ${rate} healthy messages and ${perSecond(counts.retries - retries)} retries a second`,
+    `${label}: ${rate} healthy messages and ${perSecond(counts.retries - retries)} retries a second, leaders on ${await leadingNodes()}`,
   );
   return rate;
+}
+
+async function lightLoad(): Promise<void> {
+  for (const end = performance.now() + LIGHT_MILLISECONDS; performance.now() < end; await pause(100)) {
+    await bulkSend(producer, { topic, from: 0, to: HEALTHY_GROUPS, messageOf: healthyMessage });
+    counts.sent += HEALTHY_GROUPS;
+  }
+}
+
+function healthyMessage(number: number): { group: string; value: string } {
+  return { group: `well-${number % HEALTHY_GROUPS}`, value: VALUE };
+}
+
+/** The rate depends on them too. */
+async function leadingNodes(): Promise<string> {
+  const { partitions } = await admin.topics.get(topic);
+  return `node ${[...new Set(partitions.map(({ leader }) => leader))].join(', ')}`;
 }
 
 /** Both lists are asked under full load, and count only when they are complete. */
@@ -143,12 +162,11 @@ function timed(what: string, isComplete: () => Promise<boolean>): Promise<void> 
 /** Sends healthy messages until `task` ends, and waits until all are handled. */
 async function loadDuring(task: Promise<void>): Promise<void> {
   let isOver = false;
-  const messageOf = (number: number) => ({ group: `well-${number % HEALTHY_GROUPS}`, value: VALUE });
   const behindAtMost = (messages: number): Promise<void> =>
     until('healthy messages are handled', 2, () => counts.sent - counts.handled <= messages);
   const send = async (): Promise<void> => {
     while (!isOver) {
-      await bulkSend(producer, { topic, from: 0, to: BATCH_MESSAGES, messageOf });
+      await bulkSend(producer, { topic, from: 0, to: BATCH_MESSAGES, messageOf: healthyMessage });
       counts.sent += BATCH_MESSAGES;
       await behindAtMost(BATCH_MESSAGES);
     }

@@ -315,7 +315,10 @@ function applyRow(
   const retriesEnd = wasRetrying && !(sameHead && rows.isRetrying(row));
   const continues = retriesEnd && (flags & (FLAG_PARKED | FLAG_PAUSED)) === 0;
   if (continues && groups.hasMessagesAfter(key, settled)) {
-    const beganAt = streakBefore?.since ?? rows.details.get(key)?.time ?? head.time - delayBefore;
+    // Without a streak, the estimate errs towards a longer time, which keeps messages.
+    const beganAt =
+      streakBefore?.since ??
+      Math.min(rows.details.get(key)?.time ?? head.time, head.time - failuresBefore * delayBefore);
     subscription.noteRetries(beganAt, head.time, streakBefore !== undefined);
   }
   const isNewAttempt = !sameHead || rows.failures(row) !== failuresBefore;

@@ -10,10 +10,14 @@ const WAITING_MAX = 64;
 const LOADED_RETRIES_PER_SECOND = 100;
 /** A subscription that settles so many messages is under load, even if none of them waits. */
 const LOAD_MESSAGES_PER_SECOND_MIN = 2_000;
-/** The rate is measured over this time. Waiting groups count as load for twice as long. */
+/** The rate is measured over this time, and load counts for twice as long. */
 const SAMPLE_MILLISECONDS = 100;
-/** A high rate counts as load for this long, because batches leave gaps between them. */
-const RATE_LOAD_MILLISECONDS = 2_000;
+/** A higher rate counts for up to so many times longer, because large batches leave gaps. */
+const LOAD_FACTOR_MAX = 10;
+/** Under load, retries wait to start so many together. One alone costs a whole commit. */
+const TOGETHER = 6;
+/** After so many unused turns, they start one by one. */
+const SAVED_TURNS_MAX = 10;
 /** Under load, retries get one in so many leases, because a failing call is often a slow one. */
 const LEASES_PER_RETRY = 16;
 /** A partition admits one retry in this time, even if the earlier ones hang. */
@@ -44,6 +48,7 @@ export class RetryAdmission {
   #admittedAt = Number.NEGATIVE_INFINITY;
   #loadedUntil = Number.NEGATIVE_INFINITY;
   #sample = { at: Number.NEGATIVE_INFINITY, done: 0 };
+  #turns = { at: Number.NEGATIVE_INFINITY, saved: 0 };
   #hasTimer = false;
 
   constructor(options: RetryAdmissionOptions) {
@@ -58,7 +63,7 @@ export class RetryAdmission {
     const waiting = this.#review();
     const isLoaded = this.#noteLoad(now, waiting);
     let free = Math.min(WAITING_MAX - waiting, limits.retriesAtOnceMax - this.#admitted.size);
-    if (isLoaded) free = Math.min(free, Math.max(this.#earned, this.#isTurnUnderLoad(now) ? 1 : 0));
+    if (isLoaded) free = Math.min(free, Math.max(this.#earned, this.#turnsUnderLoad(now)));
     if (waiting < WAITING_MAX && now - this.#admittedAt >= STALL_MILLISECONDS) free = Math.max(free, 1);
     while (free > 0 && groups.dueRetries.length > 0) if (this.#startNext(now)) free--;
     // With a full queue, the next delivery brings the next look.
@@ -93,15 +98,23 @@ export class RetryAdmission {
       perSecond = (1_000 * partitionCount() * (progress.done - this.#sample.done)) / (now - this.#sample.at);
       this.#sample = { at: now, done: progress.done };
     }
-    if (perSecond >= LOAD_MESSAGES_PER_SECOND_MIN) this.#loadedUntil = now + RATE_LOAD_MILLISECONDS;
-    else if (othersWait) this.#loadedUntil = Math.max(this.#loadedUntil, now + 2 * SAMPLE_MILLISECONDS);
+    const factor = Math.min(
+      LOAD_FACTOR_MAX,
+      Math.max(Number(othersWait), perSecond / LOAD_MESSAGES_PER_SECOND_MIN),
+    );
+    if (factor >= 1) this.#loadedUntil = Math.max(this.#loadedUntil, now + factor * 2 * SAMPLE_MILLISECONDS);
     return now < this.#loadedUntil;
   }
 
-  #isTurnUnderLoad(now: number): boolean {
+  #turnsUnderLoad(now: number): number {
     const { groups, partitionCount } = this.#options;
-    if (this.#admitted.size * LEASES_PER_RETRY > groups.leases.size) return false;
-    return now - this.#admittedAt >= (1_000 * partitionCount()) / LOADED_RETRIES_PER_SECOND;
+    const gained = ((now - this.#turns.at) * LOADED_RETRIES_PER_SECOND) / (1_000 * partitionCount());
+    const saved = Math.min(SAVED_TURNS_MAX, this.#turns.saved + gained);
+    const places = 1 + Math.floor(groups.leases.size / LEASES_PER_RETRY) - this.#admitted.size;
+    const possible = Math.max(0, Math.min(places, Math.floor(saved)));
+    const turns = possible >= TOGETHER || saved === SAVED_TURNS_MAX ? possible : 0;
+    this.#turns = { at: now, saved: saved - turns };
+    return turns;
   }
 
   /** Returns false if the next group no longer waits, as after an operator's action. */

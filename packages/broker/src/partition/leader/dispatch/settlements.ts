@@ -281,7 +281,8 @@ export class Settlements {
     const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
     if (lease.ahead === null) timers.applyCancels(group);
     groups.releaseLease(group);
-    this.#fail(group, reason, this.#backoff(key), false);
+    if (lease.precedesRetry) this.#release(group);
+    else this.#fail(group, reason, this.#backoff(key), false);
     const code = (progress.rows.flagsOf(key) & FLAG_PARKED) === 0 ? 'LEASE_EXPIRED' : 'GROUP_PARKED';
     groups.tellLost(lease, code, { stepProblem: reason, firstSequence });
     return false;
