@@ -96,6 +96,9 @@ func (n *fakeNode) DeleteTopic(
 func (n *fakeNode) CreateSubscription(
 	ctx context.Context, r *pb.CreateSubscriptionRequest,
 ) (*pb.CreateSubscriptionResponse, error) {
+	if !n.subscribes {
+		return n.UnimplementedSubscriptionsServer.CreateSubscription(ctx, r)
+	}
 	return relayUnary[*pb.CreateSubscriptionResponse](ctx, n, r)
 }
 

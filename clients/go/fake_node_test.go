@@ -40,6 +40,7 @@ type fakeNode struct {
 	server      []grpc.ServerOption
 	level       uint32 // The feature level.
 	others      chan *otherCall
+	subscribes  bool // False: it lacks CreateSubscription.
 }
 
 func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestRetryForReachesTheNodeInMilliseconds(t *testing.T) {
-	n := startNode(t)
+	n := startNode(t, func(n *fakeNode) { n.subscribes = true })
 	steps := NewSteps(NewTopic(n.client(), "t", Text()), "s", Text(), Text())
 	create := func(limit time.Duration) error {
 		return steps.CreateWith(t.Context(), SubscriptionConfig{}, WithRetryFor(limit))

@@ -90,7 +90,7 @@ function asDocumented(defaults: object): Record<string, string> {
   return Object.fromEntries(
     Object.entries(defaults).map(([name, value]) => {
       const short = name.replace(/(Milliseconds|Ms)$/, '');
-      return [short, short === name ? `${value}` : timeOption(value)];
+      return [short, short === name || value === 'off' ? `${value}` : timeOption(value)];
     }),
   );
 }
