@@ -59,6 +59,7 @@ class World {
 
   async step([operation, a, b]: Step): Promise<void> {
     const group = GROUPS[a % GROUPS.length] ?? '';
+    await this.topic.wake(group);
     const route = this.topic.route(group);
     const routes = this.#routes.get(group) ?? new Map<number, number>();
     this.#routes.set(group, routes.set(route.epoch, route.partition));

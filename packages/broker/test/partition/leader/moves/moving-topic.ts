@@ -118,6 +118,17 @@ export class MovingTopic {
     return route;
   }
 
+  /** Gives a sleeping group its route back, as the assigner does before it makes a new one. */
+  async wake(group: string): Promise<void> {
+    if (this.routes.has(group)) return;
+    for (const [partition, { partition: opened }] of this.partitions.entries()) {
+      if (opened.sleepingCount() === 0) continue;
+      const { groups } = await this.#until(opened.findGroups([Buffer.from(group)], 0));
+      for (const { routeEpoch: epoch } of groups)
+        if (epoch > (this.routes.get(group)?.epoch ?? 0)) this.routes.set(group, { partition, epoch });
+    }
+  }
+
   /** Sends messages of one group, with the route as it is now or the one given. */
   async send(
     group: string,

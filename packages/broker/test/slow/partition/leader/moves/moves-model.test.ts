@@ -22,3 +22,8 @@ it('delivers a moved group when the stream of its last acknowledgement has broke
   ];
   return runMovesModel({ numRuns: 1, examples: [[steps]] });
 });
+
+it('continues a moved group that has gone to sleep', () => {
+  const steps = [13, 0, 4, 13, 0, 0].map((operation) => [operation, 0, 0]);
+  return runMovesModel({ numRuns: 1, examples: [[steps]] });
+});
