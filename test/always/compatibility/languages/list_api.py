@@ -75,4 +75,7 @@ for module in (seriatim, seriatim.admin, seriatim.opentelemetry, seriatim.testin
     for exported in module.__all__:
         member = getattr(module, exported)
         path = f"{module.__name__}.{exported}".removeprefix("seriatim.")
+        if not callable(member):
+            print(path, f"{path} = {member!r}", sep="\n")
+            continue
         print(path, *(class_lines if inspect.isclass(member) else call_lines)(path, member), sep="\n")
