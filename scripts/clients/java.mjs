@@ -41,6 +41,11 @@ const PARAMETERS = new Map(
     StartRepair: 'topic name cause resolution',
   }),
 );
+/**
+ * A new constant in a released enum would break a program's `switch` without a default. So these
+ * values have methods in place of constants.
+ */
+const LATER_VALUES = [{ type: 'WaitKind', name: 'retrying', protoName: 'WAIT_KIND_RETRYING' }];
 /** Describes the instants whose comment has only their unit. */
 const MOMENTS = new Map(
   Object.entries({
@@ -190,6 +195,7 @@ function fluentClass(name, comment, wireName, fields) {
     `${remembers ? '  final Set<String> changed = new LinkedHashSet<>();\n' : ''}  private final ${builder} wire;`,
     method('Begins with the defaults.', `public ${name}`, [], [`wire = ${WIRE}.${wireName}.newBuilder();`]),
     ...setters,
+    ...fields.flatMap((field) => laterSetters(name, field)),
     `  ${builder} toWire() {\n    return wire.clone();\n  }`,
   ];
   return `${javadoc(comment, 0)}\npublic final class ${name} {\n${members.join('\n\n')}\n}`;
@@ -213,7 +219,7 @@ ${declaration(name, [`${WIRE}.${type.name} wire`])}
     this.wire = wire;
   }
 
-${getters.join('\n\n')}
+${[...getters, ...type.fields.flatMap(laterGetters)].join('\n\n')}
 
   @Override
   public boolean equals(Object other) {
@@ -232,9 +238,34 @@ ${getters.join('\n\n')}
 }`;
 }
 
+/** @param {string} owner @param {Field} field @returns {string[]} */
+function laterSetters(owner, field) {
+  return LATER_VALUES.filter(({ type }) => type === field.type).map(({ type, name, protoName }) =>
+    method(
+      `Sets the ${field.name} to ${name}, for which {@link ${type}} has no constant.`,
+      `public ${owner} only${pascal(name)}`,
+      [],
+      [`wire.set${pascal(field.name)}(${WIRE}.${type}.${protoName});`, 'return this;'],
+    ),
+  );
+}
+
+/** @param {Field} field @returns {string[]} */
+function laterGetters(field) {
+  return LATER_VALUES.filter(({ type }) => type === field.type).map(({ type, name, protoName }) =>
+    method(
+      `Tells whether it is ${name}. Its ${field.name} is then {@link ${type}#UNRECOGNIZED}.`,
+      `public boolean is${pascal(name)}`,
+      [],
+      [`return wire.get${pascal(field.name)}() == ${WIRE}.${type}.${protoName};`],
+    ),
+  );
+}
+
 /** @param {Enum} type */
 function enumType({ name, comment, values }) {
-  const constants = values.map((value) => ({
+  const released = values.filter((one) => LATER_VALUES.every((later) => later.protoName !== one.protoName));
+  const constants = released.map((value) => ({
     text: `${value.name}(${value.number})`,
     comment: value.comment || sentence(value.name.toLowerCase()),
   }));

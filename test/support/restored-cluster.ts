@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupSource } from '@seriatim/broker';
-import { Cluster, type Identified, Reader, type StoredMessage } from '@seriatim/client';
+import { Cluster, Reader, type StoredMessage } from '@seriatim/client';
 import { CLUSTER_HEADER } from '@seriatim/protocol';
 import { expect, onTestFinished } from 'vitest';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
@@ -66,8 +66,8 @@ export function sourceOf(
 }
 
 /** All messages of a topic, by partition and offset. */
-export async function messagesOf(cluster: Cluster, topic: string): Promise<Identified<StoredMessage>[]> {
-  const messages: Identified<StoredMessage>[] = [];
+export async function messagesOf(cluster: Cluster, topic: string): Promise<StoredMessage[]> {
+  const messages: StoredMessage[] = [];
   for await (const message of new Reader({ cluster }).read({ topic, untilEnd: true })) messages.push(message);
   return messages.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }

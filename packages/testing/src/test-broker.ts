@@ -5,7 +5,6 @@ import {
   type Consumer,
   type ConsumerOptions,
   type Duration,
-  type Identified,
   type StoredMessage,
 } from '@seriatim/client';
 import { type ClientClock, argumentChecks as checks, UnreachableError } from '@seriatim/client/internal';
@@ -229,10 +228,10 @@ export class TestBroker {
    * The stored messages of a topic or of one group, handled or not. They are sorted by group, and
    * each group is in its order. Throws UNKNOWN_TOPIC.
    */
-  async messages(topic: string, group?: string): Promise<Identified<StoredMessage>[]> {
+  async messages(topic: string, group?: string): Promise<StoredMessage[]> {
     const only = checks.optional(checks.text)(group, 'group');
     await this.#clock.still();
-    const messages: Identified<StoredMessage>[] = [];
+    const messages: StoredMessage[] = [];
     for await (const message of this.#own.reader().read({ topic, untilEnd: true })) {
       if (only === undefined || message.group === only) messages.push(message);
     }

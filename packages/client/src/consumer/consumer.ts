@@ -120,7 +120,7 @@ export type StepConsumer = RunsSteps<Identified<ConsumedMessage>, ReplyingStep> 
  * }
  * ```
  */
-export class Consumer implements AsyncIterable<Identified<ConsumedMessage>> {
+export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly topic: string;
   readonly subscription: string;
   readonly name: string;
@@ -196,7 +196,7 @@ export class Consumer implements AsyncIterable<Identified<ConsumedMessage>> {
    * Gives one message after another. The application settles each of them. Ends after {@link stop}
    * or {@link close}. Throws a {@link SeriatimError}.
    */
-  [Symbol.asyncIterator](): AsyncIterableIterator<Identified<ConsumedMessage>, undefined> {
+  [Symbol.asyncIterator](): AsyncIterableIterator<ConsumedMessage, undefined> {
     this.#beginLoop();
     const failure = (): SeriatimError | null => this.#failure;
     return new MessageIterator(this.#intake, failure, () => {

@@ -1,6 +1,5 @@
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { SeriatimError } from '../contracts/error.ts';
-import type { Identified } from '../contracts/record.ts';
 import { tracingChannel } from '../contracts/tracing.ts';
 import { type DeliveredMessage, type DeliveredRun, type Delivery, settleChannel } from './delivery.ts';
 import { WAITING_MILLISECONDS_MAX } from './demand.ts';
@@ -70,7 +69,7 @@ abstract class TakingIterator<T> implements AsyncIterableIterator<T, undefined> 
 }
 
 /** Gives one message after another. It waits only between deliveries. */
-export class MessageIterator extends TakingIterator<Identified<ConsumedMessage>> {
+export class MessageIterator extends TakingIterator<ConsumedMessage> {
   /** The deliveries that it has begun: an ordinary one, and one that goes before it. */
   #usual: Cursor | null = null;
   #first: Cursor | null = null;
@@ -83,7 +82,7 @@ export class MessageIterator extends TakingIterator<Identified<ConsumedMessage>>
     this.intake.demand.ready(1);
   }
 
-  protected override take(): Identified<ConsumedMessage> | null {
+  protected override take(): ConsumedMessage | null {
     const now = this.intake.touch();
     this.#ended(now);
     const message = this.#next(now);
@@ -147,9 +146,9 @@ function cursorOf(delivery: Delivery | null): Cursor | null {
 }
 
 /** Messages of one partition that arrived together, sorted into groups. */
-export class ConsumedBatch implements Iterable<Identified<ConsumedMessage>> {
+export class ConsumedBatch implements Iterable<ConsumedMessage> {
   readonly partition: number;
-  readonly messages: readonly Identified<ConsumedMessage>[];
+  readonly messages: readonly ConsumedMessage[];
   /** The runs that gave messages. The others were dropped, and must not be acknowledged. */
   readonly #runs: DeliveredRun[] = [];
 
@@ -166,7 +165,7 @@ export class ConsumedBatch implements Iterable<Identified<ConsumedMessage>> {
     if (receiveChannel.hasSubscribers) for (const message of messages) received(message);
   }
 
-  [Symbol.iterator](): Iterator<Identified<ConsumedMessage>> {
+  [Symbol.iterator](): Iterator<ConsumedMessage> {
     return this.messages[Symbol.iterator]();
   }
 

@@ -49,13 +49,13 @@ export interface StoredMessage extends LegacyRouteEpoch {
   readonly timer?: FiredTimer | undefined;
 }
 
-/** A message from a consumer or a reader, which always has its `messageId`. */
+/** The message of a handler, whose type requires its `messageId`. */
 export type Identified<Message> = Message & { readonly messageId: string };
 
 /** The messages of one response, in their order. */
-export function messagesOf(topic: string, response: DecodedFetchResponse): Identified<StoredMessage>[] {
+export function messagesOf(topic: string, response: DecodedFetchResponse): StoredMessage[] {
   const { partition, bytes, messageStarts, messageEnds, runOffsets } = response;
-  const stored: Identified<StoredMessage>[] = [];
+  const stored: StoredMessage[] = [];
   let row = 0;
   for (let run = 0; run < response.runLengths.length; run++) {
     const count = response.runLengths[run] as number;

@@ -10,7 +10,7 @@ import {
   UnreachableError,
 } from '../contracts/error.ts';
 import type { IncomingStream } from '../contracts/ports.ts';
-import { type Identified, messagesOf, type StoredMessage } from '../contracts/record.ts';
+import { messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import { beginsAtStored, type ReadStart, startFields } from './read-start.ts';
 
@@ -29,7 +29,7 @@ export interface PartitionRead {
 }
 
 /** Takes messages. `removed` messages of a followed group are missing before them. */
-type Sink = (batch: readonly Identified<StoredMessage>[], removed: number) => Promise<void>;
+type Sink = (batch: readonly StoredMessage[], removed: number) => Promise<void>;
 
 /**
  * How long OFFSET_OUT_OF_RANGE is retried. A new leader knows the end of its log only after its
@@ -181,7 +181,7 @@ export class PartitionReader {
   }
 
   /** A node gives earlier messages too if the start time is in the future, or the node is old. */
-  #fromStartTime(batch: readonly Identified<StoredMessage>[]): readonly Identified<StoredMessage>[] {
+  #fromStartTime(batch: readonly StoredMessage[]): readonly StoredMessage[] {
     const { from } = this.#read;
     if (typeof from !== 'object' || !('time' in from) || this.#hasReachedTime) return batch;
     const first = batch.findIndex(({ timestamp }) => timestamp >= from.time);

@@ -11,7 +11,7 @@ import {
   warnIgnored,
 } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import type { Identified, StoredMessage } from '../contracts/record.ts';
+import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
 import { interruptible } from '../runtime/interruptible.ts';
 import { MergeQueue } from './merge-queue.ts';
@@ -96,7 +96,7 @@ function readOptions(given: unknown): ReadOptions {
 }
 
 type Item =
-  | { readonly type: 'batch'; readonly batch: readonly Identified<StoredMessage>[]; readonly removed: number }
+  | { readonly type: 'batch'; readonly batch: readonly StoredMessage[]; readonly removed: number }
   | { readonly type: 'end' }
   | { readonly type: 'stop' }
   | { readonly type: 'described'; readonly partitions: number }
@@ -119,7 +119,7 @@ export class Reader extends ClusterClient {
    * Gives one message after another: `for await (const message of reader.read({ topic }))`. Throws
    * a {@link SeriatimError}. The iterator's `return` ends the read, also while it waits.
    */
-  read(options: ReadOptions): AsyncGenerator<Identified<StoredMessage>, void, void> {
+  read(options: ReadOptions): AsyncGenerator<StoredMessage, void, void> {
     const batches = this.readBatches(options);
     return interruptible(oneByOne(batches), () => batches.return());
   }
@@ -128,7 +128,7 @@ export class Reader extends ClusterClient {
    * Gives messages in batches, as they come from the broker. Each batch is from one partition. This
    * is faster than single messages.
    */
-  readBatches(options: ReadOptions): AsyncGenerator<readonly Identified<StoredMessage>[], void, void> {
+  readBatches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
     const queue = new MergeQueue<Item>();
     const stop = new AbortController();
     const batches = beginNow(() => this.#batches(readOptions(options), queue, stop.signal));
@@ -142,7 +142,7 @@ export class Reader extends ClusterClient {
     options: ReadOptions,
     queue: MergeQueue<Item>,
     stopped: AbortSignal,
-  ): AsyncGenerator<readonly Identified<StoredMessage>[], void, void> {
+  ): AsyncGenerator<readonly StoredMessage[], void, void> {
     const { signal, partition, group = '' } = options;
     const isWholeTopic = partition === undefined && group === '';
     const places = await this.#places(options, isWholeTopic, stopped);

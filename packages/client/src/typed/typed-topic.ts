@@ -11,7 +11,7 @@ import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts'
 import { invalidArgument, object, orIgnored } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { idSourceOf, withLazyId } from '../contracts/lazy-id.ts';
-import type { Identified, StoredMessage } from '../contracts/record.ts';
+import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
 import {
   DEFAULT_PRODUCER_CONFIG,
@@ -206,9 +206,7 @@ export class TypedTopic<Input, Output = Input> {
    * Reads stored messages, as {@link Reader.read} does. At a value that does not fit, it throws as
    * {@link parse} does.
    */
-  read(
-    options: Omit<ReadOptions, 'topic'> = {},
-  ): AsyncGenerator<Identified<TypedStoredMessage<Output>>, void, void> {
+  read(options: Omit<ReadOptions, 'topic'> = {}): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
     return beginNow(() => {
       object(options ?? {}, 'options');
       const messages = new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name });
@@ -218,7 +216,7 @@ export class TypedTopic<Input, Output = Input> {
 
   async *#parsed(
     messages: AsyncIterable<StoredMessage>,
-  ): AsyncGenerator<Identified<TypedStoredMessage<Output>>, void, void> {
+  ): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
     for await (const message of messages)
       yield withLazyId({ ...message, value: await this.parse(message) }, idSourceOf(message));
   }

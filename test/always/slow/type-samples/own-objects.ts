@@ -2,11 +2,14 @@
 import {
   type Cluster,
   type ConsumedMessage,
+  type Consumer,
   fakeMessage,
+  type Reader,
   type Receipt,
   type ReplyingStep,
   type RunsSteps,
   type Step,
+  type StoredMessage,
   type TimerReceipt,
   type TypedMessage,
   type TypedReplyingStep,
@@ -45,6 +48,12 @@ expectTypeOf(typed).toExtend<RunsSteps<TypedMessage<number>, TypedStep<number, n
 expectTypeOf<RunsSteps>().toEqualTypeOf<RunsSteps<ConsumedMessage, Step>>();
 
 expectTypeOf<Omit<ConsumedMessage, 'messageId'>>().toExtend<ConsumedMessage>();
+
+// A test double yields messages without ids.
+declare function stored(): AsyncGenerator<Omit<StoredMessage, 'messageId'>, void, void>;
+declare function consumed(): AsyncIterableIterator<Omit<ConsumedMessage, 'messageId'>, undefined>;
+expectTypeOf(stored).toExtend<Reader['read']>();
+expectTypeOf(consumed).toExtend<Consumer[typeof Symbol.asyncIterator]>();
 
 const receipt = { partition: 0, offset: 0, sequence: 1, duplicate: false };
 expectTypeOf(receipt).toExtend<Receipt>();

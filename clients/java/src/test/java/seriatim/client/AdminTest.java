@@ -17,6 +17,7 @@ import seriatim.client.admin.GroupResolution;
 import seriatim.client.admin.GroupState;
 import seriatim.client.admin.SubscriptionSettings;
 import seriatim.client.admin.TopicSettings;
+import seriatim.client.admin.WaitKind;
 import seriatim.client.serde.JsonSerde;
 import seriatim.proto.v1.AlterSubscriptionResponse;
 import seriatim.proto.v1.BrokerGrpc;
@@ -27,6 +28,13 @@ import seriatim.proto.v1.ResolveGroupResponse;
 import seriatim.proto.v1.SubscriptionsGrpc;
 
 class AdminTest extends WithFakeNode {
+  @Test
+  void keepsTheReleasedKindsOfWaitingForASwitchWithoutDefault() {
+    assertEquals(
+        "[UNSPECIFIED, PARKED, PAUSED, POSTPONED, BLOCKED, UNRECOGNIZED]",
+        List.of(WaitKind.values()).toString());
+  }
+
   @Test
   void refusesALoneSurrogate() {
     assertEquals("INVALID_ARGUMENT", refusal(() -> client.admin().deleteGroup("t", "a\ud800")));

@@ -135,7 +135,7 @@ public final class Admin extends AdminCalls {
 
   /** Returns the groups that are parked, paused, postponed or blocked, by name, over all pages. */
   public Stream<WaitingGroup> waitingGroups(String topic, String subscription) {
-    return groupsOfKind(topic, subscription, WaitKind.UNSPECIFIED);
+    return allPages(topic, subscription, new ListWaitingGroupsOptions());
   }
 
   /**
@@ -143,16 +143,14 @@ public final class Admin extends AdminCalls {
    * resolve one, set {@link ResolveGroupOptions#withRetrying}.
    */
   public Stream<WaitingGroup> retryingGroups(String topic, String subscription) {
-    return groupsOfKind(topic, subscription, WaitKind.RETRYING);
+    return allPages(topic, subscription, new ListWaitingGroupsOptions().onlyRetrying());
   }
 
-  private Stream<WaitingGroup> groupsOfKind(String topic, String subscription, WaitKind kind) {
+  private Stream<WaitingGroup> allPages(
+      String topic, String subscription, ListWaitingGroupsOptions options) {
     return Pages.stream(
         after ->
-            listWaitingGroups(
-                    topic,
-                    subscription,
-                    new ListWaitingGroupsOptions().kind(kind).after(after).limit(PAGE_GROUPS))
+            listWaitingGroups(topic, subscription, options.after(after).limit(PAGE_GROUPS))
                 .groups(),
         page -> page,
         page -> page.size() < PAGE_GROUPS ? "" : page.get(page.size() - 1).group());

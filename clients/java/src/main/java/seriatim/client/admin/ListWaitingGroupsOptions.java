@@ -52,6 +52,12 @@ public final class ListWaitingGroupsOptions {
     return this;
   }
 
+  /** Sets the kind to retrying, for which {@link WaitKind} has no constant. */
+  public ListWaitingGroupsOptions onlyRetrying() {
+    wire.setKind(seriatim.proto.v1.WaitKind.WAIT_KIND_RETRYING);
+    return this;
+  }
+
   seriatim.proto.v1.ListWaitingGroupsRequest.Builder toWire() {
     return wire.clone();
   }

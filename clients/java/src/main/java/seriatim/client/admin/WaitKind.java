@@ -13,8 +13,6 @@ public enum WaitKind {
   POSTPONED(3),
   /** One of its steps has committed a send that the target does not store. */
   BLOCKED(4),
-  /** Its head has failed, and gets another attempt without an operator. Listed only on request. */
-  RETRYING(5),
   /** A value of a later release. */
   UNRECOGNIZED(-1);
 
