@@ -2,6 +2,7 @@ import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
+import type { StateLoader } from './state-loader.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** Admitted groups that have no holder yet. Other busy groups wait behind at most so many. */
@@ -29,6 +30,7 @@ export interface RetryAdmissionOptions
   extends Pick<DispatchContext, 'clock' | 'limits' | 'partitionCount' | 'state' | 'term' | 'window'> {
   readonly groups: GroupQueues;
   readonly progress: UncommittedProgress;
+  readonly states: Pick<StateLoader, 'isReading'> | null;
   /** Makes the dispatcher look for work. */
   readonly wake: () => void;
 }
@@ -72,20 +74,24 @@ export class RetryAdmission {
 
   /** Forgets the attempts that are over. Returns how many of the others have no holder yet. */
   #review(): number {
-    const { active } = this.#options.groups;
     let waiting = 0;
     for (const [group, settled] of this.#admitted) {
       if (group.settled > settled) {
         this.#earned = Math.min(WAITING_MAX, this.#earned + EARNED_BY_SUCCESS);
         this.#admitted.delete(group);
       } else if (group.lease === null) {
-        // A group that a gate holds back is in no queue, and must not keep its place.
-        const isQueued = active.get(group.key) === group && (group.queued || group.phase === 'reading');
-        if (isQueued) waiting++;
+        if (this.#isQueued(group)) waiting++;
         else this.#admitted.delete(group);
       }
     }
     return waiting;
+  }
+
+  /** A group that a gate holds back is in no queue, and must not keep its place. */
+  #isQueued(group: ActiveGroup): boolean {
+    const { groups, states } = this.#options;
+    if (groups.active.get(group.key) !== group) return false;
+    return group.queued || group.phase === 'reading' || states?.isReading(group.key) === true;
   }
 
   /** Returns true while the other groups have much work. */

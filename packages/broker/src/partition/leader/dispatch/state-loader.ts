@@ -62,6 +62,13 @@ export class StateLoader {
     return undefined;
   }
 
+  /** True while the group waits for a read of this partition's log. */
+  isReading(key: GroupKey): boolean {
+    const { applied, state } = this.#options;
+    const index = state.steps.pointer(applied.id, groupOfKey(key))?.index;
+    return index !== undefined && this.#toRead.get(index)?.has(key) === true;
+  }
+
   isDelayed(key: GroupKey): boolean {
     return this.#delayed.has(key);
   }

@@ -188,7 +188,7 @@ export class SubscriptionDispatcher {
     // The applied effects make room for further steps.
     if (this.#states !== null) progress.commandApplied.add(wake);
     this.#turns = new Turns({ ...shared, states: this.#states, timers });
-    this.#retries = new RetryAdmission({ ...shared, wake });
+    this.#retries = new RetryAdmission({ ...shared, states: this.#states, wake });
     this.#memory = new DispatcherMemory({ ...shared, kept, scan: this.#scan, states: this.#states, wake });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({

@@ -1,7 +1,10 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { RETRY_FOREVER } from '../../../../src/contracts/subscription.ts';
 import { DueRetries } from '../../../../src/partition/leader/dispatch/collections/due-retries.ts';
+import { StepEntries } from '../../../../src/partition/leader/steps/step-entries.ts';
+import { definition } from '../../fake-definitions.ts';
 import { store } from '../append/appending.ts';
+import { withSteps } from '../steps/stepper.ts';
 import { consumer, pass, progress, subscribed, turn } from './subscribed.ts';
 
 const RETRYING = 400;
@@ -68,4 +71,24 @@ it('gives every second turn to a head with few failures', () => {
   for (const key of [1, 2, 3]) due.push(key, 50);
   for (const key of [8, 9]) due.push(key, 1);
   expect(Array.from({ length: due.length }, () => due.shift())).toEqual([8, 1, 9, 2, 3]);
+});
+
+it('counts the retries whose states must be read first', async () => {
+  const { setup, one } = await withSteps();
+  setup.definitions.set(
+    definition(1, { steps: true, retainUnread: true, retryForMilliseconds: RETRY_FOREVER }),
+  );
+  const runs = Array.from({ length: RETRYING }, (_, at) => ({ group: `g${at}`, values: [':'] }));
+  one.grant(3 * RETRYING);
+  await store(setup, runs, { id: 0, epoch: 0 });
+  await turn(setup);
+  for (const _ of runs) one.step('state');
+  await progress(setup);
+  await store(setup, runs, { id: 0, epoch: 0 });
+  await pass(setup, 100);
+  for (const message of [...one.open]) one.nack(message, 5_000);
+  const cached = vi.spyOn(StepEntries.prototype, 'cached').mockReturnValue(undefined);
+  onTestFinished(() => cached.mockRestore());
+  for (let left = 12; left > 0; left--) await pass(setup, left === 12 ? 5_000 : 300);
+  expect(one.open).toHaveLength(256);
 });
