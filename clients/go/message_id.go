@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"runtime"
 	"strconv"
+	"strings"
 	"sync"
 	"weak"
 
@@ -16,25 +17,44 @@ import (
 // docs/reference/message-ids.md has the rule, which all clients share.
 const messageIDBytes, dueDigitsMax = 16, 15
 
+const idMarkHeader = "seriatim-id-mark"
+
 // MessageID gives 32 hexadecimal digits that identify a message of this topic, also among topics.
 // They are the same at each delivery, after a rewind and after a restore. Use them to recognize a
-// repeat. If you serialize a record, take its id first: that of a timer needs the stored bytes.
+// repeat. Take the id before you serialize a record or change its headers: that of a timer needs
+// what the broker has sent.
 func (t *Topic[T]) MessageID(record Record[T]) string {
 	kept, _ := keptTimerParts.Load(weak.Make(record.Timer))
 	runtime.KeepAlive(record.Timer)
-	timer, _ := kept.([]string)
+	timer, ok := kept.([]string)
+	if !ok {
+		timer = []string{record.Headers[idMarkHeader]}
+	}
 	return record.messageID(t.name, timer)
 }
 
 func (r Record[T]) messageID(topic string, timer []string) string {
 	stamp := strconv.FormatInt(r.Timestamp.UnixMilli(), 10)
-	switch {
+	switch mark := r.idMark(timer); {
 	case r.Group == "":
 		return hashParts("p", topic, decimal(uint64(r.Partition)), decimal(r.Offset), stamp)
-	case timer != nil:
-		return hashParts(append([]string{"t", topic, r.Group, decimal(r.Sequence)}, timer...)...)
+	case mark != "":
+		return hashParts("t", topic, r.Group, decimal(r.Sequence), mark)
 	}
 	return hashParts("g", topic, r.Group, decimal(r.Sequence), decimal(r.RouteEpoch), stamp)
+}
+
+// idMark takes the record's timerParts. It is empty unless the stored message is a timer.
+func (r Record[T]) idMark(parts []string) string {
+	epoch := decimal(r.RouteEpoch)
+	given, ok := strings.CutPrefix(parts[0], epoch+":"+decimal(r.Sequence)+":")
+	if ok && strings.Trim(given, "0123456789abcdef") == "" {
+		return given
+	}
+	if len(parts) == 1 {
+		return ""
+	}
+	return hashParts(append([]string{epoch}, parts[1:]...)...)
 }
 
 // keptTimerParts has the timerParts of each record's FiredTimer, until the garbage collector frees
@@ -74,18 +94,15 @@ type handledMessages struct {
 // handledKey finds the handledMessages in a handler's context.
 type handledKey struct{}
 
-// timerParts gives nil unless a timer has sent the message.
+// timerParts gives the header with the mark, and then the parts of a timer, if the message is one.
 func timerParts(headers map[string]string, value []byte) []string {
 	name, ok := headers["seriatim-timer"]
-	if !ok {
-		return nil
-	}
 	digits := headers["seriatim-timer-due"]
 	due, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil || len(digits) > dueDigitsMax {
-		return nil
+	if !ok || err != nil || len(digits) > dueDigitsMax {
+		return []string{headers[idMarkHeader]}
 	}
-	return []string{decimal(due), name, string(value)}
+	return []string{headers[idMarkHeader], decimal(due), name, string(value)}
 }
 
 func hashParts(parts ...string) string {

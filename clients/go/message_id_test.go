@@ -25,7 +25,9 @@ func TestMessageIDsMatchTheSharedSamples(t *testing.T) {
 	n, ids := startNode(t), make(chan []string, 1)
 	topic := NewTopic(n.client(), samples[0].Topic, Text())
 	go topic.Subscription("s").Worker(WorkerOptions{}, func(ctx context.Context, m *Delivery[string]) error {
-		clear(m.Headers)
+		if isReplacement := m.Timer == nil && m.Headers[idMarkHeader] != ""; !isReplacement {
+			clear(m.Headers)
+		}
 		runtime.GC()
 		ids <- append(MessageIDs(ctx), topic.MessageID(m.Record))
 		return nil

@@ -6,6 +6,9 @@ import { timerHeadersOf } from './timer-headers.ts';
 
 const ID_DIGITS = 32;
 
+/** A delivery has this header if its own fields would not give the mark of the stored message. */
+export const ID_MARK_HEADER = 'seriatim-id-mark';
+
 interface IdentifiedMessage extends Pick<DecodedMessage, 'group' | 'headers' | 'value'> {
   readonly topic: string;
   readonly partition: number;
@@ -17,20 +20,35 @@ interface IdentifiedMessage extends Pick<DecodedMessage, 'group' | 'headers' | '
 
 /** Gives the same id for a message, whether a consumer or a reader has got it. */
 export function messageIdOf(message: IdentifiedMessage): string {
+  const { topic, group, sequence, timestamp } = message;
+  // A restore or a recovery uses places again. The time tells their messages apart.
+  if (group === '') return hashOf('p', topic, message.partition, message.offset, timestamp);
+  const mark = idMarkOf(message);
+  if (mark === '') return hashOf('g', topic, group, sequence, message.routeEpoch, timestamp);
+  return hashOf('t', topic, group, sequence, mark);
+}
+
+/**
+ * What identifies a timer in place of its time stamp, which a handler might not get. It is empty
+ * for any other message.
+ */
+export function idMarkOf(
+  message: Pick<IdentifiedMessage, 'headers' | 'routeEpoch' | 'sequence' | 'value'>,
+): string {
+  const { headers, routeEpoch, sequence, value } = message;
+  const given = headers.findLast(({ name }) => name === ID_MARK_HEADER)?.value.toString() ?? '';
+  const [, place, mark = ''] = /^(\d+:\d+):([0-9a-f]*)$/.exec(given) ?? [];
+  // A forwarded copy has the header too, but another place.
+  if (place === `${routeEpoch}:${sequence}`) return mark;
+  const timer = timerHeadersOf(headers);
+  return timer === undefined ? '' : hashOf(routeEpoch, timer.due, timer.name, value);
+}
+
+function hashOf(...parts: readonly (string | number | Uint8Array)[]): string {
   const hash = createHash('sha256');
-  for (const part of partsOf(message)) {
+  for (const part of parts) {
     if (typeof part === 'object') hash.update(`${part.length}:`).update(part);
     else hash.update(`${Buffer.byteLength(`${part}`)}:${part}`);
   }
   return hash.digest('hex').slice(0, ID_DIGITS);
-}
-
-/** A restore or a recovery uses places again. The time tells their messages apart. */
-function partsOf(message: IdentifiedMessage): (string | number | Uint8Array)[] {
-  const { topic, group, sequence, timestamp } = message;
-  if (group === '') return ['p', topic, message.partition, message.offset, timestamp];
-  const timer = timerHeadersOf(message.headers);
-  if (timer === undefined) return ['g', topic, group, sequence, message.routeEpoch, timestamp];
-  // A timer that comes ahead of its place has neither its stored time stamp nor its route epoch.
-  return ['t', topic, group, sequence, timer.due, timer.name, message.value];
 }

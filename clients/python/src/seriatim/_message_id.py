@@ -9,6 +9,7 @@ Origin = tuple[str, str, int, int]
 """The topic, the group, the partition and the route epoch."""
 
 _DUE = re.compile("[0-9]{1,15}")
+_MARK = re.compile("([0-9]+:[0-9]+):([0-9a-f]*)")
 _DIGITS = 32
 
 
@@ -16,16 +17,24 @@ def message_id_of(origin: Origin, sequence: int, offset: int, timestamp_ms: int,
     topic, group, partition, route_epoch = origin
     if not group:
         return _hash(("p", topic, partition, offset, timestamp_ms))
-    if timer:
-        return _hash(("t", topic, group, sequence, *timer))
+    if timer and (mark := _mark(route_epoch, sequence, timer)):
+        return _hash(("t", topic, group, sequence, mark))
     return _hash(("g", topic, group, sequence, route_epoch, timestamp_ms))
 
 
 def timer_parts(headers: Mapping[str, str], value: bytes) -> Parts:
-    """Gives no parts unless a timer has sent the message."""
+    """Gives the header with the mark, and then the parts of a timer. Most messages have neither."""
+    given = headers.get("seriatim-id-mark", "")
     if "seriatim-timer" in headers and (due := _DUE.fullmatch(headers.get("seriatim-timer-due", ""))):
-        return int(due[0]), headers["seriatim-timer"], value
-    return ()
+        return given, int(due[0]), headers["seriatim-timer"], value
+    return (given,) if given else ()
+
+
+def _mark(route_epoch: int, sequence: int, parts: Parts) -> str:
+    given = _MARK.fullmatch(str(parts[0]))
+    if given and given[1] == f"{route_epoch}:{sequence}":
+        return given[2]
+    return _hash((route_epoch, *parts[1:])) if parts[1:] else ""
 
 
 def _hash(parts: Parts) -> str:

@@ -211,3 +211,48 @@ it("differs for each copy that has a timer's headers", async () => {
   expect((await broker.messages('t')).filter(({ timer }) => timer)).toHaveLength(5);
   expect(new Set(await stored()).size).toBe(6);
 });
+
+it('differs for equal timers in a new topic of the same name', async () => {
+  const { admin, broker, send, stored } = await setUp();
+  const timers = { later: { at: broker.now, value: 'y' } };
+  const ids = new Set<unknown>();
+  for (let round = 0; round < 2; round++) {
+    await send('x', { timers });
+    await broker.advance('2s');
+    for (const id of await stored()) ids.add(id);
+    await admin.topics.delete('t');
+    await admin.topics.create({ name: 't', partitions: 2 });
+  }
+  expect(ids.size).toBe(4);
+});
+
+it.each([
+  { timersInOrder: false, moves: 0 },
+  { timersInOrder: true, moves: 0 },
+  { timersInOrder: true, moves: 2 },
+])('stays for a timer that is replaced twice: %j', async ({ timersInOrder, moves }) => {
+  const { admin, broker, move, send, stored, work } = await setUp({ steps: true, timersInOrder });
+  await send('created');
+  await broker.advance('2m');
+  await send('paid');
+  if (moves > 0) await move();
+  const seen = work((message, step) => {
+    if (['expired', 'bad'].includes(`${message.value}`)) throw new RejectMessage('no');
+    setsTimer(message, step);
+  });
+  await broker.advance('20s');
+  if (moves > 1) {
+    await move();
+    await broker.restart();
+  }
+  for (const value of ['bad', 'good']) {
+    await admin.groups.resolve('t', 's', group, { type: 'replace', value });
+    await broker.advance('20s');
+  }
+  const id = (await broker.messages('t')).find(({ timer }) => timer)?.messageId;
+  const attempts = seen.filter(({ sequence }) => sequence === 3);
+  expect(attempts.map(({ value }) => `${value}`)).toEqual(['expired', 'bad', 'good']);
+  expect(idsOf(attempts)).toEqual([id, id, id]);
+  await send('good', { headers: attempts[2]?.headers });
+  expect(new Set(await stored()).size).toBe(4);
+});

@@ -17,7 +17,7 @@ export interface SubscriptionsContext
       LeaderContext,
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
-    Pick<LeaderContext, 'acrossTerms' | 'readAllowance' | 'sessionSilence'>,
+    Pick<LeaderContext, 'acrossTerms' | 'hasSafeguards' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
     Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks'> {
   readonly shardId: number;
   readonly log: LogReader;

@@ -1,6 +1,4 @@
-import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../../read/run-cursor.ts';
-import { MESSAGE_TAG } from '../../state/field-walk.ts';
 import { UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
   FLAG_BEHIND,
@@ -14,6 +12,7 @@ import { NO_RUN } from './collections/run-pool.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
+import { encodeReplacement } from './stand-in.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 export interface GroupIntakeOptions extends Pick<DispatchContext, 'limits' | 'pool' | 'state' | 'window'> {
@@ -224,7 +223,7 @@ export class GroupIntake {
     if (replacement === undefined || (rows.flags(row) & FLAG_REPLACED) === 0) return;
     // The replacement of a timer that came ahead is not meant for the next message.
     if ((rows.flags(row) & FLAG_TIMER_AHEAD) !== 0 || run.sequence !== group.settled + 1) return;
-    const data = withTagAndLength(replacement);
+    const data = encodeReplacement(replacement, run);
     this.#push(group, { ...run, count: 1, data, start: 0, end: data.length });
     cutBefore(run, run.offset + 1);
   }
@@ -239,9 +238,4 @@ export class GroupIntake {
       positions.markBehind(group);
     }
   }
-}
-
-/** Encodes a message as protobuf field 15, which is how the log stores messages. */
-export function withTagAndLength(message: Uint8Array): Uint8Array {
-  return new ByteWriter(message.length + 16).u8(MESSAGE_TAG).delimited(message).view();
 }

@@ -14,6 +14,11 @@ export type LaterStaysOptions = Pick<
   'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state' | 'term'
 >;
 
+export interface StayEnd {
+  readonly routeEpoch: number;
+  readonly lastSequence: number;
+}
+
 /**
  * Reaches the messages that a group got after it moved away from this partition. They wait for the
  * messages here, so an operator who looks at the group or discards it means them too.
@@ -33,6 +38,23 @@ export class LaterStays {
 
   /** Counts the later messages of each group. Leaves out a partition that can't be asked. */
   async messages(keys: readonly GroupKey[]): Promise<ReadonlyMap<GroupKey, number>> {
+    const counts = new Map<GroupKey, number>();
+    for (const [key, stays] of await this.#sizes(keys))
+      for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
+    return counts;
+  }
+
+  /** Where each later stay ends now. None: the group is being moved, or nobody has answered. */
+  async ends(key: GroupKey): Promise<readonly StayEnd[]> {
+    let lastSequence = this.#options.state.lastSequenceOf(key);
+    const stays = (await this.#sizes([key])).get(key) ?? [];
+    return stays.map(({ messages, routeEpoch }) => {
+      lastSequence += messages;
+      return { routeEpoch, lastSequence };
+    });
+  }
+
+  async #sizes(keys: readonly GroupKey[]): Promise<ReadonlyMap<GroupKey, readonly StaySize[]>> {
     const { partitionOf, state } = this.#options;
     const moved = keys
       .filter((key) => this.has(key))
@@ -42,14 +64,10 @@ export class LaterStays {
     const answers = await askPartitions(this.#options, asked, (other, names, deadline) =>
       other.stays(names, deadline),
     );
-    const counts = new Map<GroupKey, number>();
-    for (const [at, { group }] of asked.entries()) {
-      const { key } = group;
-      if (key === null) continue;
-      for (const { messages } of laterThan(group, answers[at]))
-        counts.set(key, (counts.get(key) ?? 0) + messages);
-    }
-    return counts;
+    const sizes = new Map<GroupKey, readonly StaySize[]>();
+    for (const [at, { group }] of asked.entries())
+      if (group.key !== null) sizes.set(group.key, laterThan(group, answers[at]));
+    return sizes;
   }
 
   /**

@@ -18,7 +18,7 @@ it('keeps a timer fired whose send is confirmed after it has fired', async () =>
     outboxes: { hasUnsentTimers: () => false },
     progress: { effects: { add() {}, source: 's' } },
     settings: () => ({ timersInOrder: true }),
-    state: { former: new Set([GROUP]), nameOf: () => 'g' },
+    state: { former: new Set([GROUP]), lastSequenceOf: () => 2, nameOf: () => 'g' },
     topic: 1,
   });
   timers.change(KEY, [{ name: 't', cancel: false, afterMs: 0, atMs: 5, message: null, origin }]);

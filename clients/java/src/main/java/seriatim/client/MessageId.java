@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import seriatim.proto.v1.Header;
 
 /** The id of a stored message. docs/reference/message-ids.md has the rule. */
 final class MessageId {
@@ -20,10 +21,29 @@ final class MessageId {
       return hash("p", topic, stored.partition(), stored.offset(), stamp);
     }
     long sequence = stored.sequence();
+    String mark = markOf(stored);
+    if (mark.isEmpty()) {
+      return hash("g", topic, group, sequence, stored.routeEpoch(), stamp);
+    }
+    return hash("t", topic, group, sequence, mark);
+  }
+
+  /** Empty unless the stored message is a timer. */
+  private static String markOf(StoredMessage stored) {
+    String given = "";
+    for (Header header : stored.message().headers()) {
+      if (header.getName().equals("seriatim-id-mark")) {
+        given = header.getValue().toStringUtf8();
+      }
+    }
+    String place = stored.routeEpoch() + ":" + stored.sequence() + ":";
+    if (given.startsWith(place) && given.substring(place.length()).matches("[0-9a-f]*")) {
+      return given.substring(place.length());
+    }
     ByteString value = stored.message().value();
     return TimerHeaders.of(stored.message(), DUE_DIGITS_MAX)
-        .map(timer -> hash("t", topic, group, sequence, timer.dueMs(), timer.name(), value))
-        .orElseGet(() -> hash("g", topic, group, sequence, stored.routeEpoch(), stamp));
+        .map(timer -> hash(stored.routeEpoch(), timer.dueMs(), timer.name(), value))
+        .orElse("");
   }
 
   private static String hash(Object... parts) {

@@ -20,6 +20,7 @@ import { type GroupKey, groupOfKey } from '../../../state/group-key.ts';
 import { firedMessage } from '../../../state/timers/fired-message.ts';
 import { NO_MESSAGE, withChanges } from '../../../state/timers/timer-list.ts';
 import { ANSWER_MILLISECONDS } from '../../moves/ask-partitions.ts';
+import { LaterStays, type LaterStaysOptions, type StayEnd } from '../../moves/later-stays.ts';
 import { asRefusal } from '../../term/refusals.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';
@@ -28,9 +29,10 @@ const NO_TIMERS: readonly Timer[] = [];
 
 export interface HandlerTimersOptions
   extends Pick<
-    DispatchContext,
-    'applied' | 'askHandlerTimers' | 'clock' | 'outboxes' | 'settings' | 'state' | 'topic'
-  > {
+      DispatchContext,
+      'applied' | 'askHandlerTimers' | 'clock' | 'outboxes' | 'settings' | 'state' | 'topic'
+    >,
+    LaterStaysOptions {
   readonly progress: Pick<UncommittedProgress, 'effects'>;
 }
 
@@ -48,6 +50,8 @@ interface Remote {
   timers: readonly Timer[] | undefined;
   /** Counts confirmed sends. An answer is out of date if one was confirmed since the question. */
   confirmed: number;
+  /** The later stays, as far as they have messages of these timers. */
+  stays: readonly StayEnd[];
 }
 
 /**
@@ -240,7 +244,21 @@ export class HandlerTimers {
     const { confirmed } = remote;
     const question = { topic, group: state.nameOf(key), subscription: applied.id };
     const answer = await askHandlerTimers(question, clock.now() + ANSWER_MILLISECONDS).catch(asRefusal);
-    if (!(answer instanceof RefusalError) && remote.confirmed === confirmed) remote.timers = answer;
+    if (answer instanceof RefusalError || !this.isRemote(key)) return;
+    const known = remote.stays.at(-1)?.lastSequence ?? state.lastSequenceOf(key);
+    if (answer.some(({ fired }) => fired !== undefined && fired.sequence > known)) {
+      const stays = await new LaterStays(this.#options).ends(key);
+      if (stays.length === 0) return;
+      remote.stays = stays;
+    }
+    if (remote.confirmed === confirmed) remote.timers = answer;
+  }
+
+  /** The route epoch of the stored message of a timer from {@link of}. */
+  routeEpochOf(key: GroupKey, { fired: { sequence } }: FiredTimer): number {
+    const { state } = this.#options;
+    const later = sequence > state.lastSequenceOf(key) ? this.#remote.get(key)?.stays : undefined;
+    return later?.find(({ lastSequence }) => sequence <= lastSequence)?.routeEpoch ?? state.routeEpochOf(key);
   }
 
   /** Call it when the group's list in this partition has changed. */
@@ -255,7 +273,7 @@ export class HandlerTimers {
   }
 
   #remoteOf(key: GroupKey): Remote {
-    const remote = this.#remote.get(key) ?? { timers: undefined, confirmed: 0 };
+    const remote = this.#remote.get(key) ?? { timers: undefined, confirmed: 0, stays: [] };
     this.#remote.set(key, remote);
     return remote;
   }

@@ -4,10 +4,10 @@ import { firedMessage } from '../../../state/timers/fired-message.ts';
 import type { ActiveGroup } from '../active-group.ts';
 import { NO_RUN } from '../collections/run-pool.ts';
 import type { DeliveryBuilder } from '../delivery-builder.ts';
-import { withTagAndLength } from '../group-intake.ts';
 import type { GroupPositions } from '../group-positions.ts';
 import type { Lease } from '../lease.ts';
 import type { LeaseHolder } from '../lease-holder.ts';
+import { encodeStandIn } from '../stand-in.ts';
 import { HandlerTimers, type HandlerTimersOptions } from './handler-timers.ts';
 import { type Next, TimerOrder, type TimerOrderOptions } from './timer-order.ts';
 import { TimerWaits, type TimerWaitsOptions } from './timer-waits.ts';
@@ -88,8 +88,12 @@ export class TimerTurns {
       builder.add(pool, run, lease, attempts);
       return;
     }
-    const message = progress.rows.replacements.get(group.key) ?? firedMessage(state.nameOf(group.key), ahead);
-    const data = withTagAndLength(message);
+    const stored = {
+      message: firedMessage(state.nameOf(group.key), ahead),
+      routeEpoch: this.list.routeEpochOf(group.key, ahead),
+    };
+    const message = progress.rows.replacements.get(group.key) ?? stored.message;
+    const data = encodeStandIn({ message, routeEpoch: group.routeEpoch }, stored, ahead.fired.sequence);
     const list = { first: NO_RUN, last: NO_RUN };
     pool.push(list, ahead.fired.offset, ahead.fired.sequence, 1, ahead.due, data, 0, data.length);
     builder.add(pool, list.first, lease, attempts);

@@ -1,0 +1,56 @@
+/** Gives a delivered message the id of the stored message that it stands for. */
+import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import {
+  DEFAULT_LIMITS,
+  type DecodedMessage,
+  decodeMessage,
+  encodeGroupField,
+  encodeMessage,
+  ID_MARK_HEADER,
+  idMarkOf,
+  messageSize,
+  WireWriter,
+} from '@seriatim/protocol';
+import type { RecordRun } from '../../read/run-cursor.ts';
+import { MESSAGE_TAG } from '../../state/field-walk.ts';
+
+interface Version {
+  /** A Message, without tag and length. */
+  readonly message: Uint8Array;
+  readonly routeEpoch: number;
+}
+
+/** Encodes `shown` as the log would. It gets a header if its id would differ from the stored one. */
+export function encodeStandIn(shown: Version, stored: Version, sequence: number): Uint8Array {
+  const { message, routeEpoch } = shown;
+  if (message === stored.message && routeEpoch === stored.routeEpoch) return withTagAndLength(message);
+  const content = decoded(message);
+  const mark = idMarkOf({ ...decoded(stored.message), routeEpoch: stored.routeEpoch, sequence });
+  const isSame = content.group === '' || mark === idMarkOf({ ...content, routeEpoch, sequence });
+  const others = content.headers.filter(({ name }) => name !== ID_MARK_HEADER);
+  // A handler must be able to forward the message with all its headers.
+  if (isSame || others.length >= DEFAULT_LIMITS.headersMax) return withTagAndLength(message);
+  // Consumers find a timer's headers by counting from the end.
+  const headers = [{ name: ID_MARK_HEADER, value: `${routeEpoch}:${sequence}:${mark}` }, ...others];
+  const marked = { ...content, headers };
+  const groupField = encodeGroupField(content.group);
+  const size = messageSize(marked, groupField.length);
+  const writer = new WireWriter(size + 16);
+  encodeMessage(writer, marked, groupField, size);
+  return writer.take();
+}
+
+/** {@link encodeStandIn} for the first message of a run. */
+export function encodeReplacement(message: Uint8Array, run: RecordRun): Uint8Array {
+  const { data, routeEpoch, sequence, start } = run;
+  const stored = new ByteReader(data, start + 1).delimited();
+  return encodeStandIn({ message, routeEpoch }, { message: stored, routeEpoch }, sequence);
+}
+
+function decoded({ buffer, byteOffset, length }: Uint8Array): DecodedMessage {
+  return decodeMessage(Buffer.from(buffer, byteOffset, length), 0, length);
+}
+
+function withTagAndLength(message: Uint8Array): Uint8Array {
+  return new ByteWriter(message.length + 16).u8(MESSAGE_TAG).delimited(message).view();
+}
