@@ -15,6 +15,7 @@ export interface ConsumeCommandOptions extends TopicOptions {
    * served.
    */
   readonly untilIdle?: number;
+  readonly withId?: boolean;
   readonly max?: number;
 }
 
@@ -78,7 +79,8 @@ async function print(
       watch?.busy();
       const { generation, routeEpoch, epoch, counter } = message.token;
       const token = `${generation}.${routeEpoch}.${epoch}.${counter}`;
-      await write(terminal.stdout, lineOf(message, { attempt: message.attempt, token }));
+      const id = options.withId && { messageId: message.messageId };
+      await write(terminal.stdout, lineOf(message, { attempt: message.attempt, token, ...id }));
       message.ack();
       if (++count >= max) break;
       watch?.waiting();

@@ -126,6 +126,7 @@ export function addMessageCommands(line: CommandLine): void {
       duration,
     )
     .option('--max <n>', 'stop after this many messages', wholeNumber(1))
+    .option('--with-id', 'add messageId to each line')
     .action(run(() => import('../commands/consume-command.ts'), 'consume', subscriptionOf));
   addBench(line);
 }

@@ -51,7 +51,10 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
       .filter(({ group }) => group !== '' || action.type !== 'discard');
     const plan = planOf(found, groupsMax, trial);
     if (plan.length === 0) {
-      const hint = retrying ? '' : '. It takes retrying groups only with `retrying`, or --retrying';
+      const hint =
+        retrying || state.featureLevel < RETRY_FOR_LEVEL
+          ? ''
+          : '. It takes retrying groups only with `retrying`, or --retrying';
       const message = `no ${retrying ? 'retrying' : 'parked'} group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group${hint}`;
       throw new RefusalError('GROUP_NOT_PARKED', message);
     }

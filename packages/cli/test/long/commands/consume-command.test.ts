@@ -66,6 +66,15 @@ beforeEach(async () => {
 afterEach(() => server.forceShutdown());
 
 describe('seriatim consume', () => {
+  it.each([
+    [['--with-id'], expect.stringMatching(/^[0-9a-f]{32}$/)],
+    [[], undefined],
+  ])('prints the id only on request: %j', async (flags, id) => {
+    subscriptions.publish(0, 'g', 'x');
+    const { lines } = await consume(['s', '--max', '1', ...flags]);
+    expect(lines.map(({ messageId }) => messageId)).toEqual([id]);
+  });
+
   it('prints each message once it has it, and acknowledges all that it printed', async () => {
     for (let index = 0; index < 40; index++) subscriptions.publish(index % 2, `g${index % 4}`, `${index}`);
     subscriptions.publish(0, 'raw', Uint8Array.of(0xff, 0xfe));
