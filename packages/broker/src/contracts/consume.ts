@@ -283,8 +283,11 @@ export interface PartitionDispatch {
   standings(): Iterable<SubscriptionStanding>;
   /** Renews the surveys in {@link standings} and {@link figures}. Null: they are recent. */
   survey(): Promise<void> | null;
-  /** The standings with rates and causes, for an overview. Empty if the term ends meanwhile. */
-  figures(): Promise<readonly SubscriptionFigures[]>;
+  /**
+   * The standings with rates and causes, for an overview. Empty if the term ends meanwhile. Until
+   * the monotonic time `until`, it waits for other partitions to count messages of moved groups.
+   */
+  figures(until?: number): Promise<readonly SubscriptionFigures[]>;
   /** Each outbox while this replica leads, also if its subscription is deleted. */
   outboxFigures(): readonly OutboxFigures[];
   /**

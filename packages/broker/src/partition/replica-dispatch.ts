@@ -47,9 +47,9 @@ export class ReplicaDispatch implements PartitionDispatch {
     return this.#leader?.reports.surveys.renew() ?? null;
   }
 
-  async figures(): Promise<readonly SubscriptionFigures[]> {
+  async figures(until = 0): Promise<readonly SubscriptionFigures[]> {
     const leader = this.#leader;
-    return leader === null ? [] : unlessRefused(() => forCaller(leader.reports.figures()), []);
+    return leader === null ? [] : unlessRefused(() => forCaller(leader.reports.figures(until)), []);
   }
 
   outboxFigures(): readonly OutboxFigures[] {

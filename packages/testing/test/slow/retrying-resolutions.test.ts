@@ -13,12 +13,12 @@ const RESOLUTIONS = [
 ] as const;
 
 /** Each group has failed once, and waits an hour. The letter of each value is its group. */
-async function setUp(values: string, settings: Partial<NewSubscription> = {}) {
+async function setUp(values: string, settings: Partial<NewSubscription> = {}, partitions = 1) {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   const { cluster } = broker;
   const { topics, subscriptions, groups, repairs } = cluster.admin;
-  await topics.create({ name: 't', partitions: 1 });
+  await topics.create({ name: 't', partitions });
   await subscriptions.create({ topic: 't', name: 's', backoff: '1h', ...settings });
   const partner = {
     isDown: true,
@@ -226,3 +226,48 @@ it.each([2, 5])(
     expect(await waiting({ withRetrying: true })).toEqual([]);
   },
 );
+
+it('shows the reason of a pause while it lasts, and then that of the failure again', async () => {
+  const { admin, broker, resolve } = await setUp('a1 b1 b2');
+  const why = async (group: string) => (await admin.groups.get('t', 's', group)).why;
+  for (const group of 'ab') await admin.subscriptions.pause('t', 's', { group, why: 'ticket 7' });
+  await broker.restart();
+  await resolve({ type: 'skip' }, 1, 'b');
+  expect([await why('a'), await why('b')]).toEqual(['ticket 7', 'ticket 7']);
+  for await (const { reason } of admin.groups.listWaiting('t', 's')) expect(reason).toBe('ticket 7');
+  await admin.subscriptions.resume('t', 's', { group: 'a' });
+  expect(await why('a')).toBe('HTTP 503');
+});
+
+describe('a group that has moved', () => {
+  async function moved(settings = {}) {
+    const setup = await setUp('a1 a2', settings, 2);
+    const { admin, broker } = setup;
+    await admin.routes.move('t', ['a'], 1 - (await admin.routes.get('t', 'a')).partition);
+    await broker.advance('5s');
+    const send = (value: string) => broker.cluster.producer().send('t', { group: 'a', value });
+    await send('a3');
+    return { ...setup, send };
+  }
+
+  it.each([
+    ['causes', 1],
+    ['retryingCauses', 5],
+  ] as const)('counts its later messages in %s', async (list, maxDeliveries) => {
+    const { admin } = await moved({ maxDeliveries });
+    expect((await admin.cluster.overview())[list]).toMatchObject([{ groups: 1, waiting: 3 }]);
+  });
+
+  it.each(['a repair', 'its name'])('is discarded by %s while it retries', async (how) => {
+    const { admin, broker, partner, repair, resolve, send, waiting } = await moved();
+    partner.isDown = false;
+    if (how === 'a repair') await repair({ type: 'discard' });
+    else await resolve({ type: 'discard' }, 1);
+    await broker.advance('5s');
+    await send('a4');
+    await broker.advance('5s');
+    expect(partner.attempts).toEqual(['a4']);
+    expect(await waiting({ withRetrying: true })).toEqual([]);
+    expect(await admin.repairs.list()).toMatchObject(how === 'a repair' ? [{ succeeded: 1 }] : []);
+  });
+});

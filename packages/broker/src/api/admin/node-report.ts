@@ -18,6 +18,8 @@ import { replicaInfos } from './describe.ts';
 
 /** Most causes of one subscription in a report. */
 const CAUSES_MAX = 200;
+/** How long a whole report waits for other partitions to count the messages of moved groups. */
+const COUNT_MILLISECONDS = 250;
 
 /** What only a node itself knows of its machine. */
 export interface NodeHealth {
@@ -75,13 +77,14 @@ export const REPORT: PeerCall<null, NodeReport> = {
   answer: jsonAnswer(),
 };
 
-/** Asks no quorum, so it does not wake idle partitions. */
+/** Needs no quorum. It wakes an idle partition only if a failing group has moved there. */
 export async function reportOf(
   { clock, node, partitions, state }: ApiContext,
   health: NodeHealth,
 ): Promise<NodeReport> {
   const slices = timeSlices(clock);
   await renewSurveys(clock, slices, partitions.all());
+  const countedBy = clock.now() + COUNT_MILLISECONDS;
   const led: NodeReport['partitions'][number][] = [];
   const figures: SubscriptionFigures[] = [];
   const sleepDamage: (SleepDamage & { shard: number })[] = [];
@@ -96,7 +99,7 @@ export async function reportOf(
     const stopWatching = partition.dispatch.onDispatchChange(() => {
       hasTermEnded = true;
     });
-    const measured = await partition.dispatch.figures().finally(stopWatching);
+    const measured = await partition.dispatch.figures(countedBy).finally(stopWatching);
     // The missing figures of an ended term must not count as zero.
     if (hasTermEnded) continue;
     const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);

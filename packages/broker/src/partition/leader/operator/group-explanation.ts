@@ -19,7 +19,7 @@ import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { orElse } from '../term/refusals.ts';
-import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
+import { isHeadGone, pauseReasonOf, standingOf, stateOf } from './group-standing.ts';
 import { headAhead, headSequenceOf } from './timer-ahead.ts';
 
 /** A group's head, and which messages retention removed with it; empty: it is stored. */
@@ -76,7 +76,7 @@ export async function explain(
     tokenCounter: lease?.counter ?? 0,
     deliveredSequence: lease === null ? 0 : Math.max(lease.group.lastFound, lease.resumedTo),
     untilMs: untilOf(dispatcher, key, state),
-    why: detail?.reason ?? '',
+    why: pauseReasonOf(dispatcher.applied, key) ?? detail?.reason ?? '',
     headMessage: head.message,
     headReplaced: (row.flags & FLAG_REPLACED) !== 0 && head.removed === '',
     postponed,

@@ -30,11 +30,12 @@ import {
   type Outcome,
   outcomeOf,
   outOfRange,
+  parkedForDiscard,
   removedOf,
   takesRetrying,
   waiting,
 } from './group-outcome.ts';
-import { look, standingBy } from './group-standing.ts';
+import { look, pauseReasonOf, standingBy } from './group-standing.ts';
 import { PassedCancels } from './passed-cancels.ts';
 import { mayBeRepeat } from './repeated-resolution.ts';
 import { StateCorrection } from './state-correction.ts';
@@ -161,11 +162,13 @@ export class GroupOperator {
    * while the group waits here. So after a failure the group still waits, and can be discarded
    * again.
    */
-  async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
+  async #discardMoved(operation: Operation, row: Row): Promise<GroupActionResult> {
     const { dispatcher, key, action } = operation;
     requireServing(dispatcher);
     // This throws if the group does not wait as the operator saw it.
-    outcomeOf(operation, parked);
+    outcomeOf(operation, row);
+    const parking = parkedForDiscard(operation, row);
+    if (parking !== null) await this.#propose(operation, row, parking);
     let settled = 0;
     const count = (messages: number): void => {
       settled += messages;
@@ -177,8 +180,9 @@ export class GroupOperator {
       const here = await forCaller(this.#whenSeen(operation, (before) => this.#decide(operation, before)));
       return { ...here, settled: settled + here.settled };
     } catch (error) {
-      if (settled === 0 || !(error instanceof RefusalError)) throw error;
-      const message = `${error.message}; ${settled} later messages of the group were discarded before that`;
+      if ((settled === 0 && parking === null) || !(error instanceof RefusalError)) throw error;
+      const parked = parking === null ? '' : 'the group was parked, and ';
+      const message = `${error.message}; ${parked}${settled} later messages of the group were discarded before that`;
       throw new RefusalError(error.code, message, { outcome: 'unknown' });
     }
   }
@@ -269,9 +273,9 @@ export class GroupOperator {
     rows.setRow(rows.add(key), outcome.row);
     const time = this.#options.clock.wallTime();
     const { who, why, type } = action;
-    const keepsReason = leavesReason(action, before, outcome.row);
-    const newReason = type === 'pause' ? why : '';
-    const reason = keepsReason ? (progress.rows.details.get(key)?.reason ?? '') : newReason;
+    const newReason = reasonAfter(operation, before, outcome.row);
+    const keepsReason = newReason === undefined;
+    const reason = newReason ?? progress.rows.details.get(key)?.reason ?? '';
     if (reason !== '') rows.details.set(key, { reason, time });
     const replacement = type === 'replace' ? action.replacement : new Uint8Array(0);
     const number = ACTION_NAMES.indexOf(recordedName(action));
@@ -305,12 +309,14 @@ function leaseKeptByRetry({ dispatcher, key, action }: Operation, before: Row): 
   return dispatcher.groups.active.get(key)?.lease ?? null;
 }
 
-/** True if the group still waits for the reason that its row has. */
-function leavesReason(action: GroupAction, before: Row, after: Row): boolean {
+/** The new reason of the group's row. Undefined: the row keeps its reason. */
+function reasonAfter({ action, dispatcher, key }: Operation, before: Row, after: Row): string | undefined {
   // If a group with a failed head is paused, only the list of actions has the reason of the pause.
-  if ((after.flags & FLAGS_FAILED) !== 0) return true;
-  if (isResolution(action)) return (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED;
-  return action.type === 'correct-state' || action.type === 'discard-sends';
+  if ((after.flags & FLAGS_FAILED) !== 0 || after.failures > 0) return undefined;
+  if (action.type === 'pause') return action.why;
+  if (isResolution(action) && (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED)
+    return pauseReasonOf(dispatcher.applied, key);
+  return action.type === 'correct-state' || action.type === 'discard-sends' ? undefined : '';
 }
 
 function recordedName(action: GroupAction): (typeof ACTION_NAMES)[number] {

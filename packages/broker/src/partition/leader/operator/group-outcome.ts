@@ -171,7 +171,7 @@ function whyNotResolvable(operation: Operation, action: ResolvingAction, row: Ro
   }
   const hasMoved = dispatcher.state.former.has(groupOfKey(key));
   // Its later stays are discarded first, and the group must not continue here meanwhile.
-  if (hasMoved && type === 'discard' && !isPausedIn(dispatcher, key, row))
+  if (hasMoved && type === 'discard' && !isPausedIn(dispatcher, key, row) && !takesRetrying(action, row))
     return 'the group has moved; to discard it, pause it first, and then resolve it by its name';
   if (settled < dispatcher.state.lastSequenceOf(key)) return null;
   if (!hasMoved) return 'the group has no message that waits';
@@ -281,6 +281,16 @@ function resolution(operation: Operation, action: ResolvingAction, before: Row):
     case 'discard':
       return discarded(operation, { ...before, ...again, flags: flags & ~FLAGS_OF_HEAD });
   }
+}
+
+/**
+ * Parks a retrying group before its later stays are discarded. Otherwise an attempt could succeed
+ * meanwhile, and the group would continue with a gap. Null: the group stands still already.
+ */
+export function parkedForDiscard({ dispatcher, key }: Operation, row: Row): Outcome | null {
+  if ((row.flags & FLAG_PARKED) !== 0 || isPausedIn(dispatcher, key, row)) return null;
+  const flags = (row.flags & ~FLAG_POSTPONED) | FLAG_PARKED | FLAG_BEHIND;
+  return { row: { ...row, delay: 0, flags }, settled: 0, reopened: 0 };
 }
 
 /** Settles all messages that this partition stores of the group. */

@@ -27,6 +27,7 @@ import {
   FLAG_PARKED,
   FLAG_PAUSED,
   FLAGS_BLOCKING,
+  FLAGS_FAILED,
   NO_ROW,
   type Row,
 } from '../../state/subscription-rows.ts';
@@ -138,11 +139,22 @@ export function stateOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: 
   return GROUP_STATE_READY;
 }
 
+/**
+ * Why an operator has paused a group that is not parked. A row has one reason, and that of a
+ * retrying group stays its failure. Undefined: the row's own reason applies.
+ */
+export function pauseReasonOf({ actions, rows }: SubscriptionProgress, key: GroupKey): string | undefined {
+  if ((rows.flagsOf(key) & (FLAG_PAUSED | FLAGS_FAILED)) !== FLAG_PAUSED) return undefined;
+  const since = rows.details.get(key)?.time;
+  return actions.findLast((one) => one.key === key && one.action === 'pause' && one.time === since)?.why;
+}
+
 /** Why only an operator can let the group continue; empty: it is neither parked nor paused. */
-export function blockageOf({ rows }: SubscriptionProgress, key: GroupKey): string {
+export function blockageOf(progress: SubscriptionProgress, key: GroupKey): string {
+  const { rows } = progress;
   const flags = rows.flagsOf(key);
   if ((flags & (FLAG_PARKED | FLAG_PAUSED)) === 0) return '';
-  const reason = rows.details.get(key)?.reason ?? '';
+  const reason = pauseReasonOf(progress, key) ?? rows.details.get(key)?.reason ?? '';
   const state = (flags & FLAG_PARKED) !== 0 ? 'parked' : 'paused';
   return reason === '' ? `the group is ${state}` : `the group is ${state}: ${reason}`;
 }

@@ -33,7 +33,7 @@ export async function eachRetrying(subscription: AppliedSubscription, take: Take
   if (rows.retrying === 0) return;
   const visit = visitor(subscription, take);
   if ((await eachDetail(subscription, (row) => rows.isRetrying(row), visit)) >= rows.retrying) return;
-  // A group can lack a detail after a failure without a reason, or after a pause.
+  // A group can lack a detail after a failure without a reason.
   const visited = new Set<GroupKey>();
   await new Walk(subscription).each(
     () => rows.count,

@@ -1,5 +1,6 @@
 import { causeOf, EXAMPLES_MAX, largestCauses } from '../../../contracts/causes.ts';
 import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../../contracts/repair.ts';
+import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import { backlogOf } from '../dispatch/backlog.ts';
 import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -23,12 +24,15 @@ interface Reading {
 /** The figures that need no survey. */
 type MeterFigures = Omit<SubscriptionFigures, 'oldestUnsettledMs'>;
 
+/** Counts the messages that these groups got after they moved away. */
+export type CountLater = (keys: readonly GroupKey[]) => Promise<ReadonlyMap<GroupKey, number>>;
+
 /** Gives the figures of a partition's subscriptions. It costs nothing while nobody asks. */
 export class SubscriptionMeter {
   readonly #last = new WeakMap<SubscriptionDispatcher, Reading>();
 
-  async figures(dispatcher: SubscriptionDispatcher): Promise<MeterFigures> {
-    const failed = await failedFigures(dispatcher);
+  async figures(dispatcher: SubscriptionDispatcher, countLater: CountLater): Promise<MeterFigures> {
+    const failed = await failedFigures(dispatcher, countLater);
     const { applied, clock, state } = dispatcher;
     const now = { at: clock.now(), done: dispatcher.progress.done, stored: state.nextOffset };
     const last = this.#last.get(dispatcher) ?? now;
@@ -55,11 +59,14 @@ export class SubscriptionMeter {
 }
 
 /** The figures of a subscription without a dispatcher, from its replicated progress. */
-export async function appliedFigures(subscription: AppliedSubscription): Promise<MeterFigures> {
+export async function appliedFigures(
+  subscription: AppliedSubscription,
+  countLater: CountLater,
+): Promise<MeterFigures> {
   const { applied, state } = subscription;
   return {
     id: applied.id,
-    ...(await failedFigures(subscription)),
+    ...(await failedFigures(subscription, countLater)),
     ...backlogOf(state, applied),
     consumers: 0,
     storedPerSecond: 0,
@@ -70,14 +77,20 @@ export async function appliedFigures(subscription: AppliedSubscription): Promise
 
 async function failedFigures(
   subscription: AppliedSubscription,
+  countLater: CountLater,
 ): Promise<
   Pick<
     SubscriptionFigures,
     'groupsParked' | 'parkedMessages' | 'causes' | 'groupsRetrying' | 'retryingCauses' | 'failuresMax'
   >
 > {
-  const { causes: parked } = await causesOf(subscription, eachParked);
-  const { causes: retrying, failuresMax } = await causesOf(subscription, eachRetrying);
+  const moved = new Map<GroupKey, Tally>();
+  const { causes: parked } = await causesOf(subscription, eachParked, moved);
+  const { causes: retrying, failuresMax } = await causesOf(subscription, eachRetrying, moved);
+  if (moved.size > 0) {
+    const later = await countLater([...moved.keys()]);
+    for (const [key, tally] of moved) tally.waiting += later.get(key) ?? 0;
+  }
   return {
     groupsParked: parked.reduce((sum, { groups }) => sum + groups, 0),
     parkedMessages: parked.reduce((sum, { waiting }) => sum + waiting, 0),
@@ -90,9 +103,11 @@ async function failedFigures(
 
 type Tally = { -readonly [Figure in keyof CauseFigures]: CauseFigures[Figure] };
 
+/** Adds each group that has moved away to `moved`, with the figures of its cause. */
 async function causesOf(
   subscription: AppliedSubscription,
   each: typeof eachParked,
+  moved: Map<GroupKey, Tally>,
 ): Promise<{ readonly causes: CauseFigures[]; readonly failuresMax: number }> {
   const causes = new Map<string, Tally>();
   let failuresMax = 0;
@@ -103,6 +118,7 @@ async function causesOf(
       tally = { ...cause, groups: 0, waiting: 0, firstMs: since, lastMs: time, examples: [] };
       causes.set(cause.id, tally);
     }
+    if (subscription.state.former.has(groupOfKey(key))) moved.set(key, tally);
     tally.groups++;
     tally.waiting += waiting;
     tally.firstMs = Math.min(tally.firstMs, since);

@@ -1,12 +1,13 @@
 import type { SubscriptionStanding } from '../../../contracts/consume.ts';
 import type { KeptMessages, SubscriptionFigures } from '../../../contracts/repair.ts';
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
+import type { LaterStaysOptions } from '../moves/later-stays.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
-import type { LeaderContext } from '../term/leader-context.ts';
 import { BacklogSurveys } from './backlog-surveys.ts';
-import { appliedFigures, SubscriptionMeter } from './subscription-meter.ts';
+import { LaterCounts } from './later-counts.ts';
+import { appliedFigures, type CountLater, SubscriptionMeter } from './subscription-meter.ts';
 
-export interface SubscriptionReportsOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
+export interface SubscriptionReportsOptions extends LaterStaysOptions {
   readonly outboxes: Pick<Outboxes, 'figures' | 'isBlocked' | 'isStuck' | 'stuckGroups' | 'stuckSend'>;
   /** It knows the messages that it keeps because a subscription waits for an operator. */
   readonly retention: { keptFor(subscription: number): KeptMessages | undefined };
@@ -18,10 +19,12 @@ export class SubscriptionReports {
   readonly surveys: BacklogSurveys;
   readonly #options: SubscriptionReportsOptions;
   readonly #meter = new SubscriptionMeter();
+  readonly #later: LaterCounts;
 
   constructor(options: SubscriptionReportsOptions) {
     this.#options = options;
     this.surveys = new BacklogSurveys(options);
+    this.#later = new LaterCounts(options);
   }
 
   /** See PartitionDispatch.standings. */
@@ -48,17 +51,18 @@ export class SubscriptionReports {
   }
 
   /** See PartitionDispatch.figures. */
-  async figures(): Promise<readonly SubscriptionFigures[]> {
+  async figures(until: number): Promise<readonly SubscriptionFigures[]> {
     const { clock, outboxes, retention, state, subscriptions, term } = this.#options;
     const figures: SubscriptionFigures[] = [];
     for (const applied of [...state.subscriptions.all()]) {
       const { id } = applied;
       // A subscription has no dispatcher while this node lacks its definition.
       const dispatcher = subscriptions.dispatchers.get(id);
+      const countLater: CountLater = (keys) => this.#later.of(applied, keys, until);
       const measured = await term.wait(
         dispatcher === undefined
-          ? appliedFigures({ applied, clock, state, term })
-          : this.#meter.figures(dispatcher),
+          ? appliedFigures({ applied, clock, state, term }, countLater)
+          : this.#meter.figures(dispatcher, countLater),
       );
       const survey = dispatcher && this.surveys.of(dispatcher);
       figures.push({

@@ -24,7 +24,7 @@ import { orElse } from '../term/refusals.ts';
 import { Walk } from '../term/walk.ts';
 import { untilOf } from './group-explanation.ts';
 import { waiting } from './group-outcome.ts';
-import { standingOf } from './group-standing.ts';
+import { pauseReasonOf, standingOf } from './group-standing.ts';
 import { eachParked, eachRetrying, type Parking } from './parked-groups.ts';
 import { headSequenceOf, timerAhead } from './timer-ahead.ts';
 
@@ -144,7 +144,7 @@ async function statusOf(
     headSequence: isHeadKnown ? headSequenceOf(dispatcher, key, row) : 0,
     waiting: row === null ? 0 : Math.max(0, waiting(dispatcher, key, row)),
     failures: row?.failures ?? 0,
-    reason: detail?.reason ?? '',
+    reason: pauseReasonOf(applied, key) ?? detail?.reason ?? '',
     sinceMs: streak?.since || (detail?.time ?? 0),
     untilMs: groups.delays.get(key) === undefined ? 0 : untilOf(dispatcher, key, GROUP_STATE_DELAYED),
     stuckSend: stuck ?? null,
