@@ -9,6 +9,7 @@ import {
   ID_MARK_HEADER,
   idMarkOf,
   messageSize,
+  TIMER_HEADER,
   WireWriter,
 } from '@seriatim/protocol';
 import type { RecordRun } from '../../read/run-cursor.ts';
@@ -20,10 +21,11 @@ interface Version {
   readonly routeEpoch: number;
 }
 
-/** Encodes `shown` as the log would. It gets a header if its id would differ from the stored one. */
+/** Encodes `shown` as the log would. It gets a header if it would have another id. */
 export function encodeStandIn(shown: Version, stored: Version, sequence: number): Uint8Array {
   const { message, routeEpoch } = shown;
   if (message === stored.message && routeEpoch === stored.routeEpoch) return withTagAndLength(message);
+  if (!mayHaveMark(message) && !mayHaveMark(stored.message)) return withTagAndLength(message);
   const content = decoded(message);
   const mark = idMarkOf({ ...decoded(stored.message), routeEpoch: stored.routeEpoch, sequence });
   const isSame = content.group === '' || mark === idMarkOf({ ...content, routeEpoch, sequence });
@@ -45,6 +47,11 @@ export function encodeReplacement(message: Uint8Array, run: RecordRun): Uint8Arr
   const { data, routeEpoch, sequence, start } = run;
   const stored = new ByteReader(data, start + 1).delimited();
   return encodeStandIn({ message, routeEpoch }, { message: stored, routeEpoch }, sequence);
+}
+
+function mayHaveMark({ buffer, byteOffset, length }: Uint8Array): boolean {
+  const bytes = Buffer.from(buffer, byteOffset, length);
+  return bytes.includes(TIMER_HEADER) || bytes.includes(ID_MARK_HEADER);
 }
 
 function decoded({ buffer, byteOffset, length }: Uint8Array): DecodedMessage {
