@@ -35,14 +35,33 @@ def test_ids_match_the_shared_samples_also_in_a_copy(node, client, start, is_typ
         stream.responses.put(WorkResponse(tasks=[task_of(number, sample)]))
         stream.result()
         [message] = tasks.pop().messages
-        assert message.message_id == dataclasses.replace(message).message_id == sample["messageId"], sample["case"]
+        assert message.message_id == copy.copy(message).message_id == sample["messageId"], sample["case"]
         assert copy.deepcopy(message).message_id == sample["messageId"]
+        built = dataclasses.replace(message)
+        assert (built, repr(built)) == (message, repr(message))
+        with pytest.raises(AttributeError, match="that the client has delivered"):
+            _ = built.message_id
 
 
-def test_a_record_from_the_broker_equals_one_that_a_test_builds():
-    built, received = Record("v", "g", 1), Record("v", "g", 1, _topic="t", _timer_parts=(1, "n", b"v"))
-    assert (built, repr(built)) == (received, repr(received))
-    assert built.message_id != Record("v", "g", 2).message_id
+def test_a_test_can_give_its_record_an_id():
+    built = Record("v", "g", 1)
+    built.message_id = "mine"
+    assert built.message_id == "mine"
+
+
+@pytest.mark.parametrize(("base", "fields"), [(Record, ("v", "g", 1)), (Message, (b"v", 1))])
+def test_a_subclass_keeps_its_own_post_init_and_message_id(base, fields):
+    seen = []
+
+    @dataclasses.dataclass(frozen=base is Message, kw_only=True)
+    class Own(base):
+        message_id: str
+
+        def __post_init__(self):
+            seen.append(self.message_id)
+
+    Own(*fields, message_id="mine")
+    assert seen == ["mine"]
 
 
 def test_released_dataclasses_keep_their_fields():

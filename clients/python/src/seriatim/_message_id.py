@@ -3,6 +3,7 @@
 import hashlib
 import re
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 Parts = tuple[str | int | bytes, ...]
 Origin = tuple[str, str, int, int]
@@ -11,6 +12,28 @@ Origin = tuple[str, str, int, int]
 _DUE = re.compile("[0-9]{1,15}")
 _MARK = re.compile("([0-9]+:[0-9]+):([0-9a-f]*)")
 _DIGITS = 32
+
+
+class LazyId:
+    """Gives a dataclass its id without a field or a property, which would upset its subclasses."""
+
+    __slots__ = ()
+    message_id: str
+    """32 hexadecimal digits that identify the message, also among topics.
+
+    They are the same at each delivery, after a rewind and after a restore. Use them to recognize a
+    repeat. Only what the client delivers has them, not a result of `dataclasses.replace`.
+    """
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name):
+            if name != "message_id":
+                return object.__getattribute__(self, name)
+            try:
+                return self._computed_id()
+            except AttributeError:
+                raise AttributeError("only a message that the client has delivered has a message_id") from None
 
 
 def message_id_of(origin: Origin, sequence: int, offset: int, timestamp_ms: int, timer: Parts) -> str:

@@ -1,11 +1,11 @@
 """A stored message with its decoded value."""
 
-from dataclasses import InitVar, dataclass, field
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Generic, NamedTuple, Self, TypeVar
 
 from ._errors import InvalidArgumentError
-from ._message_id import Parts, message_id_of
+from ._message_id import LazyId, Parts, message_id_of
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
 
@@ -30,10 +30,10 @@ class Position(NamedTuple):
         return cls(int(parts[0]), int(parts[1]))
 
 
-class _IdParts:
+class _IdParts(LazyId):
     """What only the id needs. As fields, these would show in `asdict` and `astuple`."""
 
-    __slots__ = ("_timer_parts", "_topic")
+    __slots__ = ("_timer_parts", "_topic", "message_id")
     _topic: str
     _timer_parts: Parts
 
@@ -55,20 +55,8 @@ class Record(_IdParts, Generic[V]):
     """The broker's time, since 1970-01-01 UTC."""
     removed_before: int = 0
     """In a read of one group: how many messages just before this one are not stored any more."""
-    _topic: InitVar[str] = field(default="", kw_only=True)
-    _timer_parts: InitVar[Parts] = field(default=(), kw_only=True)
 
-    def __post_init__(self, _topic: str, _timer_parts: Parts) -> None:
-        self._topic = _topic
-        self._timer_parts = _timer_parts
-
-    @property
-    def message_id(self) -> str:
-        """32 hexadecimal digits that identify the message, also among topics.
-
-        They are the same at each delivery, after a rewind and after a restore. Use them to
-        recognize a repeat.
-        """
+    def _computed_id(self) -> str:
         origin = (self._topic, self.group, self.partition, self.route_epoch)
         return message_id_of(origin, self.sequence, self.offset, self.timestamp_ms, self._timer_parts)
 
@@ -86,7 +74,3 @@ class Record(_IdParts, Generic[V]):
     def position(self) -> Position:
         """Give it as `after` to continue a read behind this message."""
         return Position(self.route_epoch, self.sequence)
-
-
-# The defaults would hide the slots, from which `dataclasses.replace` copies each InitVar.
-del Record._topic, Record._timer_parts  # type: ignore[misc]

@@ -50,9 +50,9 @@ class Delivery(Generic[V]):
                 raise Reject(f"message {one.sequence} can't be decoded: {error}") from error
             place = (task.partition, one.offset, epoch, one.timestamp_ms)
             record = Record(value, task.group, one.sequence, one.key, one.headers, *place)
-            record._topic = one._origin[0]
-            if one.headers:
-                record._timer_parts = timer_parts(one.headers, one.value)
+            if hasattr(one, "_origin"):
+                record._topic = one._origin[0]
+                record._timer_parts = timer_parts(one.headers, one.value) if one.headers else ()
             self.messages.append(record)
 
     @property

@@ -1,11 +1,11 @@
 """What the handler of a `Worker` gets."""
 
 import threading
-from dataclasses import InitVar, dataclass, field
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING
 
-from ._message_id import Origin, message_id_of, timer_parts
+from ._message_id import LazyId, Origin, message_id_of, timer_parts
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
 from .v1 import message_pb2
@@ -14,7 +14,7 @@ from .v1 import message_pb2
 _MADE_AT_FIRST_USE = {"cancelled": threading.Event, "effects": message_pb2.Effects}
 
 
-class _HasOrigin:
+class _HasOrigin(LazyId):
     """What only the id needs. As a field, it would show in `asdict` and `astuple`."""
 
     _origin: Origin
@@ -22,7 +22,7 @@ class _HasOrigin:
 
 @dataclass(frozen=True)
 class Message(_HasOrigin):
-    """A message of a task, as bytes."""
+    """A message of a task, as bytes. Read `message_id` before you change the headers of a timer."""
 
     value: bytes
     sequence: int
@@ -32,14 +32,8 @@ class Message(_HasOrigin):
     offset: int = 0
     timestamp_ms: int = 0
     """The broker's time, since 1970-01-01 UTC."""
-    _origin: InitVar[Origin] = field(default=("", "", 0, 0), kw_only=True)
 
-    def __post_init__(self, _origin: Origin) -> None:
-        object.__setattr__(self, "_origin", _origin)
-
-    @property
-    def message_id(self) -> str:
-        """As `Record.message_id`. Read it before you change the headers of a timer."""
+    def _computed_id(self) -> str:
         timer = timer_parts(self.headers, self.value)
         return message_id_of(self._origin, self.sequence, self.offset, self.timestamp_ms, timer)
 

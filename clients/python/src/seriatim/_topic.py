@@ -201,8 +201,7 @@ class Topic(Generic[V]):
 
     def _decoded(self, record: Record[Any]) -> Record[V]:
         record._topic = self.name
-        if record.headers:
-            record._timer_parts = timer_parts(record.headers, record.value)
+        record._timer_parts = timer_parts(record.headers, record.value) if record.headers else ()
         try:
             record.value = self.codec.decode(record.value)
         except ValueError as error:
