@@ -1,6 +1,6 @@
 /** Keeps what the id of a message depends on, because a program might change the message. */
 import { Buffer } from 'node:buffer';
-import { type DecodedMessage, messageIdOf, TIMER_HEADER } from '@seriatim/protocol';
+import { type DecodedMessage, ID_MARK_HEADER, messageIdOf, TIMER_HEADER } from '@seriatim/protocol';
 
 export type IdContent = Pick<DecodedMessage, 'headers' | 'value'>;
 type IdSource = Parameters<typeof messageIdOf>[0];
@@ -19,9 +19,9 @@ const LAZY_ID: PropertyDescriptor = {
   },
 };
 
-/** Copies the content of a timer's message. No other id depends on the content. */
+/** Copies the content of a timer or its replacement. No other id depends on the content. */
 export function idContentOf({ headers, value }: IdContent): IdContent {
-  if (!headers.some(({ name }) => name === TIMER_HEADER)) return NO_CONTENT;
+  if (!headers.some(({ name }) => name === TIMER_HEADER || name === ID_MARK_HEADER)) return NO_CONTENT;
   return {
     headers: headers.map((header) => ({ name: header.name, value: Buffer.from(header.value) })),
     value: Buffer.from(value),
