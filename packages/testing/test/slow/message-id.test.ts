@@ -256,3 +256,26 @@ it.each([
   await send('good', { headers: attempts[2]?.headers });
   expect(new Set(await stored()).size).toBe(4);
 });
+
+it('differs for messages that a producer gives the same mark', async () => {
+  const { broker, send, stored } = await setUp();
+  await send('first');
+  const [first] = await broker.messages('t');
+  for (const sequence of [2, 3, 1]) {
+    const value = `${first?.routeEpoch}:${sequence}:ab`;
+    await send('x', { headers: [{ name: 'seriatim-id-mark', value }] });
+  }
+  expect(new Set(await stored()).size).toBe(4);
+});
+
+it("leaves a copied mark out of a step's timer", async () => {
+  const { broker, send, work } = await setUp({ steps: true });
+  await send('x', { headers: ['own', 'seriatim-id-mark'].map((name) => ({ name, value: '0:0:ab' })) });
+  const seen = work(({ headers, timer }, step) => {
+    if (!timer) step.setTimer('again', { after: '1s', value: 'y', headers });
+  });
+  await broker.advance('5s');
+  const names = seen[1]?.headers.map(({ name }) => name);
+  expect(names).toContain('own');
+  expect(names).not.toContain('seriatim-id-mark');
+});

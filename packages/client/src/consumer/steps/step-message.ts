@@ -2,6 +2,7 @@
 import type { Buffer } from 'node:buffer';
 import {
   encodeMessage,
+  ID_MARK_HEADER,
   type MessageContent,
   messageSize,
   STEP_HEADER,
@@ -27,9 +28,12 @@ export function settingStep(message: DeliveredMessage): number | null {
   return name === subscription ? Number(sequence) : null;
 }
 
-/** Drops a step header that was copied from a timer. The message would look like a stale timer. */
+/**
+ * Drops a step header that was copied from a timer. The message would look like a stale timer. It
+ * also drops a copied id mark, which would count towards the limits.
+ */
 export function withoutStepHeader(content: MessageContent): MessageContent {
-  const headers = content.headers?.filter(({ name }) => name !== STEP_HEADER);
+  const headers = content.headers?.filter(({ name }) => name !== STEP_HEADER && name !== ID_MARK_HEADER);
   return headers === undefined ? content : { ...content, headers };
 }
 

@@ -10,6 +10,7 @@ import {
   idMarkOf,
   messageSize,
   TIMER_HEADER,
+  TIMER_HEADERS_MAX,
   WireWriter,
 } from '@seriatim/protocol';
 import type { RecordRun } from '../../read/run-cursor.ts';
@@ -30,13 +31,15 @@ export function encodeStandIn(shown: Version, stored: Version, sequence: number)
   const mark = idMarkOf({ ...decoded(stored.message), routeEpoch: stored.routeEpoch, sequence });
   const isSame = content.group === '' || mark === idMarkOf({ ...content, routeEpoch, sequence });
   const others = content.headers.filter(({ name }) => name !== ID_MARK_HEADER);
-  // A handler must be able to forward the message with all its headers.
-  if (isSame || others.length >= DEFAULT_LIMITS.headersMax) return withTagAndLength(message);
+  // A handler must be able to forward the message with all its headers, also as a step's timer.
+  if (isSame || others.length >= TIMER_HEADERS_MAX - 1) return withTagAndLength(message);
   // Consumers find a timer's headers by counting from the end.
   const headers = [{ name: ID_MARK_HEADER, value: `${routeEpoch}:${sequence}:${mark}` }, ...others];
   const marked = { ...content, headers };
   const groupField = encodeGroupField(content.group);
   const size = messageSize(marked, groupField.length);
+  const { messageBytesMax } = DEFAULT_LIMITS;
+  if (message.length <= messageBytesMax && size > messageBytesMax) return withTagAndLength(message);
   const writer = new WireWriter(size + 16);
   encodeMessage(writer, marked, groupField, size);
   return writer.take();
