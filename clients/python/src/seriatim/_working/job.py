@@ -138,9 +138,9 @@ class Job:
         messages = []
         for at in range(start, self._call_end):
             one = stored[at]
-            messages.append(
-                Message(one.value, sequences[at], one.key, headers_of(one), offsets[at], timestamps[at], _origin=origin)
-            )
+            message = Message(one.value, sequences[at], one.key, headers_of(one), offsets[at], timestamps[at])
+            object.__setattr__(message, "_origin", origin)
+            messages.append(message)
         task = Task.__new__(Task)  # It makes `cancelled` and `effects` at their first use.
         task.group = group
         task.messages = messages
