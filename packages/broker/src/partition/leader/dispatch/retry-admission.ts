@@ -72,6 +72,15 @@ export class RetryAdmission {
     if (groups.dueRetries.length > 0 && waiting < WAITING_MAX) this.#lookLater();
   }
 
+  /**
+   * When to end a delay that is due at `time`. Under load, most groups whose delays end only join a
+   * long queue, so they share one wake-up.
+   */
+  wakeTime(time: number): number {
+    const isCrowded = time < this.#loadedUntil && this.#options.groups.dueRetries.length > WAITING_MAX;
+    return isCrowded ? Math.ceil(time / SAMPLE_MILLISECONDS) * SAMPLE_MILLISECONDS : time;
+  }
+
   /** Forgets the attempts that are over. Returns how many of the others have no holder yet. */
   #review(): number {
     let waiting = 0;

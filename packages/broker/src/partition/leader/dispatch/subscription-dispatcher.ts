@@ -486,7 +486,8 @@ export class SubscriptionDispatcher {
   #arm(): void {
     if (this.isSealed()) return;
     const { deadlines, delays } = this.groups;
-    const next = Math.min(deadlines.nextDeadline, monotonicOf(this.clock, delays.nextTime));
+    const delayEnd = this.#retries.wakeTime(monotonicOf(this.clock, delays.nextTime));
+    const next = Math.min(deadlines.nextDeadline, delayEnd);
     if (next >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = next;
