@@ -3837,7 +3837,14 @@ type FetchRequest struct {
 	// later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
 	AfterSequence uint64 `protobuf:"varint,11,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	// Only with FETCH_FROM_LAST_MESSAGES.
-	LastMessages  uint64 `protobuf:"varint,12,opt,name=last_messages,json=lastMessages,proto3" json:"last_messages,omitempty"`
+	LastMessages uint64 `protobuf:"varint,12,opt,name=last_messages,json=lastMessages,proto3" json:"last_messages,omitempty"`
+	// Report positions, and a reset if the reader's position does not continue the stored history.
+	// Each response then has either messages or a `position`, and the first one has a `position`.
+	// Earlier releases refuse this field with INVALID_REQUEST.
+	Notices bool `protobuf:"varint,13,opt,name=notices,proto3" json:"notices,omitempty"`
+	// Only with `notices`: continue after this position, whatever `from` says. A stream with
+	// `notices` and `follow_group` can't begin at an offset.
+	Position      string `protobuf:"bytes,14,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3956,6 +3963,20 @@ func (x *FetchRequest) GetLastMessages() uint64 {
 	return 0
 }
 
+func (x *FetchRequest) GetNotices() bool {
+	if x != nil {
+		return x.Notices
+	}
+	return false
+}
+
+func (x *FetchRequest) GetPosition() string {
+	if x != nil {
+		return x.Position
+	}
+	return ""
+}
+
 // Records of one partition, in order of their offsets. Adjacent messages of one group form a run.
 // The `run_` arrays are packed and parallel, one value per run. A response may have no messages;
 // its `base_offset` then says how far the stream is. Unless `until_end` is set, the first response
@@ -3997,6 +4018,15 @@ type FetchResponse struct {
 	// Only with `follow_group`, in a response without messages: a read after this sequence and
 	// `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.
 	PassedSequence uint64 `protobuf:"varint,13,opt,name=passed_sequence,json=passedSequence,proto3" json:"passed_sequence,omitempty"`
+	// Only with `notices`. If it is not empty, drop what you have read: the stream continues with the
+	// oldest stored message. The reasons are "deleted", "ended" and "replaced"; more may be added.
+	ResetReason string `protobuf:"bytes,14,opt,name=reset_reason,json=resetReason,proto3" json:"reset_reason,omitempty"`
+	// Only with `notices`, in each response without messages: where a new stream can continue.
+	Position string `protobuf:"bytes,16,opt,name=position,proto3" json:"position,omitempty"`
+	// Only with `notices`, in each response with messages: the last part of their positions. With
+	// `follow_group`, a message's position is "ROUTE_EPOCH:SEQUENCE:TIMESTAMP:HISTORY". Otherwise it
+	// is "pPARTITION:NEXT_OFFSET:TIMESTAMP:HISTORY", where NEXT_OFFSET is its offset plus 1.
+	History string `protobuf:"bytes,17,opt,name=history,proto3" json:"history,omitempty"`
 	// As their producers sent them, byte for byte.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4122,6 +4152,27 @@ func (x *FetchResponse) GetPassedSequence() uint64 {
 		return x.PassedSequence
 	}
 	return 0
+}
+
+func (x *FetchResponse) GetResetReason() string {
+	if x != nil {
+		return x.ResetReason
+	}
+	return ""
+}
+
+func (x *FetchResponse) GetPosition() string {
+	if x != nil {
+		return x.Position
+	}
+	return ""
+}
+
+func (x *FetchResponse) GetHistory() string {
+	if x != nil {
+		return x.History
+	}
+	return ""
 }
 
 func (x *FetchResponse) GetMessages() []*Message {
@@ -5470,7 +5521,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
 	"baseOffset\x12\x1a\n" +
 	"\bmessages\x18\x03 \x01(\rR\bmessages\x12!\n" +
-	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\"\x89\x03\n" +
+	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\"\xbf\x03\n" +
 	"\fFetchRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x16\n" +
@@ -5485,7 +5536,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\atime_ms\x18\n" +
 	" \x01(\x04R\x06timeMs\x12%\n" +
 	"\x0eafter_sequence\x18\v \x01(\x04R\rafterSequence\x12#\n" +
-	"\rlast_messages\x18\f \x01(\x04R\flastMessages\"\xae\x04\n" +
+	"\rlast_messages\x18\f \x01(\x04R\flastMessages\x12\x18\n" +
+	"\anotices\x18\r \x01(\bR\anotices\x12\x1a\n" +
+	"\bposition\x18\x0e \x01(\tR\bposition\"\x87\x05\n" +
 	"\rFetchResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
@@ -5504,7 +5557,10 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	" \x01(\rR\x0egroupPartition\x12*\n" +
 	"\x11group_route_epoch\x18\v \x01(\x04R\x0fgroupRouteEpoch\x12)\n" +
 	"\x10removed_messages\x18\f \x01(\x04R\x0fremovedMessages\x12'\n" +
-	"\x0fpassed_sequence\x18\r \x01(\x04R\x0epassedSequence\x120\n" +
+	"\x0fpassed_sequence\x18\r \x01(\x04R\x0epassedSequence\x12!\n" +
+	"\freset_reason\x18\x0e \x01(\tR\vresetReason\x12\x1a\n" +
+	"\bposition\x18\x10 \x01(\tR\bposition\x12\x18\n" +
+	"\ahistory\x18\x11 \x01(\tR\ahistory\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"=\n" +
 	"\x0fGetRouteRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +

@@ -24,6 +24,7 @@ export * from './message-id.ts';
 export * from './message-layout.ts';
 export type { Decoded } from './method-definition.ts';
 export * from './produce-stream-codec.ts';
+export { parsePosition, positionText, type ReadPosition } from './read-position.ts';
 export * from './sequence-gap.ts';
 export * from './server-handlers.ts';
 export * from './setting-names.ts';

@@ -1792,6 +1792,17 @@ export interface FetchRequest {
   readonly afterSequence?: number;
   /** Only with FETCH_FROM_LAST_MESSAGES. */
   readonly lastMessages?: number;
+  /**
+   * Report positions, and a reset if the reader's position does not continue the stored history.
+   * Each response then has either messages or a `position`, and the first one has a `position`.
+   * Earlier releases refuse this field with INVALID_REQUEST.
+   */
+  readonly notices?: boolean;
+  /**
+   * Only with `notices`: continue after this position, whatever `from` says. A stream with
+   * `notices` and `follow_group` can't begin at an offset.
+   */
+  readonly position?: string;
 }
 
 /**
@@ -1848,6 +1859,19 @@ export interface FetchResponse {
    * `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.
    */
   readonly passedSequence: number;
+  /**
+   * Only with `notices`. If it is not empty, drop what you have read: the stream continues with the
+   * oldest stored message. The reasons are "deleted", "ended" and "replaced"; more may be added.
+   */
+  readonly resetReason?: string;
+  /** Only with `notices`, in each response without messages: where a new stream can continue. */
+  readonly position?: string;
+  /**
+   * Only with `notices`, in each response with messages: the last part of their positions. With
+   * `follow_group`, a message's position is "ROUTE_EPOCH:SEQUENCE:TIMESTAMP:HISTORY". Otherwise it
+   * is "pPARTITION:NEXT_OFFSET:TIMESTAMP:HISTORY", where NEXT_OFFSET is its offset plus 1.
+   */
+  readonly history?: string;
 }
 
 export interface GetRouteRequest {

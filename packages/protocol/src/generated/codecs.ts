@@ -298,6 +298,9 @@ export function writeFetchResponse(writer: WireWriter, from: Fields<FetchRespons
   writer.varintField(11, from.groupRouteEpoch ?? 0);
   writer.varintField(12, from.removedMessages ?? 0);
   writer.varintField(13, from.passedSequence ?? 0);
+  writer.stringField(14, from.resetReason ?? '');
+  writer.stringField(16, from.position ?? '');
+  writer.stringField(17, from.history ?? '');
 }
 
 /** {@link FetchResponse} as read. */
@@ -318,6 +321,9 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
   let groupRouteEpoch: number = 0;
   let removedMessages: number = 0;
   let passedSequence: number = 0;
+  let resetReason: string = '';
+  let position: string = '';
+  let history: string = '';
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -343,10 +349,13 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
       case 88: groupRouteEpoch = reader.varint(); break;
       case 96: removedMessages = reader.varint(); break;
       case 104: passedSequence = reader.varint(); break;
+      case 114: resetReason = reader.string(); break;
+      case 130: position = reader.string(); break;
+      case 138: history = reader.string(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, passedSequence, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, passedSequence, resetReason, position, history, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of FetchResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

@@ -1776,6 +1776,8 @@ class FetchRequest(google.protobuf.message.Message):
     TIME_MS_FIELD_NUMBER: builtins.int
     AFTER_SEQUENCE_FIELD_NUMBER: builtins.int
     LAST_MESSAGES_FIELD_NUMBER: builtins.int
+    NOTICES_FIELD_NUMBER: builtins.int
+    POSITION_FIELD_NUMBER: builtins.int
     topic: builtins.str
     partition: builtins.int
     """From 0. With `follow_group` only FETCH_FROM_OFFSET uses it."""
@@ -1810,6 +1812,15 @@ class FetchRequest(google.protobuf.message.Message):
     """
     last_messages: builtins.int
     """Only with FETCH_FROM_LAST_MESSAGES."""
+    notices: builtins.bool
+    """Report positions, and a reset if the reader's position does not continue the stored history.
+    Each response then has either messages or a `position`, and the first one has a `position`.
+    Earlier releases refuse this field with INVALID_REQUEST.
+    """
+    position: builtins.str
+    """Only with `notices`: continue after this position, whatever `from` says. A stream with
+    `notices` and `follow_group` can't begin at an offset.
+    """
     def __init__(
         self,
         *,
@@ -1824,8 +1835,10 @@ class FetchRequest(google.protobuf.message.Message):
         time_ms: builtins.int = ...,
         after_sequence: builtins.int = ...,
         last_messages: builtins.int = ...,
+        notices: builtins.bool = ...,
+        position: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["after_sequence", b"after_sequence", "follow_group", b"follow_group", "from", b"from", "group", b"group", "last_messages", b"last_messages", "offset", b"offset", "partition", b"partition", "response_bytes", b"response_bytes", "route_epoch", b"route_epoch", "time_ms", b"time_ms", "topic", b"topic", "until_end", b"until_end"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after_sequence", b"after_sequence", "follow_group", b"follow_group", "from", b"from", "group", b"group", "last_messages", b"last_messages", "notices", b"notices", "offset", b"offset", "partition", b"partition", "position", b"position", "response_bytes", b"response_bytes", "route_epoch", b"route_epoch", "time_ms", b"time_ms", "topic", b"topic", "until_end", b"until_end"]) -> None: ...
 
 global___FetchRequest = FetchRequest
 
@@ -1853,6 +1866,9 @@ class FetchResponse(google.protobuf.message.Message):
     GROUP_ROUTE_EPOCH_FIELD_NUMBER: builtins.int
     REMOVED_MESSAGES_FIELD_NUMBER: builtins.int
     PASSED_SEQUENCE_FIELD_NUMBER: builtins.int
+    RESET_REASON_FIELD_NUMBER: builtins.int
+    POSITION_FIELD_NUMBER: builtins.int
+    HISTORY_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     partition: builtins.int
     base_offset: builtins.int
@@ -1879,6 +1895,17 @@ class FetchResponse(google.protobuf.message.Message):
     passed_sequence: builtins.int
     """Only with `follow_group`, in a response without messages: a read after this sequence and
     `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.
+    """
+    reset_reason: builtins.str
+    """Only with `notices`. If it is not empty, drop what you have read: the stream continues with the
+    oldest stored message. The reasons are "deleted", "ended" and "replaced"; more may be added.
+    """
+    position: builtins.str
+    """Only with `notices`, in each response without messages: where a new stream can continue."""
+    history: builtins.str
+    """Only with `notices`, in each response with messages: the last part of their positions. With
+    `follow_group`, a message's position is "ROUTE_EPOCH:SEQUENCE:TIMESTAMP:HISTORY". Otherwise it
+    is "pPARTITION:NEXT_OFFSET:TIMESTAMP:HISTORY", where NEXT_OFFSET is its offset plus 1.
     """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -1924,9 +1951,12 @@ class FetchResponse(google.protobuf.message.Message):
         group_route_epoch: builtins.int = ...,
         removed_messages: builtins.int = ...,
         passed_sequence: builtins.int = ...,
+        reset_reason: builtins.str = ...,
+        position: builtins.str = ...,
+        history: builtins.str = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "messages", b"messages", "partition", b"partition", "passed_sequence", b"passed_sequence", "removed_messages", b"removed_messages", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "history", b"history", "messages", b"messages", "partition", b"partition", "passed_sequence", b"passed_sequence", "position", b"position", "removed_messages", b"removed_messages", "reset_reason", b"reset_reason", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
 
 global___FetchResponse = FetchResponse
 
