@@ -192,6 +192,11 @@ export interface RecordRange {
   readonly runOffsets: number[];
   /** The messages as they are stored, each as protobuf field 15, run after run. */
   readonly body: readonly Uint8Array[];
+  /**
+   * Only in the read of a stay that has deleted records: the offset after the last of them, when
+   * the read ended.
+   */
+  readonly deletedEnd?: number | undefined;
 }
 
 /** The partitions that have a replica on this node. */

@@ -92,7 +92,7 @@ const column: Field<number[]> = {
     return values;
   },
 };
-const rangeFields = record<Omit<RecordRange, 'body'>>({
+const rangeFields = record<Omit<RecordRange, 'body' | 'deletedEnd'>>({
   baseOffset: varint,
   nextOffset: varint,
   runLengths: column,
@@ -109,8 +109,8 @@ const stayFields = record<Omit<StayStatus, 'lastSequence'>>({
 /**
  * An answer has the length of its header as u32, the header, and the records, which are not copied.
  * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
- * The stay's last sequence may follow, and after it `searchFields`. A release that does not know
- * them ignores them.
+ * The stay's last sequence may follow, then `deletedEnd` or 0, and then `searchFields`. A release
+ * that does not know them ignores them.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
   encode({ highWatermark, range, stay, search }) {
@@ -119,7 +119,7 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     rangeFields.write(writer, range);
     if (stay !== null) stayFields.write(writer, stay);
     if (stay?.lastSequence !== undefined) {
-      writer.varint(stay.lastSequence);
+      writer.varint(stay.lastSequence).varint(range.deletedEnd ?? 0);
       if (search !== undefined) searchFields.write(writer, search);
     }
     writer.bytes.writeUInt32LE(writer.length - 4);
@@ -129,11 +129,16 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     const outer = new ByteReader(bytes);
     const header = new ByteReader(outer.view(outer.u32()));
     const version = readVersion(header);
+    const highWatermark = header.varint();
+    const range = { ...rangeFields.read(header), body: [outer.view(outer.remaining)] };
+    if (version === VERSION) return { highWatermark, range, stay: null };
+    const stay = readStay(header);
+    const deletedEnd = header.done ? 0 : header.varint();
     return {
-      highWatermark: header.varint(),
-      range: { ...rangeFields.read(header), body: [outer.view(outer.remaining)] },
-      stay: version === VERSION ? null : readStay(header),
-      ...(version === VERSION ? null : readSearch(header)),
+      highWatermark,
+      range: deletedEnd === 0 ? range : { ...range, deletedEnd },
+      stay,
+      ...readSearch(header),
     };
   },
 };

@@ -1,4 +1,4 @@
-import type { MessagePosition, StartOptions, SubscriptionStart } from '@seriatim/client';
+import type { MessagePosition, ReadOptions, StartOptions, SubscriptionStart } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
@@ -10,9 +10,10 @@ export interface ReadCommandOptions extends TopicOptions {
   readonly partition?: number;
   readonly group?: string;
   readonly from: SubscriptionStart;
-  readonly after?: number | MessagePosition;
+  readonly after?: number | string | MessagePosition;
   readonly last?: number;
   readonly withEpoch?: boolean;
+  readonly notices?: boolean;
   readonly untilEnd: boolean;
   readonly limit?: number;
 }
@@ -25,9 +26,21 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
   if (options.group === '') note(terminal, '--group is empty, so this reads the messages of all groups');
   const onRemoved = (removed: number): void =>
     note(terminal, `left out ${count(removed, 'message')} that the topic no longer stores`);
+  const onReset: ReadOptions['onReset'] = options.notices
+    ? ({ reason, ...place }) => write(terminal.stdout, `${JSON.stringify({ reset: reason, ...place })}\n`)
+    : undefined;
   await readingCluster(terminal, options, async (cluster, call) => {
     const reader = cluster.reader();
-    const batches = reader.readBatches({ topic, partition, group, untilEnd, onRemoved, ...start, ...call });
+    const batches = reader.readBatches({
+      topic,
+      partition,
+      group,
+      untilEnd,
+      onRemoved,
+      onReset,
+      ...start,
+      ...call,
+    });
     let left = limit;
     let isEmpty = true;
     for await (const batch of batches) {
@@ -35,7 +48,12 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
         terminal.stdout,
         batch
           .slice(0, left)
-          .map((message) => lineOf(message, options.withEpoch ? { routeEpoch: message.routeEpoch } : {}))
+          .map((message) =>
+            lineOf(message, {
+              ...(options.withEpoch && { routeEpoch: message.routeEpoch }),
+              ...(options.notices && { position: message.position }),
+            }),
+          )
           .join(''),
       );
       isEmpty = false;
@@ -47,6 +65,12 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
 }
 
 function startOf({ from, after, last, group, partition }: ReadCommandOptions): StartOptions {
+  if (typeof after === 'string' && partition !== undefined) {
+    if (after.startsWith(`p${partition}:`) || after.startsWith('0:0:')) return { after };
+    throw new UsageError(`--after is no position of partition ${partition}`);
+  }
+  if (typeof after === 'string' && after.startsWith('p'))
+    throw new UsageError('this --after needs --partition');
   if (after !== undefined || last !== undefined) {
     if (group === '') throw new UsageError('--group is empty; give the name of a group');
     if (group !== undefined && partition === undefined) return { after, last };

@@ -113,6 +113,7 @@ export function addMessageCommands(line: CommandLine): void {
         .conflicts('from'),
     )
     .option('--with-epoch', 'add routeEpoch to each line, for --after')
+    .option('--notices', 'add a position for --after to each line, and print each reset')
     .option('--until-end', 'stop at the end instead of waiting for more', false)
     .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/read-command.ts'), 'read'));
@@ -130,7 +131,9 @@ export function addMessageCommands(line: CommandLine): void {
   addBench(line);
 }
 
-function position(text: string): number | MessagePosition {
+function position(text: string): number | string | MessagePosition {
+  // The form that --notices prints.
+  if (/^p?\d{1,15}(:\d{1,15}){2}(:[0-9a-f]{1,32})?$/.test(text)) return text;
   const [, routeEpoch, sequence] = /^(?:(\d{1,15}):)?(\d{1,15})$/.exec(text) ?? [];
   if (sequence === undefined)
     throw new InvalidArgumentError(

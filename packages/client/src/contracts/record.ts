@@ -15,6 +15,8 @@ export interface StoredMessage extends LegacyRouteEpoch {
    * need a message that you build yourself. The type {@link Identified} requires it.
    */
   readonly messageId?: string | undefined;
+  /** Only in a read with `onReset`. Pass it as `after` to continue after this message. */
+  readonly position?: string | undefined;
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;

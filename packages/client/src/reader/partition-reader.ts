@@ -1,6 +1,14 @@
 import type { Buffer } from 'node:buffer';
 import { markAsUntransferable } from 'node:worker_threads';
-import { decodeFetchResponse, type FetchRequest, missedBetween, RefusalError } from '@seriatim/protocol';
+import {
+  type DecodedFetchResponse,
+  decodeFetchResponse,
+  type FetchRequest,
+  missedBetween,
+  parsePosition,
+  positionText,
+  RefusalError,
+} from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import {
   isRetryable,
@@ -12,24 +20,34 @@ import {
 import type { IncomingStream } from '../contracts/ports.ts';
 import { type Identified, messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
-import { beginsAtStored, type ReadStart, startFields } from './read-start.ts';
+import { beginsAtStored, type PositionedStart, type ReadStart, startAt, startFields } from './read-start.ts';
 
 /** What to read of one partition. */
-export interface PartitionRead {
+export interface PartitionRead extends PositionedStart {
   readonly topic: string;
   /** Undefined: all messages of `group`, from one partition after the other. */
   readonly partition: number | undefined;
   /** Empty: all groups. */
   readonly group: string;
-  readonly from: ReadStart;
+  /** Asks the node for positions and resets. */
+  readonly notices: boolean;
   readonly untilEnd: boolean;
   readonly responseBytes: number;
   /** The read fails if retries bring no response for this long. */
   readonly timeoutMilliseconds: number;
 }
 
-/** Takes messages. `removed` messages of a followed group are missing before them. */
-type Sink = (batch: readonly Identified<StoredMessage>[], removed: number) => Promise<void>;
+/** What one response brings. */
+export interface ReadProgress {
+  readonly batch: readonly Identified<StoredMessage>[];
+  /** So many messages of a followed group are missing before the batch. */
+  readonly removed: number;
+  /** Set if the response is a notice. Its batch is then empty. */
+  readonly position?: string | undefined;
+  readonly resetReason?: string | undefined;
+}
+
+type Sink = (progress: ReadProgress) => Promise<void>;
 
 /**
  * How long OFFSET_OUT_OF_RANGE is retried. A new leader knows the end of its log only after its
@@ -67,11 +85,17 @@ export class PartitionReader {
   #hasReachedTime = false;
   /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
   #generation: number | undefined;
+  /** Where a stream with notices continues. */
+  #position: string | undefined;
+  /** False also for the stream that follows a node's refusal of notices. */
+  #asksForNotices: boolean;
 
   constructor(cluster: ClusterConnection, read: PartitionRead) {
     this.#cluster = cluster;
     this.#read = read;
     this.#from = read.from;
+    this.#position = read.position;
+    this.#asksForNotices = read.notices;
     this.#partition = read.partition;
     this.#next = typeof read.from === 'number' ? read.from : undefined;
   }
@@ -88,7 +112,9 @@ export class PartitionReader {
     while (!this.#closed) {
       if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the client is closed');
       const { generation } = identity;
-      if (generation !== (this.#generation ?? generation)) throw replacedCluster('not-applied');
+      // With notices, the new cluster says whether the position holds.
+      if (!this.#asksForNotices && generation !== (this.#generation ?? generation))
+        throw replacedCluster('not-applied');
       const partition = this.#partition;
       const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
       const before = this.#next;
@@ -110,6 +136,7 @@ export class PartitionReader {
         if (backoff.failures === 0) progressAt = clock.now();
         const pause = backoff.failed();
         if (error.code === 'INVALID_REQUEST' && this.#avoidNewStart(error)) continue;
+        this.#asksForNotices ||= this.#read.notices && this.#position !== undefined;
         const isOutOfRange = error.code === 'OFFSET_OUT_OF_RANGE';
         // Retention has removed the start of the log. The read begins at the new start.
         const beginsAgain = isOutOfRange && beginsAtStored(this.#from) && this.#lastSequence === undefined;
@@ -154,23 +181,58 @@ export class PartitionReader {
         // All values are views of these bytes. A transfer to a thread would empty them.
         markAsUntransferable(bytes.buffer);
         const response = decodeFetchResponse(bytes);
-        const batch = messagesOf(this.#read.topic, response);
-        const last = batch.at(-1);
-        this.#partition = response.partition;
-        this.#routeEpoch = response.routeEpoch;
-        // The first response of a stream from `latest` has no messages. It tells where the stream
-        // begins.
-        this.#next = last === undefined ? response.baseOffset : last.offset + 1;
-        const removed = Math.max(response.removedMessages, this.#missedBefore(batch));
-        this.#lastSequence = last?.sequence ?? (response.passedSequence || this.#lastSequence);
-        this.#omitsSequence = false;
-        const wanted = this.#fromStartTime(batch);
-        if (wanted.length > 0 || removed > 0) await sink(wanted, removed);
+        const progress = response.position ? this.#passNotice(response) : this.#passMessages(response);
+        if (progress.batch.length > 0 || progress.removed > 0 || response.position) await sink(progress);
       }
     } finally {
       stream.cancel();
       this.#stream = null;
     }
+  }
+
+  #passMessages(response: DecodedFetchResponse): ReadProgress {
+    const batch = messagesOf(this.#read.topic, response);
+    const last = batch.at(-1);
+    this.#partition = response.partition;
+    this.#routeEpoch = response.routeEpoch;
+    // The first response of a stream from `latest` has no messages. It tells where the stream
+    // begins.
+    this.#next = last === undefined ? response.baseOffset : last.offset + 1;
+    const removed = Math.max(response.removedMessages, this.#missedBefore(batch));
+    this.#lastSequence = last?.sequence ?? (response.passedSequence || this.#lastSequence);
+    this.#omitsSequence = false;
+    if (this.#read.notices) this.#notePositions(batch, response);
+    return { batch: this.#fromStartTime(batch), removed };
+  }
+
+  #notePositions(batch: readonly StoredMessage[], response: DecodedFetchResponse): void {
+    const { partition } = this.#read;
+    const { history, passedSequence } = response;
+    // Only a node without notices reports a gap in this way.
+    if (passedSequence > 0 && response.removedMessages > 0)
+      this.#position = positionText({
+        routeEpoch: response.routeEpoch,
+        passed: passedSequence,
+        timestamp: 0,
+      });
+    for (const message of batch) {
+      const { routeEpoch, timestamp } = message;
+      const passed = partition === undefined ? message.sequence : message.offset + 1;
+      this.#position = positionText({ partition, routeEpoch, passed, timestamp, history });
+      Object.assign(message, { position: this.#position });
+    }
+  }
+
+  /** Also moves the plain start, because the next node may be of an earlier release. */
+  #passNotice({ position = '', removedMessages, resetReason }: DecodedFetchResponse): ReadProgress {
+    const parsed = parsePosition(position);
+    if (parsed === null) throw new RangeError(`the node sent the unknown position "${position}"`);
+    this.#position = position;
+    this.#from = startAt(parsed);
+    this.#next = typeof this.#from === 'number' ? this.#from : undefined;
+    this.#routeEpoch = 0;
+    this.#lastSequence = undefined;
+    return { batch: [], removed: removedMessages, position, resetReason };
   }
 
   /** A node of an earlier release counts no gaps, so the reader counts too. */
@@ -194,6 +256,10 @@ export class PartitionReader {
    * Returns true if the read can do without the start that the node has refused.
    */
   #avoidNewStart(error: RefusalError): boolean {
+    if (this.#asksForNotices) {
+      this.#asksForNotices = false;
+      return true;
+    }
     if (this.#next !== undefined && this.#request().afterSequence !== 0) {
       this.#omitsSequence = true;
       return true;
@@ -257,7 +323,8 @@ export class PartitionReader {
     const start = startFields(this.#next ?? this.#from, this.#routeEpoch);
     const continues = followGroup && this.#next !== undefined && !this.#omitsSequence;
     const position = continues ? { ...start, afterSequence: this.#lastSequence ?? 0 } : start;
-    return { topic, partition, group, untilEnd, responseBytes, followGroup, ...position };
+    const request = { topic, partition, group, untilEnd, responseBytes, followGroup, ...position };
+    return this.#asksForNotices ? { ...request, notices: true, position: this.#position ?? '' } : request;
   }
 
   #failed(error: RefusalError): SeriatimError {

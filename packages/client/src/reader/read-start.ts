@@ -8,6 +8,8 @@ import {
   FETCH_FROM_OFFSET,
   FETCH_FROM_TIME,
   type FetchRequest,
+  parsePosition,
+  type ReadPosition,
 } from '@seriatim/protocol';
 import {
   accepting,
@@ -47,7 +49,10 @@ export interface StartOptions {
    * while the group is below that sequence. A text is a sequence, or a position as `'5:17'`.
    *
    * If the group has not reached a position with a route epoch, the read fails with
-   * OFFSET_OUT_OF_RANGE.
+   * OFFSET_OUT_OF_RANGE, unless it has `onReset`.
+   *
+   * With `onReset`, pass a message's `position`, or the text that `onPosition` got. Only these
+   * always show a restore. They also continue the read of a `partition`.
    */
   readonly after?: number | string | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */
@@ -60,6 +65,12 @@ export type ReadStart =
   | { readonly time: number }
   | { readonly after: MessagePosition }
   | { readonly last: number };
+
+/** A start, and the position that it comes from, if that says more. */
+export interface PositionedStart {
+  readonly from: ReadStart;
+  readonly position?: string | undefined;
+}
 
 const POSITION_TEXT = /^(?<routeEpoch>\d+):(?<sequence>\d+)$/;
 const count = orDigits(wholeNumber());
@@ -80,10 +91,13 @@ export const START_CHECKS: Checks<StartOptions> = {
     const given = value.time;
     return { time: time(isDate(given) ? given.getTime() : given, `${field}.time`) };
   }),
-  after: orIgnored<number | MessagePosition>((value, field) => {
+  after: orIgnored<number | string | MessagePosition>((value, field) => {
     const inText = typeof value === 'string' ? POSITION_TEXT.exec(value)?.groups : undefined;
+    if (inText === undefined && typeof value === 'string' && parsePosition(value) !== null) return value;
     if (inText === undefined && typeof value !== 'object') return plainSequence(value, field);
-    const { routeEpoch, sequence } = inText ?? object(value, field);
+    const { routeEpoch, sequence, position } = inText ?? object(value, field);
+    const isOwn = typeof position === 'string' && position.startsWith(`${routeEpoch}:${sequence}:`);
+    if (isOwn && parsePosition(position) !== null) return position;
     return {
       routeEpoch: count(routeEpoch, `${field}.routeEpoch`),
       sequence: count(sequence, `${field}.sequence`),
@@ -95,22 +109,39 @@ export const START_CHECKS: Checks<StartOptions> = {
 /** Warns of the options that do not count. Throws INVALID_ARGUMENT for an offset alone. */
 export function startOf(
   options: StartOptions & { readonly partition?: number | undefined; readonly group?: string | undefined },
-): ReadStart {
+): PositionedStart {
   const { from = 'earliest', after, last, partition, group = '' } = options;
   if (typeof from === 'number' && partition === undefined)
     throw invalidArgument('from', 'an offset needs a partition');
   const followsGroup = group !== '' && partition === undefined;
+  const position = typeof after === 'string' ? parsePosition(after) : null;
+  const isBeginning = position !== null && startAt(position) === 'earliest';
+  const fits = {
+    after: position?.partition === undefined ? followsGroup || isBeginning : position.partition === partition,
+    last: followsGroup,
+  };
   let chosen: keyof StartOptions | null = options.from === undefined ? null : 'from';
   for (const name of ['after', 'last'] as const) {
     if (options[name] === undefined) continue;
     if (chosen !== null) warnIgnored(name, `"${chosen}" is given too`, '');
-    else if (followsGroup) chosen = name;
+    else if (fits[name]) chosen = name;
+    else if (name === 'after' && position?.partition !== undefined)
+      warnIgnored(name, 'it is a position in another partition', '');
     else warnIgnored(name, 'it needs a group, and no partition', '');
   }
+  if (chosen === 'after' && position !== null) return { from: startAt(position), position: String(after) };
   if (chosen === 'after' && after !== undefined)
-    return { after: typeof after === 'object' ? after : { routeEpoch: 0, sequence: Number(after) } };
-  if (chosen === 'last' && last !== undefined) return { last };
-  return typeof from === 'object' ? { time: Number(from.time) } : from;
+    return {
+      from: { after: typeof after === 'object' ? after : { routeEpoch: 0, sequence: Number(after) } },
+    };
+  if (chosen === 'last' && last !== undefined) return { from: { last } };
+  return { from: typeof from === 'object' ? { time: Number(from.time) } : from };
+}
+
+/** Where a read without notices continues after a position. */
+export function startAt({ partition, routeEpoch, passed }: ReadPosition): ReadStart {
+  if (partition !== undefined) return passed;
+  return passed === 0 ? 'earliest' : { after: { routeEpoch, sequence: passed } };
 }
 
 /** True if the start means the first message that retention has left, from some point on. */

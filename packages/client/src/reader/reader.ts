@@ -16,8 +16,23 @@ import { nameText, partitionNumber } from '../contracts/request-checks.ts';
 import { interruptible } from '../runtime/interruptible.ts';
 import { MergeQueue } from './merge-queue.ts';
 import { PartitionLookups } from './partition-lookups.ts';
-import { PartitionReader } from './partition-reader.ts';
+import { PartitionReader, type ReadProgress } from './partition-reader.ts';
 import { START_CHECKS, type StartOptions, startOf } from './read-start.ts';
+
+/** Says that the messages which a reader has are not the stored history any more. */
+export interface ReadReset {
+  /**
+   * Later releases may add reasons.
+   * - `deleted`: somebody has deleted the group.
+   * - `ended`: the group has ended, and begins at sequence 1 again.
+   * - `replaced`: the position is of another history, for example of the time before a restore.
+   */
+  readonly reason: 'deleted' | 'ended' | 'replaced' | (string & {});
+  /** A read with this `after` continues here, without a second reset. */
+  readonly position: string;
+  /** The partition whose messages are meant. Undefined if the read follows a group. */
+  readonly partition: number | undefined;
+}
 
 /** What to read. */
 export interface ReadOptions extends StartOptions, Durations<'timeoutMilliseconds'> {
@@ -49,6 +64,21 @@ export interface ReadOptions extends StartOptions, Durations<'timeoutMillisecond
    * @defaultValue none
    */
   readonly onRemoved?: ((count: number) => unknown) | undefined;
+  /**
+   * Called when the read's position stops being valid. Drop the messages that you have: the read
+   * continues with the oldest stored one. A read of partitions gets only the reason `replaced`.
+   * The read waits for a promise that it returns. If it throws or rejects, the read fails.
+   *
+   * With this option, each message has a `position`. Nodes of earlier releases report no reset.
+   * @defaultValue none
+   */
+  readonly onReset?: ((reset: ReadReset) => unknown) | undefined;
+  /**
+   * With `onReset`: called with each position that comes without a message. That happens when the
+   * read begins or reconnects, and after `onReset` and `onRemoved`. The read waits for a promise.
+   * @defaultValue none
+   */
+  readonly onPosition?: ((position: string) => unknown) | undefined;
   /**
    * End where each partition ended when the read began, instead of waiting for more messages.
    * @defaultValue false
@@ -82,6 +112,8 @@ const READ = fields<ReadOptions>({
   group: optional(nameText),
   ...START_CHECKS,
   onRemoved: orIgnored(callback()),
+  onReset: orIgnored(callback()),
+  onPosition: orIgnored(callback()),
   untilEnd: optional(flag),
 });
 
@@ -91,12 +123,14 @@ function readOptions(given: unknown): ReadOptions {
   // An empty group is often a missing id, and the read shows the data of all other groups.
   if (!options.group && (given as ReadOptions).group !== undefined)
     warnIgnored('group', 'it is empty', '; the read gives the messages of all groups');
+  if (options.onPosition !== undefined && options.onReset === undefined)
+    warnIgnored('onPosition', 'it needs "onReset"', '');
   startOf(options);
   return options;
 }
 
 type Item =
-  | { readonly type: 'batch'; readonly batch: readonly Identified<StoredMessage>[]; readonly removed: number }
+  | { readonly type: 'batch'; readonly progress: ReadProgress; readonly partition: number | undefined }
   | { readonly type: 'end' }
   | { readonly type: 'stop' }
   | { readonly type: 'described'; readonly partitions: number }
@@ -162,8 +196,11 @@ export class Reader extends ClusterClient {
         if (item.type === 'stop') return;
         if (item.type === 'end') ended++;
         else if (item.type === 'batch') {
-          if (item.removed > 0) await options.onRemoved?.(item.removed);
-          if (item.batch.length > 0) yield item.batch;
+          const { batch, removed, position = '', resetReason: reason } = item.progress;
+          if (reason) await options.onReset?.({ reason, position, partition: item.partition });
+          if (removed > 0) await options.onRemoved?.(removed);
+          if (position !== '') await options.onPosition?.(position);
+          if (batch.length > 0) yield batch;
         } else {
           // All messages of an added partition are later than the start of this read.
           const added =
@@ -210,13 +247,14 @@ export class Reader extends ClusterClient {
       topic: options.topic,
       partition,
       group: options.group ?? '',
-      from: startOf(options),
+      ...startOf(options),
+      notices: options.onReset !== undefined,
       untilEnd: options.untilEnd ?? false,
       responseBytes: RESPONSE_BYTES,
       timeoutMilliseconds: options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS,
     });
     reader
-      .run((batch, removed) => queue.put({ type: 'batch', batch, removed }))
+      .run((progress) => queue.put({ type: 'batch', progress, partition }))
       .then(
         () => queue.put({ type: 'end' }),
         (error: unknown) => queue.put({ type: 'error', error }),

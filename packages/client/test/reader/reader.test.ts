@@ -55,6 +55,21 @@ describe('Reader', () => {
     expect(await failure(all({ group: 'g1', last: 2 }))).toMatchObject({ code: 'UNSUPPORTED' });
   });
 
+  it('does without notices on an older node, and asks for them again after a break', async () => {
+    const { all, broker, transport } = await setUp(60, 1);
+    const log = broker.log.bind(broker);
+    broker.log = (request) => {
+      if (request.notices) throw new RefusalError('INVALID_REQUEST', 'unknown field');
+      return log(request);
+    };
+    transport.breakFetchAfter = () => 1;
+    const messages = await all({ group: 'g0', onReset: () => expect.unreachable() });
+    expect(messages).toHaveLength(60);
+    const { routeEpoch, timestamp, position } = messages[59];
+    expect(position).toBe(`${routeEpoch}:60:${timestamp}`);
+    expect(transport.fetches.slice(-2).map(({ request }) => request.position)).toEqual([position, undefined]);
+  });
+
   it('names its last sequence after a break, and does without it on an older node', async () => {
     const { all, broker, transport } = await setUp(60, 1);
     const log = broker.log.bind(broker);

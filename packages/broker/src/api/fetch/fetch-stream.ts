@@ -33,7 +33,7 @@ export interface FetchPlace {
 /** A response before it is encoded. */
 export interface FetchPart
   extends Partial<Omit<FetchResponse, 'messages'>>,
-    Partial<Pick<RecordRange, 'body'>> {
+    Partial<Pick<RecordRange, 'body' | 'deletedEnd'>> {
   /**
    * Marks the present end of a stay: the read has given all stored messages up to `lastSequence`.
    * Only a read with a route epoch gets such a part, and sends it only to report removed messages.

@@ -20,7 +20,7 @@ import { findStart, type GroupStart } from './group-start.ts';
 import type { GroupWatch } from './group-watch.ts';
 
 /** Time to bring the route table up to date, milliseconds. */
-const CATCH_UP_MILLISECONDS = 5_000;
+export const CATCH_UP_MILLISECONDS = 5_000;
 /** The read begins with the group's first stored message, whenever that comes. */
 const AT_FIRST: GroupStart = { place: null, previous: 0, removed: 0 };
 
@@ -46,7 +46,7 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
 }
 
 /** Reads one stay after the other, from `first` on. Null begins with the oldest stay. */
-async function* fetchStays(
+export async function* fetchStays(
   stream: FetchStream,
   first: FetchPlace | null,
 ): AsyncGenerator<FetchPart, void, undefined> {

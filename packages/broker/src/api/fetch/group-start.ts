@@ -10,7 +10,7 @@ import {
   missedBetween,
   RefusalError,
 } from '@seriatim/protocol';
-import type { GroupStay } from '../../contracts/partition.ts';
+import type { GroupStatus, GroupStay } from '../../contracts/partition.ts';
 import { askLeader } from '../../partition-calls/leader-call.ts';
 import { FIND_GROUPS, LOOK_UP_MILLISECONDS } from '../../partition-calls/sleeping-groups.ts';
 import {
@@ -69,13 +69,13 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
   await requireCurrentRoute(stream, present);
   const last = await lastSequenceOf(stream, stays);
   const previous = sequenceBefore(request, stays, last);
-  const { place, isFound } = await searchStays(stays, (stay) => searchAfter(stream, stay, previous));
+  const { place, isFound } = await searchAfterSequence(stream, stays, previous);
   if (isFound || last === null) return { place, previous, removed: 0 };
   return { place, previous: last, removed: missedBetween(previous, last + 1) };
 }
 
 /** A reader can know a later stay than the route does, if the group has left the route's stay. */
-async function requireCurrentRoute(stream: FetchStream, present: GroupStay): Promise<void> {
+export async function requireCurrentRoute(stream: FetchStream, present: GroupStay): Promise<void> {
   const { from, routeEpoch } = stream.request;
   if (from === FETCH_FROM_LAST_MESSAGES || routeEpoch <= present.routeEpoch) return;
   if ((await askAboutStay(stream, present))?.stay?.isOver !== true) return;
@@ -102,16 +102,13 @@ function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last
 }
 
 /** Null: the group has no record in its present stay, and no stored message. */
-async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]): Promise<number | null> {
-  const { context, followers, request, signal } = stream;
+export async function lastSequenceOf(
+  stream: FetchStream,
+  stays: readonly GroupStay[],
+): Promise<number | null> {
+  const { request } = stream;
   const present = stays.at(-1) as GroupStay;
-  const partition = partitionOf(stream, present.partition);
-  const { shard } = partition;
-  // No replica has applied this index, so the leader confirms that it leads.
-  const question = { shard, applied: Number.MAX_SAFE_INTEGER, names: [Buffer.from(request.group, 'utf8')] };
-  const find = () => askLeader(context, FIND_GROUPS, question, context.clock.now() + LOOK_UP_MILLISECONDS);
-  const found = await untilLed(context, partition, () => followers.inTurn(shard, find, signal), signal);
-  const status = found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch);
+  const status = await statusOf(stream, present);
   if (status !== undefined) return status.lastSequence;
   // The group is being moved, or has had no message yet.
   const recorded = (await askAboutStay(stream, present))?.stay?.lastSequence;
@@ -125,6 +122,27 @@ async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]):
     if (before !== null) return Math.max(before.sequence, seen);
   }
   return null;
+}
+
+/** Undefined: the group has left this stay, or has no record in it. */
+export async function statusOf(stream: FetchStream, present: GroupStay): Promise<GroupStatus | undefined> {
+  const { context, followers, request, signal } = stream;
+  const partition = partitionOf(stream, present.partition);
+  const { shard } = partition;
+  // No replica has applied this index, so the leader confirms that it leads.
+  const question = { shard, applied: Number.MAX_SAFE_INTEGER, names: [Buffer.from(request.group, 'utf8')] };
+  const find = () => askLeader(context, FIND_GROUPS, question, context.clock.now() + LOOK_UP_MILLISECONDS);
+  const found = await untilLed(context, partition, () => followers.inTurn(shard, find, signal), signal);
+  return found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch);
+}
+
+/** Finds the first stored message after a sequence. */
+export function searchAfterSequence(
+  stream: FetchStream,
+  stays: readonly GroupStay[],
+  previous: number,
+): Promise<Search> {
+  return searchStays(stays, (stay) => searchAfter(stream, stay, previous));
 }
 
 /** Searches the stays in order. Without a wanted message, it gives the end of the last one. */
@@ -178,7 +196,7 @@ async function searchStay(
  * The first message of a stay from an offset on. A quorum confirms the answer if `end` is 0. Other
  * answers come from a leader that has applied all offsets below `end`.
  */
-async function firstMessage(
+export async function firstMessage(
   stream: FetchStream,
   { partition, routeEpoch }: GroupStay,
   from: number,

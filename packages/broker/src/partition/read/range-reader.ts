@@ -56,7 +56,9 @@ export async function readRange(
     // Without a filter the first round finds records. A second round would only delay the answer.
     if (key === EVERY_GROUP) break;
   }
-  return range;
+  const [stay] = stays;
+  const deletedEnd = routeEpoch === 0 || stay === undefined ? 0 : log.state.deleted.endOf(stay.key);
+  return deletedEnd === 0 ? range : { ...range, deletedEnd };
 }
 
 /** Throws if the range continues at an offset that is not stored, unless it misses nothing. */

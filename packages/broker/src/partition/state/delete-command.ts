@@ -70,4 +70,5 @@ export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, e
   state.replies.deleteGroup(group, names.view(group), state.lowWatermark);
   timers.take(group);
   state.timersChanged(group);
+  state.listeners.notify((listener) => listener.changed?.([group]));
 }

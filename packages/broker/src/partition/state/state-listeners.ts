@@ -37,7 +37,7 @@ export class StateListeners {
 export interface StateListener {
   /** Records up to the new high watermark can be read. */
   advanced?(): void;
-  /** An entry has messages of these groups. The high watermark is still before them. */
+  /** An entry adds or deletes messages of these groups. The high watermark has not moved yet. */
   changed?(groups: readonly GroupNumber[]): void;
   /**
    * Retention removed the records below `lowWatermark`, or an image with this low watermark was
