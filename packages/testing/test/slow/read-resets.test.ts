@@ -4,13 +4,17 @@ import { expect, it, onTestFinished } from 'vitest';
 import { readEvents } from '../../../testkit/test/support/read-events.ts';
 import { TestBroker } from '../../src/index.ts';
 
+const ANY = {
+  '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+} as const;
+
 /** The group `g` has the messages a and b. */
 async function setUp(partitions = 2) {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   const { cluster } = broker;
   const { admin } = cluster;
-  await admin.topics.create({ name: 't', partitions });
+  await admin.topics.create({ name: 't', partitions, cleanupInterval: '1m' });
   let partition = 0;
   const send = async (...values: string[]) => {
     for (const value of values) ({ partition } = await cluster.producer().send('t', { group: 'g', value }));
@@ -99,7 +103,7 @@ it('sleep, a move and retention give no reset', async () => {
   expect(live.events).toEqual(['a', 'b', 'c', 'd']);
 });
 
-it.each([{}, { partition: 0 }, { partition: 0, group: undefined }])(
+it.each([{ group: 'g' }, { partition: 0, group: 'g' }, { partition: 0, group: undefined }])(
   'a position of %j holds only in its own topic and cluster',
   async (scope) => {
     const { broker, admin, send, follow, read } = await setUp(1);
@@ -136,7 +140,7 @@ it('a typed message has a position, and a read begins after it or at its time', 
   const { cluster, send, read } = await setUp();
   await send('3');
   await send('4');
-  const messages = cluster.topic('t').read({ group: 'g', last: 2, onReset: () => {} });
+  const messages = cluster.topic('t', { schema: ANY }).read({ group: 'g', last: 2, onReset: () => {} });
   const { value: message } = await messages.next();
   await messages.return();
   expect(await read({ after: message.position })).toEqual(['4']);
