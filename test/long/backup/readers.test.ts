@@ -40,7 +40,7 @@ it('each restore of a backup resets the readers whose messages it lacks, and no 
     // The new message has the route epoch and the sequence of the lost one.
     const { stdout } = await seriatim(
       endpoints,
-      ...'read t --group cut --notices --until-end --after'.split(' '),
+      ...'read t --group cut --notices --with-id --until-end --after'.split(' '),
       after,
     );
     expect(
@@ -48,7 +48,11 @@ it('each restore of a backup resets the readers whose messages it lacks, and no 
         .trim()
         .split('\n')
         .map((line) => JSON.parse(line)),
-    ).toMatchObject([{ reset: 'replaced' }, { value: 'a' }, { value, position: readers[0].position }]);
+    ).toMatchObject([
+      { reset: 'replaced' },
+      { value: 'a', messageId: expect.stringMatching(/^\w{32}$/) },
+      { value, position: readers[0].position },
+    ]);
   }
   await send('e', 'kept');
   await expect.poll(() => readers[3].events).toEqual(['e']);

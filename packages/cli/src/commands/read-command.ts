@@ -13,6 +13,7 @@ export interface ReadCommandOptions extends TopicOptions {
   readonly after?: number | string | MessagePosition;
   readonly last?: number;
   readonly withEpoch?: boolean;
+  readonly withId?: boolean;
   readonly notices?: boolean;
   readonly untilEnd: boolean;
   readonly limit?: number;
@@ -51,6 +52,7 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
           .map((message) =>
             lineOf(message, {
               ...(options.withEpoch && { routeEpoch: message.routeEpoch }),
+              ...(options.withId && { messageId: message.messageId }),
               ...(options.notices && { position: message.position }),
             }),
           )

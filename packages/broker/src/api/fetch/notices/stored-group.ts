@@ -19,7 +19,7 @@ export interface StoredGroup {
   readonly afterDeleted: ReadPosition;
 }
 
-/** Null: the group does not exist. Throws NOT_READY if a move to the stay of `seen` is under way. */
+/** Null: the group does not exist. Throws NOT_READY during a move to the stay of `seen`. */
 export async function storedGroup(stream: FetchStream, seen: ReadPosition): Promise<StoredGroup | null> {
   const { context, signal } = stream;
   const resuming = asking(stream, {
@@ -66,7 +66,7 @@ function presentStay({ context, request }: FetchStream): Promise<GroupStay | und
   return placeOfGroup(context, id, request.group, deadline, { mustBeSure: true });
 }
 
-/** A deletion begins with the newest stay. So it counts for earlier ones that it has yet to reach. */
+/** A deletion begins with the newest stay. So it counts at once for the earlier ones too. */
 async function afterDeleted(stream: FetchStream, stays: readonly GroupStay[]): Promise<ReadPosition> {
   for (const stay of stays.toReversed()) {
     // A recovery has given this partition up.
