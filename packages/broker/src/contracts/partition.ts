@@ -192,11 +192,16 @@ export interface RecordRange {
   readonly runOffsets: number[];
   /** The messages as they are stored, each as protobuf field 15, run after run. */
   readonly body: readonly Uint8Array[];
-  /**
-   * Only in the read of a stay that has deleted records: the offset after the last of them, when
-   * the read ended.
-   */
-  readonly deletedEnd?: number | undefined;
+  /** Only in the read of a stay: its newest deletion when the read ended. */
+  readonly deletion?: KnownDeletion | undefined;
+}
+
+/** What a replica knows of a deletion. At least one of the numbers is not 0. */
+interface KnownDeletion {
+  /** The offset after the last deleted record; 0: the partition stores none of them. */
+  readonly end: number;
+  /** The last deleted sequence; 0: the replica does not remember it. */
+  readonly sequence: number;
 }
 
 /** The partitions that have a replica on this node. */

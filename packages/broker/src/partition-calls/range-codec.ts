@@ -92,7 +92,7 @@ const column: Field<number[]> = {
     return values;
   },
 };
-const rangeFields = record<Omit<RecordRange, 'body' | 'deletedEnd'>>({
+const rangeFields = record<Omit<RecordRange, 'body' | 'deletion'>>({
   baseOffset: varint,
   nextOffset: varint,
   runLengths: column,
@@ -109,8 +109,8 @@ const stayFields = record<Omit<StayStatus, 'lastSequence'>>({
 /**
  * An answer has the length of its header as u32, the header, and the records, which are not copied.
  * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
- * The stay's last sequence may follow, then `deletedEnd` or 0, and then `searchFields`. A release
- * that does not know them ignores them.
+ * The stay's last sequence may follow, then the two numbers of `deletion` or zeros, and then
+ * `searchFields`. A release that does not know them ignores them.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
   encode({ highWatermark, range, stay, search }) {
@@ -119,7 +119,8 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     rangeFields.write(writer, range);
     if (stay !== null) stayFields.write(writer, stay);
     if (stay?.lastSequence !== undefined) {
-      writer.varint(stay.lastSequence).varint(range.deletedEnd ?? 0);
+      writer.varint(stay.lastSequence);
+      writer.varint(range.deletion?.end ?? 0).varint(range.deletion?.sequence ?? 0);
       if (search !== undefined) searchFields.write(writer, search);
     }
     writer.bytes.writeUInt32LE(writer.length - 4);
@@ -133,10 +134,10 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     const range = { ...rangeFields.read(header), body: [outer.view(outer.remaining)] };
     if (version === VERSION) return { highWatermark, range, stay: null };
     const stay = readStay(header);
-    const deletedEnd = header.done ? 0 : header.varint();
+    const deletion = header.done ? undefined : { end: header.varint(), sequence: header.varint() };
     return {
       highWatermark,
-      range: deletedEnd === 0 ? range : { ...range, deletedEnd },
+      range: deletion?.end || deletion?.sequence ? { ...range, deletion } : range,
       stay,
       ...readSearch(header),
     };

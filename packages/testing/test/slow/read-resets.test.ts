@@ -1,6 +1,7 @@
 /** When a reader with `onReset` gets a reset, on a whole node. */
 import type { ReadOptions } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
+import { RECENT_DELETIONS_MAX } from '../../../broker/src/partition/state/recent-deletions.ts';
 import { readEvents } from '../../../testkit/test/support/read-events.ts';
 import { TestBroker } from '../../src/index.ts';
 
@@ -67,6 +68,36 @@ it.each([
   await admin.groups.delete('t', 'g');
   await send('d');
   expect(live.events).toEqual(['reset deleted', 'c', 'reset deleted', 'd']);
+});
+
+it('a deletion gives one reset after retention has removed all messages', async () => {
+  const { broker, cluster, admin, send, follow, read, removeAll } = await setUp();
+  const timers = { keepsGroup: { after: '10d', value: '' } } as const;
+  await cluster.producer().send('t', { group: 'g', value: 'c', timers });
+  const live = await follow();
+  const after = live.position;
+  await removeAll();
+  expect(await read({})).toEqual(['removed 3']);
+  await admin.topics.alter('t', { groupTtl: '1d' });
+  await admin.groups.delete('t', 'g');
+  await broker.advance('1s');
+  expect(live.events.splice(0)).toEqual(['a', 'b', 'c', 'reset deleted']);
+  await send('d');
+  expect(live.events).toEqual(['d']);
+  expect(await read({ after })).toEqual(['reset deleted', 'd']);
+});
+
+it('a deletion gives one reset after many later deletions', async () => {
+  const { cluster, admin, send, follow, read } = await setUp(1);
+  const { position: after } = await follow({ untilEnd: true });
+  await admin.groups.delete('t', 'g');
+  const others = Array.from({ length: RECENT_DELETIONS_MAX }, (_, at) => ({ group: `${at}`, value: '' }));
+  await cluster.producer().send('t', others);
+  for (const { group } of others) await admin.groups.delete('t', group);
+  const late = await follow({ after });
+  await send('c');
+  expect(late.events).toEqual(['reset deleted', 'c']);
+  expect(await read({ after })).toEqual(late.events);
 });
 
 it('the end of a group gives one reset, also if the group has passed the old sequence', async () => {

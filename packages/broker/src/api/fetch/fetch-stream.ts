@@ -33,7 +33,7 @@ export interface FetchPlace {
 /** A response before it is encoded. */
 export interface FetchPart
   extends Partial<Omit<FetchResponse, 'messages'>>,
-    Partial<Pick<RecordRange, 'body' | 'deletedEnd'>> {
+    Partial<Pick<RecordRange, 'body' | 'deletion'>> {
   /**
    * Marks the present end of a stay: the read has given all stored messages up to `lastSequence`.
    * Only a read with a route epoch gets such a part, and sends it only to report removed messages.
@@ -83,7 +83,11 @@ export function askAboutStay(stream: FetchStream, stay: GroupStay): Promise<Read
 /** The stays of the group up to `present`, oldest first. Null: the stream's signal aborted. */
 export async function staysUpTo(stream: FetchStream, present: GroupStay): Promise<GroupStay[] | null> {
   const answer = await askAboutStay(stream, present);
-  if (answer === null) return null;
+  return answer && staysIn(answer, present);
+}
+
+/** Like {@link staysUpTo}, from an answer about `present`. */
+export function staysIn(answer: ReadAnswer, present: GroupStay): GroupStay[] {
   const stays = [...(answer.stay?.earlier ?? []), present];
   return stays.map(({ partition, routeEpoch }) => ({ partition, routeEpoch }));
 }

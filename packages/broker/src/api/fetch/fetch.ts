@@ -68,7 +68,7 @@ export async function* fetchRecords(
       context.clock.work?.begin('requests');
       if (slices.over) await slices.next();
       const { highWatermark } = answer;
-      const { deletedEnd } = answer.range;
+      const { deletion } = answer.range;
       const hasLeft = answer.stay?.isOver === true;
       const firstRouteEpoch = firstRouteEpochOf(answer.stay, routeEpoch);
       // Once the end is fixed, later messages don't belong to this read.
@@ -82,13 +82,13 @@ export async function* fetchRecords(
       const responds = range.runLengths.length > 0 || skipsDeleted || pins;
       if (responds) {
         for (const part of group === '' ? withoutGaps(range) : [range])
-          yield { ...partOf(group, place, highWatermark, part), firstRouteEpoch, deletedEnd };
+          yield { ...partOf(group, place, highWatermark, part), firstRouteEpoch, deletion };
       }
       const stops = !responds && !hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset;
       if (lastSequence > 0 && (stops || offset >= Math.min(end, highWatermark))) {
         const stayEnd = { lastSequence, hasLeft };
         const position = { partition: place.partition, routeEpoch, baseOffset: offset };
-        yield { ...position, highWatermark, stayEnd, firstRouteEpoch, deletedEnd };
+        yield { ...position, highWatermark, stayEnd, firstRouteEpoch, deletion };
       }
       if (stops) return false;
       if (hasLeft && offset >= highWatermark) return true;

@@ -57,8 +57,10 @@ export async function readRange(
     if (key === EVERY_GROUP) break;
   }
   const [stay] = stays;
-  const deletedEnd = routeEpoch === 0 || stay === undefined ? 0 : log.state.deleted.endOf(stay.key);
-  return deletedEnd === 0 ? range : { ...range, deletedEnd };
+  if (group === null || routeEpoch === 0 || stay === undefined) return range;
+  const { deleted } = log.state;
+  const deletion = { end: deleted.endOf(stay.key), sequence: deleted.recent.sequenceOf(group, routeEpoch) };
+  return deletion.end === 0 && deletion.sequence === 0 ? range : { ...range, deletion };
 }
 
 /** Throws if the range continues at an offset that is not stored, unless it misses nothing. */

@@ -70,5 +70,6 @@ export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, e
   state.replies.deleteGroup(group, names.view(group), state.lowWatermark);
   timers.take(group);
   state.timersChanged(group);
+  deleted.recent.add(state.nameOf(keyOfGroup(group)), routeEpoch, records.lastSequence(group));
   state.listeners.notify((listener) => listener.changed?.([group]));
 }

@@ -1,5 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
+import { RecentDeletions } from './recent-deletions.ts';
 
 /** So many consecutive group numbers share a page. */
 const PAGE_GROUPS = 1_024;
@@ -15,6 +16,8 @@ const NO_PAGE = new Float64Array(0);
 export class DeletedRecords {
   /** So many records directly below the low watermark were deleted. Their reader loses nothing. */
   lastRemoved = 0;
+  /** Empty after an image is restored, because the image can include later deletions. */
+  readonly recent: RecentDeletions = new RecentDeletions();
   /** Pairs of number and offset, sorted by number. A page never changes, so copies share it. */
   #pages = new Map<number, Float64Array>();
   /** No pair has a lower offset. */

@@ -9,7 +9,7 @@ import type { FetchPart, FetchStream } from '../fetch-stream.ts';
 import { fetchStays } from '../group-fetch.ts';
 import { findStart, firstMessage, searchAfterSequence } from '../group-start.ts';
 import { BEGINNING, type NoticeRead, type PositionedPart } from './notice.ts';
-import { checkPosition } from './position-check.ts';
+import { checkPosition, isDeleted } from './position-check.ts';
 import { type StoredGroup, storedGroup, storedPosition } from './stored-group.ts';
 
 /** It checks the position again if a part shows a deletion, or is of another stay. */
@@ -19,11 +19,16 @@ export const readGroup: NoticeRead = async function* (stream, given, history) {
   let { position } = start;
   const first = group && (await searchAfterSequence(stream, group.stays, position.passed)).place;
   yield start;
-  /** The `deletedEnd` of the position's stay, if the reader has no message below it. */
+  /** The end of the deletion in the position's stay, if the reader has no message below it. */
   let checkedEnd = 0;
   for await (const part of fetchStays(stream, first)) {
-    const { deletedEnd = 0, routeEpoch, runOffsets = [] } = part;
-    const isInDoubt = deletedEnd > checkedEnd || routeEpoch !== position.routeEpoch;
+    const { deletion, routeEpoch, runOffsets = [], stayEnd } = part;
+    if (runOffsets.length === 0 && stayEnd === undefined) continue;
+    const deletedEnd = deletion?.end ?? 0;
+    const mayBeDeleted = deletion?.sequence
+      ? isDeleted(position, deletion.sequence)
+      : deletedEnd > checkedEnd;
+    const isInDoubt = mayBeDeleted || routeEpoch !== position.routeEpoch;
     if (isInDoubt && !(await stillHolds(stream, position, history))) {
       yield 'stale';
       return;

@@ -34,13 +34,19 @@ export async function checkPosition(
 
 function reasonByNumbers(
   { afterDeleted, lastSequence, present, stays }: StoredGroup,
-  { routeEpoch, passed, timestamp }: ReadPosition,
+  position: ReadPosition,
 ): ResetReason | null {
+  const { routeEpoch, passed } = position;
   if (routeEpoch > 0 && stays.every((stay) => stay.routeEpoch > routeEpoch)) return 'ended';
   if (routeEpoch > present.routeEpoch || passed > lastSequence) return 'replaced';
+  return isDeleted(position, afterDeleted.passed) ? 'deleted' : null;
+}
+
+/** True if a deletion up to this sequence is news to the reader. */
+export function isDeleted({ passed, timestamp }: ReadPosition, lastDeleted: number): boolean {
   // With the time stamp 0, the reader knows already that this message is gone.
   const firstExpected = timestamp === 0 ? passed + 1 : passed;
-  return firstExpected <= afterDeleted.passed ? 'deleted' : null;
+  return firstExpected <= lastDeleted;
 }
 
 /** A group's record keeps the time of its last message after retention has removed the message. */

@@ -1,9 +1,10 @@
 /** Asks the leaders what they store of a group. A quorum confirms each answer. */
 import { FETCH_FROM_AFTER_SEQUENCE, type ReadPosition, RefusalError } from '@seriatim/protocol';
 import type { GroupStay } from '../../../contracts/partition.ts';
+import type { ReadAnswer } from '../../../partition-calls/range-codec.ts';
 import { placeOfGroup } from '../../../partition-calls/sleeping-groups.ts';
 import { requireTopic } from '../../look-up.ts';
-import { askAboutStay, type FetchStream, partitionOf, staysUpTo } from '../fetch-stream.ts';
+import { askAboutStay, type FetchStream, partitionOf, staysIn } from '../fetch-stream.ts';
 import { firstOffsetOf } from '../find-sequence.ts';
 import { CATCH_UP_MILLISECONDS } from '../group-fetch.ts';
 import { firstMessage, lastSequenceOf, requireCurrentRoute, searchAfterSequence } from '../group-start.ts';
@@ -15,7 +16,7 @@ export interface StoredGroup {
   readonly stays: readonly GroupStay[];
   readonly present: GroupStay;
   readonly lastSequence: number;
-  /** After the last deleted message that retention has not reached, or the beginning. */
+  /** After the last deleted message that the leaders know of, or the beginning. */
   readonly afterDeleted: ReadPosition;
 }
 
@@ -28,11 +29,13 @@ export async function storedGroup(stream: FetchStream, seen: ReadPosition): Prom
     afterSequence: seen.passed,
   });
   for (let present = await presentStay(stream); present !== undefined && !signal.aborted; ) {
-    const stays = (await staysUpTo(stream, present)) ?? [present];
-    const lastSequence = await lastSequenceOf(resuming, stays);
+    const answer = await askAboutStay(stream, present);
+    if (answer === null) return null;
+    const stays = staysIn(answer, present);
+    const lastSequence = answer.stay?.lastSequence ?? (await lastSequenceOf(resuming, stays));
     if (lastSequence !== null) {
       await requireCurrentRoute(resuming, present);
-      return { stays, present, lastSequence, afterDeleted: await afterDeleted(stream, stays) };
+      return { stays, present, lastSequence, afterDeleted: await afterDeleted(stream, stays, answer) };
     }
     // The partition may have forgotten the stay because the group has moved on.
     await context.catchUp(context.clock.now() + CATCH_UP_MILLISECONDS);
@@ -67,24 +70,34 @@ function presentStay({ context, request }: FetchStream): Promise<GroupStay | und
 }
 
 /** A deletion begins with the newest stay. So it counts at once for the earlier ones too. */
-async function afterDeleted(stream: FetchStream, stays: readonly GroupStay[]): Promise<ReadPosition> {
+async function afterDeleted(
+  stream: FetchStream,
+  stays: readonly GroupStay[],
+  aboutPresent: ReadAnswer,
+): Promise<ReadPosition> {
   for (const stay of stays.toReversed()) {
     // A recovery has given this partition up.
     if (partitionOf(stream, stay.partition).replicas.length === 0) continue;
-    const passed = await lastDeletedIn(stream, stay);
+    const answer = stay === stays.at(-1) ? aboutPresent : await askAboutStay(stream, stay);
+    const passed = await lastDeletedIn(stream, stay, answer);
     if (passed > 0) return { routeEpoch: stay.routeEpoch, passed, timestamp: 0 };
   }
   return BEGINNING;
 }
 
-/** A partition notes a deletion as an offset. The next stored message gives its sequence. */
-async function lastDeletedIn(stream: FetchStream, stay: GroupStay): Promise<number> {
-  let before = await askAboutStay(stream, stay);
-  while (before?.range.deletedEnd !== undefined) {
+/** If the leader knows only a deletion's offset, the next stored message gives its sequence. */
+async function lastDeletedIn(
+  stream: FetchStream,
+  stay: GroupStay,
+  answer: ReadAnswer | null,
+): Promise<number> {
+  let before = answer;
+  while (before?.range.deletion !== undefined) {
+    if (before.range.deletion.sequence > 0) return before.range.deletion.sequence;
     const { message } = await firstMessage(stream, stay, await firstOffsetOf(stream, stay), 0);
     // Retention or another deletion can remove messages during the search.
     const after = await askAboutStay(stream, stay);
-    if (after?.range.deletedEnd === before.range.deletedEnd)
+    if (after?.range.deletion?.end === before.range.deletion.end)
       return message === null ? (before.stay?.lastSequence ?? 0) : message.sequence - 1;
     before = after;
   }
