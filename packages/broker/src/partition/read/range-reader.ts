@@ -56,7 +56,11 @@ export async function readRange(
     // Without a filter the first round finds records. A second round would only delay the answer.
     if (key === EVERY_GROUP) break;
   }
-  return range;
+  const [stay] = stays;
+  if (group === null || routeEpoch === 0 || stay === undefined) return range;
+  const { deleted } = log.state;
+  const deletion = { end: deleted.endOf(stay.key), sequence: deleted.recent.sequenceOf(group, routeEpoch) };
+  return deletion.end === 0 && deletion.sequence === 0 ? range : { ...range, deletion };
 }
 
 /** Throws if the range continues at an offset that is not stored, unless it misses nothing. */
