@@ -110,7 +110,7 @@ const (
 	ErrTooManyIDs Code = "TOO_MANY_IDS"
 
 	// An earlier send to the group has the same id, but other values or timers; nothing of this
-	// send is stored.
+	// send is stored, and the error has the receipt of the earlier one.
 	ErrIDReused Code = "ID_REUSED"
 
 	// The caller's deadline passed.
@@ -166,8 +166,8 @@ const (
 	// group continues.
 	ErrGroupBlocked Code = "GROUP_BLOCKED"
 
-	// The message of a call is settled, deleted or removed, and has no reply; the text says if a
-	// reply may have expired.
+	// The message of a call is settled, deleted or removed, and has no reply; `step_outcome` says
+	// whether its step was committed.
 	ErrNoReply Code = "NO_REPLY"
 
 	// The head of the group is not the message that the caller saw, or a timer comes before the

@@ -3392,7 +3392,9 @@ type CallError struct {
 	// `seriatim-retry`. Nodes of earlier releases leave it false.
 	Retryable bool `protobuf:"varint,7,opt,name=retryable,proto3" json:"retryable,omitempty"`
 	// `seriatim-run`, if the refusal has it: one value.
-	RefusedRuns   []uint32 `protobuf:"varint,8,rep,packed,name=refused_runs,json=refusedRuns,proto3" json:"refused_runs,omitempty"`
+	RefusedRuns []uint32 `protobuf:"varint,8,rep,packed,name=refused_runs,json=refusedRuns,proto3" json:"refused_runs,omitempty"`
+	// `seriatim-first-receipt`, if the refusal has it.
+	FirstReceipt  *FirstReceipt `protobuf:"bytes,9,opt,name=first_receipt,json=firstReceipt,proto3" json:"first_receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3483,6 +3485,84 @@ func (x *CallError) GetRefusedRuns() []uint32 {
 	return nil
 }
 
+func (x *CallError) GetFirstReceipt() *FirstReceipt {
+	if x != nil {
+		return x.FirstReceipt
+	}
+	return nil
+}
+
+// Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
+// AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
+// a node of an earlier release has refused the run.
+type FirstReceipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Offset        uint64                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Sequence      uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	RouteEpoch    uint64                 `protobuf:"varint,4,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FirstReceipt) Reset() {
+	*x = FirstReceipt{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FirstReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FirstReceipt) ProtoMessage() {}
+
+func (x *FirstReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FirstReceipt.ProtoReflect.Descriptor instead.
+func (*FirstReceipt) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *FirstReceipt) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *FirstReceipt) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *FirstReceipt) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *FirstReceipt) GetRouteEpoch() uint64 {
+	if x != nil {
+		return x.RouteEpoch
+	}
+	return 0
+}
+
 type PartitionResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -3500,7 +3580,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3592,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3605,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -3582,14 +3662,16 @@ type PartitionError struct {
 	// With SEQUENCE_CONFLICT: the group's last sequence. Else 0.
 	CurrentSequence uint64 `protobuf:"varint,7,opt,name=current_sequence,json=currentSequence,proto3" json:"current_sequence,omitempty"`
 	// As the trailer `seriatim-retry`. Nodes of earlier releases leave it false.
-	Retryable     bool `protobuf:"varint,8,opt,name=retryable,proto3" json:"retryable,omitempty"`
+	Retryable bool `protobuf:"varint,8,opt,name=retryable,proto3" json:"retryable,omitempty"`
+	// Only with ID_REUSED. An error that has it is about one run.
+	FirstReceipt  *FirstReceipt `protobuf:"bytes,9,opt,name=first_receipt,json=firstReceipt,proto3" json:"first_receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +3683,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +3696,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -3673,6 +3755,13 @@ func (x *PartitionError) GetRetryable() bool {
 	return false
 }
 
+func (x *PartitionError) GetFirstReceipt() *FirstReceipt {
+	if x != nil {
+		return x.FirstReceipt
+	}
+	return nil
+}
+
 type ProduceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -3686,7 +3775,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3787,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3800,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -3750,7 +3839,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +3851,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +3864,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -3844,7 +3933,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3856,7 +3945,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3869,7 +3958,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -4005,7 +4094,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4017,7 +4106,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4030,7 +4119,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -4142,7 +4231,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4154,7 +4243,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4167,7 +4256,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -4193,7 +4282,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4294,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4307,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -4254,7 +4343,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4266,7 +4355,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4279,7 +4368,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Route) GetTopic() string {
@@ -4368,7 +4457,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4380,7 +4469,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4393,7 +4482,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -4443,7 +4532,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4455,7 +4544,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4468,7 +4557,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -4505,7 +4594,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4517,7 +4606,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4530,7 +4619,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -4569,7 +4658,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4581,7 +4670,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4594,7 +4683,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 type MoveGroupsResponse struct {
@@ -4608,7 +4697,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4620,7 +4709,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4633,7 +4722,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -4654,7 +4743,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4755,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4768,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -4711,7 +4800,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4723,7 +4812,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4736,7 +4825,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -4777,7 +4866,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4789,7 +4878,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4802,7 +4891,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -4852,7 +4941,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4864,7 +4953,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4877,7 +4966,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -4919,7 +5008,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4931,7 +5020,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4944,7 +5033,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -4976,7 +5065,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4988,7 +5077,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5001,7 +5090,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{62}
 }
 
 type ListOperationsResponse struct {
@@ -5014,7 +5103,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5026,7 +5115,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5039,7 +5128,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{62}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -5071,7 +5160,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5083,7 +5172,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5096,7 +5185,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{63}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -5165,7 +5254,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5177,7 +5266,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5190,7 +5279,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{64}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -5433,7 +5522,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x13OrderedProduceReply\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12?\n" +
 	"\bresponse\x18\x02 \x01(\v2#.seriatim.v1.OrderedProduceResponseR\bresponse\x12,\n" +
-	"\x05error\x18\x03 \x01(\v2\x16.seriatim.v1.CallErrorR\x05error\"\xfe\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x16.seriatim.v1.CallErrorR\x05error\"\xbe\x02\n" +
 	"\tCallError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1f\n" +
@@ -5443,14 +5532,21 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05limit\x18\x05 \x01(\tR\x05limit\x12$\n" +
 	"\x0eretry_after_ms\x18\x06 \x01(\x04R\fretryAfterMs\x12\x1c\n" +
 	"\tretryable\x18\a \x01(\bR\tretryable\x12!\n" +
-	"\frefused_runs\x18\b \x03(\rR\vrefusedRuns\"\xa9\x01\n" +
+	"\frefused_runs\x18\b \x03(\rR\vrefusedRuns\x12>\n" +
+	"\rfirst_receipt\x18\t \x01(\v2\x19.seriatim.v1.FirstReceiptR\ffirstReceipt\"\x81\x01\n" +
+	"\fFirstReceipt\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x1a\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x1f\n" +
+	"\vroute_epoch\x18\x04 \x01(\x04R\n" +
+	"routeEpoch\"\xa9\x01\n" +
 	"\x11PartitionResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1f\n" +
 	"\vbase_offset\x18\x03 \x01(\x04R\n" +
 	"baseOffset\x12!\n" +
 	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\x12\x16\n" +
-	"\x06leader\x18\x05 \x01(\rR\x06leader\"\x96\x02\n" +
+	"\x06leader\x18\x05 \x01(\rR\x06leader\"\xd6\x02\n" +
 	"\x0ePartitionError\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
@@ -5460,7 +5556,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0fmessage_indexes\x18\x05 \x03(\rR\x0emessageIndexes\x12%\n" +
 	"\x0eleader_address\x18\x06 \x01(\tR\rleaderAddress\x12)\n" +
 	"\x10current_sequence\x18\a \x01(\x04R\x0fcurrentSequence\x12\x1c\n" +
-	"\tretryable\x18\b \x01(\bR\tretryable\"v\n" +
+	"\tretryable\x18\b \x01(\bR\tretryable\x12>\n" +
+	"\rfirst_receipt\x18\t \x01(\v2\x19.seriatim.v1.FirstReceiptR\ffirstReceipt\"v\n" +
 	"\x0eProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x120\n" +
@@ -5721,7 +5818,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                     // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),                   // 1: seriatim.v1.MessageStatus
@@ -5769,33 +5866,34 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*OrderedProduceCall)(nil),           // 43: seriatim.v1.OrderedProduceCall
 	(*OrderedProduceReply)(nil),          // 44: seriatim.v1.OrderedProduceReply
 	(*CallError)(nil),                    // 45: seriatim.v1.CallError
-	(*PartitionResponse)(nil),            // 46: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),               // 47: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),               // 48: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),              // 49: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),                 // 50: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),                // 51: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),              // 52: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),             // 53: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                        // 54: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),            // 55: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),            // 56: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),              // 57: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),             // 58: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),           // 59: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),       // 60: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil),      // 61: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),             // 62: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),                 // 63: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),                  // 64: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),        // 65: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),       // 66: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),                // 67: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),           // 68: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),                  // 69: seriatim.v1.TimerChange
-	(*Message)(nil),                      // 70: seriatim.v1.Message
-	(*PendingTimer)(nil),                 // 71: seriatim.v1.PendingTimer
-	(*Header)(nil),                       // 72: seriatim.v1.Header
+	(*FirstReceipt)(nil),                 // 46: seriatim.v1.FirstReceipt
+	(*PartitionResponse)(nil),            // 47: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),               // 48: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),               // 49: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),              // 50: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),                 // 51: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),                // 52: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),              // 53: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),             // 54: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                        // 55: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),            // 56: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),            // 57: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),              // 58: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),             // 59: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),           // 60: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),       // 61: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil),      // 62: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),             // 63: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),                 // 64: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),                  // 65: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),        // 66: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),       // 67: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),                // 68: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),           // 69: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),                  // 70: seriatim.v1.TimerChange
+	(*Message)(nil),                      // 71: seriatim.v1.Message
+	(*PendingTimer)(nil),                 // 72: seriatim.v1.PendingTimer
+	(*Header)(nil),                       // 73: seriatim.v1.Header
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	8,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
@@ -5808,83 +5906,85 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	10, // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	19, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	14, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	47, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	69, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	70, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	71, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	48, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	70, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	71, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	72, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
 	37, // 14: seriatim.v1.GetTimerMessagesResponse.timers:type_name -> seriatim.v1.TimerMessage
-	72, // 15: seriatim.v1.TimerMessage.headers:type_name -> seriatim.v1.Header
-	46, // 16: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	47, // 17: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	73, // 15: seriatim.v1.TimerMessage.headers:type_name -> seriatim.v1.Header
+	47, // 16: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	48, // 17: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
 	1,  // 18: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
 	2,  // 19: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
 	32, // 20: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
 	42, // 21: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
 	45, // 22: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	70, // 23: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
-	3,  // 24: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	70, // 25: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	54, // 26: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	62, // 27: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	63, // 28: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	64, // 29: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	67, // 30: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	54, // 31: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
-	4,  // 32: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
-	6,  // 33: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
-	12, // 34: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
-	15, // 35: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
-	17, // 36: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
-	20, // 37: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
-	22, // 38: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	24, // 39: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
-	28, // 40: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	30, // 41: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	32, // 42: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	43, // 43: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	48, // 44: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	50, // 45: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	52, // 46: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	55, // 47: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	56, // 48: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	57, // 49: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	60, // 50: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	65, // 51: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	33, // 52: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	35, // 53: seriatim.v1.Broker.GetTimerMessages:input_type -> seriatim.v1.GetTimerMessagesRequest
-	40, // 54: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	38, // 55: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
-	26, // 56: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
-	5,  // 57: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	7,  // 58: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	13, // 59: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	16, // 60: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	18, // 61: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	21, // 62: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	23, // 63: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	25, // 64: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
-	29, // 65: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	31, // 66: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	42, // 67: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	44, // 68: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	49, // 69: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	51, // 70: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	53, // 71: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	68, // 72: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	59, // 73: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	58, // 74: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	61, // 75: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	66, // 76: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	34, // 77: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	36, // 78: seriatim.v1.Broker.GetTimerMessages:output_type -> seriatim.v1.GetTimerMessagesResponse
-	41, // 79: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	39, // 80: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
-	27, // 81: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
-	57, // [57:82] is the sub-list for method output_type
-	32, // [32:57] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	46, // 23: seriatim.v1.CallError.first_receipt:type_name -> seriatim.v1.FirstReceipt
+	46, // 24: seriatim.v1.PartitionError.first_receipt:type_name -> seriatim.v1.FirstReceipt
+	71, // 25: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	3,  // 26: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
+	71, // 27: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	55, // 28: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	63, // 29: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	64, // 30: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	65, // 31: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	68, // 32: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	55, // 33: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	4,  // 34: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
+	6,  // 35: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
+	12, // 36: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
+	15, // 37: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
+	17, // 38: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
+	20, // 39: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
+	22, // 40: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
+	24, // 41: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
+	28, // 42: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	30, // 43: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	32, // 44: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	43, // 45: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	49, // 46: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	51, // 47: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	53, // 48: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	56, // 49: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	57, // 50: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	58, // 51: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	61, // 52: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	66, // 53: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	33, // 54: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	35, // 55: seriatim.v1.Broker.GetTimerMessages:input_type -> seriatim.v1.GetTimerMessagesRequest
+	40, // 56: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	38, // 57: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
+	26, // 58: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
+	5,  // 59: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	7,  // 60: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	13, // 61: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	16, // 62: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	18, // 63: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	21, // 64: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	23, // 65: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	25, // 66: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	29, // 67: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	31, // 68: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	42, // 69: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	44, // 70: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	50, // 71: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	52, // 72: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	54, // 73: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	69, // 74: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	60, // 75: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	59, // 76: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	62, // 77: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	67, // 78: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	34, // 79: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	36, // 80: seriatim.v1.Broker.GetTimerMessages:output_type -> seriatim.v1.GetTimerMessagesResponse
+	41, // 81: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	39, // 82: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
+	27, // 83: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
+	59, // [59:84] is the sub-list for method output_type
+	34, // [34:59] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_broker_proto_init() }
@@ -5899,7 +5999,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   65,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

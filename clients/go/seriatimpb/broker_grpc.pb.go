@@ -60,9 +60,11 @@ const (
 //   - `seriatim-leader`: host:port of the node to ask instead, where known;
 //   - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
 //   - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
-//     The other runs can be sent again at once.
+//     The other runs can be sent again at once;
+//   - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
+//     `partition:offset:sequence:route_epoch`.
 //
-// Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
+// Nodes of earlier releases send none of the last three. errors.proto lists the codes.
 //
 // Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
 // wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -491,9 +493,11 @@ func (c *brokerClient) DiscardDamagedGroups(ctx context.Context, in *DiscardDama
 //   - `seriatim-leader`: host:port of the node to ask instead, where known;
 //   - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
 //   - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
-//     The other runs can be sent again at once.
+//     The other runs can be sent again at once;
+//   - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
+//     `partition:offset:sequence:route_epoch`.
 //
-// Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
+// Nodes of earlier releases send none of the last three. errors.proto lists the codes.
 //
 // Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
 // wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),

@@ -108,7 +108,7 @@ const (
 	// send is stored.
 	ErrorCode_ERROR_CODE_TOO_MANY_IDS ErrorCode = 32
 	// ALREADY_EXISTS. An earlier send to the group has the same id, but other values or timers;
-	// nothing of this send is stored.
+	// nothing of this send is stored, and the error has the receipt of the earlier one.
 	ErrorCode_ERROR_CODE_ID_REUSED ErrorCode = 33
 	// DEADLINE_EXCEEDED, retryable. The caller's deadline passed.
 	ErrorCode_ERROR_CODE_DEADLINE ErrorCode = 34
@@ -151,7 +151,7 @@ const (
 	// handled when the group continues.
 	ErrorCode_ERROR_CODE_GROUP_BLOCKED ErrorCode = 49
 	// FAILED_PRECONDITION. The message of a call is settled, deleted or removed, and has no reply;
-	// the text says if a reply may have expired.
+	// `step_outcome` says whether its step was committed.
 	ErrorCode_ERROR_CODE_NO_REPLY ErrorCode = 50
 	// FAILED_PRECONDITION. The head of the group is not the message that the caller saw, or a timer
 	// comes before the message to replace.

@@ -5230,8 +5230,15 @@ type CallAnswer struct {
 	// settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply
 	// will come. Any other code: the node could not find out.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	// With `code`: why, for people.
-	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// With `code`: why, for people. It has no text of a handler or an operator.
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// With GROUP_BLOCKED and DEADLINE: the first line of the reason why the group has failed, was
+	// postponed or is paused. It can be about another caller's message, so don't pass it on. Empty
+	// unless the caller may call ExplainGroup.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
+	// certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
+	StepOutcome   string `protobuf:"bytes,5,opt,name=step_outcome,json=stepOutcome,proto3" json:"step_outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5283,6 +5290,20 @@ func (x *CallAnswer) GetCode() string {
 func (x *CallAnswer) GetMessage() string {
 	if x != nil {
 		return x.Message
+	}
+	return ""
+}
+
+func (x *CallAnswer) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *CallAnswer) GetStepOutcome() string {
+	if x != nil {
+		return x.StepOutcome
 	}
 	return ""
 }
@@ -6265,12 +6286,14 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x1f\n" +
 	"\vroute_epoch\x18\x05 \x01(\x04R\n" +
-	"routeEpoch\"P\n" +
+	"routeEpoch\"\x8b\x01\n" +
 	"\n" +
 	"CallAnswer\x12\x14\n" +
 	"\x05reply\x18\x01 \x01(\fR\x05reply\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\x94\x01\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12!\n" +
+	"\fstep_outcome\x18\x05 \x01(\tR\vstepOutcome\"\x94\x01\n" +
 	"\x13AwaitRepliesRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +

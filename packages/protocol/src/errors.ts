@@ -3,6 +3,7 @@
  * from errors.proto. A test writes the table of docs/reference/errors.md from the same file.
  */
 import { status } from '@grpc/grpc-js';
+import type { FirstReceipt } from './generated/api.ts';
 import { CODES } from './generated/error-codes.ts';
 
 /** Whether a refused or failed request changed anything. @inline */
@@ -41,6 +42,8 @@ export class RefusalError extends Error {
   readonly reached: ReachedLimit | undefined;
   /** The index of the run that has made the node refuse a whole produce request. */
   readonly refusedRun?: number | undefined;
+  /** Only with ID_REUSED. It belongs to `refusedRun`, or to the only run of the request. */
+  readonly firstReceipt?: FirstReceipt | undefined;
 
   constructor(
     code: ErrorCode,
@@ -50,6 +53,7 @@ export class RefusalError extends Error {
       readonly leaderAddress?: string | undefined;
       readonly reached?: ReachedLimit | undefined;
       readonly refusedRun?: number | undefined;
+      readonly firstReceipt?: FirstReceipt | undefined;
       readonly cause?: unknown;
     } = {},
   ) {
@@ -60,5 +64,6 @@ export class RefusalError extends Error {
     this.leaderAddress = options.leaderAddress;
     this.reached = options.reached;
     this.refusedRun = options.refusedRun;
+    this.firstReceipt = options.firstReceipt;
   }
 }

@@ -5,6 +5,7 @@
  */
 import { Metadata, type ServiceError, type StatusObject, status } from '@grpc/grpc-js';
 import { ERRORS, type ErrorCode, isErrorCode, type Outcome, RefusalError } from './errors.ts';
+import type { FirstReceipt } from './generated/api.ts';
 
 /** Header with the id of the cluster that a call is meant for. */
 export const CLUSTER_HEADER = 'seriatim-cluster';
@@ -18,6 +19,8 @@ export const LEADER_TRAILER = 'seriatim-leader';
 const RETRY_TRAILER = 'seriatim-retry';
 /** Trailer with {@link RefusalError.refusedRun}. */
 const RUN_TRAILER = 'seriatim-run';
+/** Trailer with {@link RefusalError.firstReceipt}. */
+const FIRST_RECEIPT_TRAILER = 'seriatim-first-receipt';
 /** Trailers of LIMIT_EXCEEDED. */
 const LIMIT_TRAILER = 'seriatim-limit';
 const RETRY_AFTER_TRAILER = 'seriatim-retry-after-ms';
@@ -47,6 +50,10 @@ export function toServiceError(error: unknown): GrpcFailure {
   metadata.set(RETRY_TRAILER, ERRORS[refusal.code].retryable ? 'yes' : 'no');
   if (refusal.refusedRun !== undefined) metadata.set(RUN_TRAILER, String(refusal.refusedRun));
   if (refusal.leaderAddress !== undefined) metadata.set(LEADER_TRAILER, refusal.leaderAddress);
+  if (refusal.firstReceipt !== undefined) {
+    const { partition, offset, sequence, routeEpoch } = refusal.firstReceipt;
+    metadata.set(FIRST_RECEIPT_TRAILER, `${partition}:${offset}:${sequence}:${routeEpoch}`);
+  }
   if (refusal.reached !== undefined) {
     metadata.set(LIMIT_TRAILER, refusal.reached.name);
     metadata.set(RETRY_AFTER_TRAILER, String(refusal.reached.retryAfterMs));
@@ -85,6 +92,13 @@ const trailer = (error: ServiceError, name: string): string | undefined => {
   return typeof value === 'string' ? value : undefined;
 };
 
+function firstReceiptOf(error: ServiceError): FirstReceipt | undefined {
+  const text = trailer(error, FIRST_RECEIPT_TRAILER) ?? '';
+  if (!/^\d+(:\d+){3}$/.test(text)) return undefined;
+  const [partition = 0, offset = 0, sequence = 0, routeEpoch = 0] = text.split(':').map(Number);
+  return { partition, offset, sequence, routeEpoch };
+}
+
 function codeOf(error: ServiceError): ErrorCode {
   const named = trailer(error, CODE_TRAILER);
   if (named !== undefined) return isErrorCode(named) ? named : (BY_STATUS[error.code] ?? 'INTERNAL');
@@ -111,6 +125,7 @@ export function fromServiceError(error: ServiceError): RefusalError {
     outcome,
     leaderAddress: trailer(error, LEADER_TRAILER),
     refusedRun: run === undefined ? undefined : Number(run),
+    firstReceipt: firstReceiptOf(error),
     cause: error,
   });
 }

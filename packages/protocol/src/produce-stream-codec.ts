@@ -86,6 +86,7 @@ export function encodeProduceReply({ call, answer }: ProduceReply): Buffer {
       retryAfterMs,
       retryable: ERRORS[code].retryable,
       refusedRuns: refusedRun === undefined ? [] : [refusedRun],
+      firstReceipt: answer.firstReceipt ?? null,
     };
     writeOrderedProduceReply(writer, { call, error });
   }
@@ -102,6 +103,7 @@ export function decodeProduceReply(bytes: Buffer): ProduceReply {
     leaderAddress: leaderAddress === '' ? undefined : leaderAddress,
     reached: limit === '' ? undefined : { name: limit, retryAfterMs },
     refusedRun: refusedRuns?.[0],
+    firstReceipt: error.firstReceipt ?? undefined,
   });
   return { call, answer };
 }

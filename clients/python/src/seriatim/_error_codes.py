@@ -90,7 +90,7 @@ class ErrorCode(StrEnum):
     """The group or its partition has reached a limit for ids; nothing of that send is stored."""
     ID_REUSED = "ID_REUSED"
     """An earlier send to the group has the same id, but other values or timers; nothing of this
-    send is stored.
+    send is stored, and the error has the receipt of the earlier one.
     """
     DEADLINE = "DEADLINE"
     """The caller's deadline passed."""
@@ -135,8 +135,8 @@ class ErrorCode(StrEnum):
     group continues.
     """
     NO_REPLY = "NO_REPLY"
-    """The message of a call is settled, deleted or removed, and has no reply; the text says if a
-    reply may have expired.
+    """The message of a call is settled, deleted or removed, and has no reply; `step_outcome`
+    says whether its step was committed.
     """
     HEAD_CHANGED = "HEAD_CHANGED"
     """The head of the group is not the message that the caller saw, or a timer comes before the

@@ -19,9 +19,11 @@ export const BROKER_SERVICE_NAME = 'seriatim.v1.Broker';
  * - `seriatim-leader`: host:port of the node to ask instead, where known;
  * - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
  * - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
- *   The other runs can be sent again at once.
+ *   The other runs can be sent again at once;
+ * - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
+ *   `partition:offset:sequence:route_epoch`.
  *
- * Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
+ * Nodes of earlier releases send none of the last three. errors.proto lists the codes.
  *
  * Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
  * wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -1698,6 +1700,20 @@ export interface CallError {
   readonly retryable?: boolean;
   /** `seriatim-run`, if the refusal has it: one value. */
   readonly refusedRuns?: readonly number[];
+  /** `seriatim-first-receipt`, if the refusal has it. */
+  readonly firstReceipt?: FirstReceipt | null;
+}
+
+/**
+ * Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
+ * AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
+ * a node of an earlier release has refused the run.
+ */
+export interface FirstReceipt {
+  readonly partition: number;
+  readonly offset: number;
+  readonly sequence: number;
+  readonly routeEpoch: number;
 }
 
 export interface PartitionResponse {
@@ -1733,6 +1749,8 @@ export interface PartitionError {
   readonly currentSequence: number;
   /** As the trailer `seriatim-retry`. Nodes of earlier releases leave it false. */
   readonly retryable?: boolean;
+  /** Only with ID_REUSED. An error that has it is about one run. */
+  readonly firstReceipt?: FirstReceipt | null;
 }
 
 export interface ProduceRequest {
@@ -3099,8 +3117,19 @@ export interface CallAnswer {
    * will come. Any other code: the node could not find out.
    */
   readonly code: string;
-  /** With `code`: why, for people. */
+  /** With `code`: why, for people. It has no text of a handler or an operator. */
   readonly message: string;
+  /**
+   * With GROUP_BLOCKED and DEADLINE: the first line of the reason why the group has failed, was
+   * postponed or is paused. It can be about another caller's message, so don't pass it on. Empty
+   * unless the caller may call ExplainGroup.
+   */
+  readonly reason?: string;
+  /**
+   * With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
+   * certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
+   */
+  readonly stepOutcome?: string;
 }
 
 export interface AwaitRepliesRequest {

@@ -11,6 +11,7 @@ import type {
   OrderedProduceCall,
   OrderedProduceReply,
   CallError,
+  FirstReceipt,
   PartitionResponse,
   PartitionError,
   ProduceRequest,
@@ -146,6 +147,7 @@ function writeCallError(writer: WireWriter, from: Fields<CallError>): void {
   writer.varintField(6, from.retryAfterMs ?? 0);
   writer.varintField(7, from.retryable ? 1 : 0);
   writer.packedField(8, from.refusedRuns ?? NONE);
+  if (from.firstReceipt) messageField(writer, 9, from.firstReceipt, writeFirstReceipt);
 }
 
 /** Reads CallError. Throws a RangeError where the bytes are none. */
@@ -158,6 +160,7 @@ function readCallError(reader: WireReader): CallError {
   let retryAfterMs: number = 0;
   let retryable: boolean = false;
   const refusedRuns: number[] = [];
+  let firstReceipt: FirstReceipt | null = null;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -169,10 +172,38 @@ function readCallError(reader: WireReader): CallError {
       case 48: retryAfterMs = reader.varint(); break;
       case 56: retryable = reader.varint() !== 0; break;
       case 66: case 64: reader.repeated(tag & 7, refusedRuns); break;
+      case 74: firstReceipt = readFirstReceipt(innerReader(reader)); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { code, message, notApplied, leaderAddress, limit, retryAfterMs, retryable, refusedRuns };
+  return { code, message, notApplied, leaderAddress, limit, retryAfterMs, retryable, refusedRuns, firstReceipt };
+}
+
+/** Appends the fields of FirstReceipt. */
+function writeFirstReceipt(writer: WireWriter, from: Fields<FirstReceipt>): void {
+  writer.varintField(1, from.partition ?? 0);
+  writer.varintField(2, from.offset ?? 0);
+  writer.varintField(3, from.sequence ?? 0);
+  writer.varintField(4, from.routeEpoch ?? 0);
+}
+
+/** Reads FirstReceipt. Throws a RangeError where the bytes are none. */
+function readFirstReceipt(reader: WireReader): FirstReceipt {
+  let partition: number = 0;
+  let offset: number = 0;
+  let sequence: number = 0;
+  let routeEpoch: number = 0;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: partition = reader.varint(); break;
+      case 16: offset = reader.varint(); break;
+      case 24: sequence = reader.varint(); break;
+      case 32: routeEpoch = reader.varint(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { partition, offset, sequence, routeEpoch };
 }
 
 /** Appends the fields of PartitionResponse. */
@@ -215,6 +246,7 @@ function writePartitionError(writer: WireWriter, from: Fields<PartitionError>): 
   writer.stringField(6, from.leaderAddress ?? '');
   writer.varintField(7, from.currentSequence ?? 0);
   writer.varintField(8, from.retryable ? 1 : 0);
+  if (from.firstReceipt) messageField(writer, 9, from.firstReceipt, writeFirstReceipt);
 }
 
 /** Reads PartitionError. Throws a RangeError where the bytes are none. */
@@ -227,6 +259,7 @@ function readPartitionError(reader: WireReader): PartitionError {
   let leaderAddress: string = '';
   let currentSequence: number = 0;
   let retryable: boolean = false;
+  let firstReceipt: FirstReceipt | null = null;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -238,10 +271,11 @@ function readPartitionError(reader: WireReader): PartitionError {
       case 50: leaderAddress = reader.string(); break;
       case 56: currentSequence = reader.varint(); break;
       case 64: retryable = reader.varint() !== 0; break;
+      case 74: firstReceipt = readFirstReceipt(innerReader(reader)); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, code, message, notApplied, messageIndexes, leaderAddress, currentSequence, retryable };
+  return { partition, code, message, notApplied, messageIndexes, leaderAddress, currentSequence, retryable, firstReceipt };
 }
 
 /** Appends the fields of ProduceRequest, except its messages. */

@@ -91,7 +91,7 @@ export const CODES = {
   TOO_MANY_IDS: ['RESOURCE_EXHAUSTED', false],
   /**
    * An earlier send to the group has the same id, but other values or timers; nothing of this send
-   * is stored.
+   * is stored, and the error has the receipt of the earlier one.
    */
   ID_REUSED: ['ALREADY_EXISTS', false],
   /** The caller's deadline passed. */
@@ -142,8 +142,8 @@ export const CODES = {
    */
   GROUP_BLOCKED: ['FAILED_PRECONDITION', false],
   /**
-   * The message of a call is settled, deleted or removed, and has no reply; the text says if a
-   * reply may have expired.
+   * The message of a call is settled, deleted or removed, and has no reply; `step_outcome` says
+   * whether its step was committed.
    */
   NO_REPLY: ['FAILED_PRECONDITION', false],
   /**

@@ -1595,6 +1595,7 @@ class CallError(google.protobuf.message.Message):
     RETRY_AFTER_MS_FIELD_NUMBER: builtins.int
     RETRYABLE_FIELD_NUMBER: builtins.int
     REFUSED_RUNS_FIELD_NUMBER: builtins.int
+    FIRST_RECEIPT_FIELD_NUMBER: builtins.int
     code: builtins.str
     """`seriatim-code`."""
     message: builtins.str
@@ -1612,6 +1613,10 @@ class CallError(google.protobuf.message.Message):
     def refused_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """`seriatim-run`, if the refusal has it: one value."""
 
+    @property
+    def first_receipt(self) -> global___FirstReceipt:
+        """`seriatim-first-receipt`, if the refusal has it."""
+
     def __init__(
         self,
         *,
@@ -1623,10 +1628,41 @@ class CallError(google.protobuf.message.Message):
         retry_after_ms: builtins.int = ...,
         retryable: builtins.bool = ...,
         refused_runs: collections.abc.Iterable[builtins.int] | None = ...,
+        first_receipt: global___FirstReceipt | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "leader_address", b"leader_address", "limit", b"limit", "message", b"message", "not_applied", b"not_applied", "refused_runs", b"refused_runs", "retry_after_ms", b"retry_after_ms", "retryable", b"retryable"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["first_receipt", b"first_receipt"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "first_receipt", b"first_receipt", "leader_address", b"leader_address", "limit", b"limit", "message", b"message", "not_applied", b"not_applied", "refused_runs", b"refused_runs", "retry_after_ms", b"retry_after_ms", "retryable", b"retryable"]) -> None: ...
 
 global___CallError = CallError
+
+@typing.final
+class FirstReceipt(google.protobuf.message.Message):
+    """Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
+    AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
+    a node of an earlier release has refused the run.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    PARTITION_FIELD_NUMBER: builtins.int
+    OFFSET_FIELD_NUMBER: builtins.int
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    ROUTE_EPOCH_FIELD_NUMBER: builtins.int
+    partition: builtins.int
+    offset: builtins.int
+    sequence: builtins.int
+    route_epoch: builtins.int
+    def __init__(
+        self,
+        *,
+        partition: builtins.int = ...,
+        offset: builtins.int = ...,
+        sequence: builtins.int = ...,
+        route_epoch: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["offset", b"offset", "partition", b"partition", "route_epoch", b"route_epoch", "sequence", b"sequence"]) -> None: ...
+
+global___FirstReceipt = FirstReceipt
 
 @typing.final
 class PartitionResponse(google.protobuf.message.Message):
@@ -1671,6 +1707,7 @@ class PartitionError(google.protobuf.message.Message):
     LEADER_ADDRESS_FIELD_NUMBER: builtins.int
     CURRENT_SEQUENCE_FIELD_NUMBER: builtins.int
     RETRYABLE_FIELD_NUMBER: builtins.int
+    FIRST_RECEIPT_FIELD_NUMBER: builtins.int
     partition: builtins.int
     """The partition, or 4294967295 if the group has no route yet."""
     code: builtins.str
@@ -1692,6 +1729,10 @@ class PartitionError(google.protobuf.message.Message):
     def message_indexes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Indexes of the request's messages that have this error, from 0, ascending."""
 
+    @property
+    def first_receipt(self) -> global___FirstReceipt:
+        """Only with ID_REUSED. An error that has it is about one run."""
+
     def __init__(
         self,
         *,
@@ -1703,8 +1744,10 @@ class PartitionError(google.protobuf.message.Message):
         leader_address: builtins.str = ...,
         current_sequence: builtins.int = ...,
         retryable: builtins.bool = ...,
+        first_receipt: global___FirstReceipt | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "current_sequence", b"current_sequence", "leader_address", b"leader_address", "message", b"message", "message_indexes", b"message_indexes", "not_applied", b"not_applied", "partition", b"partition", "retryable", b"retryable"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["first_receipt", b"first_receipt"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "current_sequence", b"current_sequence", "first_receipt", b"first_receipt", "leader_address", b"leader_address", "message", b"message", "message_indexes", b"message_indexes", "not_applied", b"not_applied", "partition", b"partition", "retryable", b"retryable"]) -> None: ...
 
 global___PartitionError = PartitionError
 

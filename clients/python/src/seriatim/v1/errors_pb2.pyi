@@ -116,7 +116,7 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """
     ERROR_CODE_ID_REUSED: _ErrorCode.ValueType  # 33
     """ALREADY_EXISTS. An earlier send to the group has the same id, but other values or timers;
-    nothing of this send is stored.
+    nothing of this send is stored, and the error has the receipt of the earlier one.
     """
     ERROR_CODE_DEADLINE: _ErrorCode.ValueType  # 34
     """DEADLINE_EXCEEDED, retryable. The caller's deadline passed."""
@@ -168,7 +168,7 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """
     ERROR_CODE_NO_REPLY: _ErrorCode.ValueType  # 50
     """FAILED_PRECONDITION. The message of a call is settled, deleted or removed, and has no reply;
-    the text says if a reply may have expired.
+    `step_outcome` says whether its step was committed.
     """
     ERROR_CODE_HEAD_CHANGED: _ErrorCode.ValueType  # 51
     """FAILED_PRECONDITION. The head of the group is not the message that the caller saw, or a timer
@@ -307,7 +307,7 @@ send is stored.
 """
 ERROR_CODE_ID_REUSED: ErrorCode.ValueType  # 33
 """ALREADY_EXISTS. An earlier send to the group has the same id, but other values or timers;
-nothing of this send is stored.
+nothing of this send is stored, and the error has the receipt of the earlier one.
 """
 ERROR_CODE_DEADLINE: ErrorCode.ValueType  # 34
 """DEADLINE_EXCEEDED, retryable. The caller's deadline passed."""
@@ -359,7 +359,7 @@ handled when the group continues.
 """
 ERROR_CODE_NO_REPLY: ErrorCode.ValueType  # 50
 """FAILED_PRECONDITION. The message of a call is settled, deleted or removed, and has no reply;
-the text says if a reply may have expired.
+`step_outcome` says whether its step was committed.
 """
 ERROR_CODE_HEAD_CHANGED: ErrorCode.ValueType  # 51
 """FAILED_PRECONDITION. The head of the group is not the message that the caller saw, or a timer

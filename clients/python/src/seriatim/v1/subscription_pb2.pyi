@@ -2444,6 +2444,8 @@ class CallAnswer(google.protobuf.message.Message):
     REPLY_FIELD_NUMBER: builtins.int
     CODE_FIELD_NUMBER: builtins.int
     MESSAGE_FIELD_NUMBER: builtins.int
+    REASON_FIELD_NUMBER: builtins.int
+    STEP_OUTCOME_FIELD_NUMBER: builtins.int
     reply: builtins.bytes
     """Valid if `code` is empty."""
     code: builtins.str
@@ -2453,15 +2455,26 @@ class CallAnswer(google.protobuf.message.Message):
     will come. Any other code: the node could not find out.
     """
     message: builtins.str
-    """With `code`: why, for people."""
+    """With `code`: why, for people. It has no text of a handler or an operator."""
+    reason: builtins.str
+    """With GROUP_BLOCKED and DEADLINE: the first line of the reason why the group has failed, was
+    postponed or is paused. It can be about another caller's message, so don't pass it on. Empty
+    unless the caller may call ExplainGroup.
+    """
+    step_outcome: builtins.str
+    """With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
+    certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
+    """
     def __init__(
         self,
         *,
         reply: builtins.bytes = ...,
         code: builtins.str = ...,
         message: builtins.str = ...,
+        reason: builtins.str = ...,
+        step_outcome: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "message", b"message", "reply", b"reply"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "message", b"message", "reason", b"reason", "reply", b"reply", "step_outcome", b"step_outcome"]) -> None: ...
 
 global___CallAnswer = CallAnswer
 

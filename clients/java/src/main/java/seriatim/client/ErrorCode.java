@@ -99,7 +99,7 @@ public enum ErrorCode {
   TOO_MANY_IDS(false),
   /**
    * An earlier send to the group has the same id, but other values or timers; nothing of this send
-   * is stored.
+   * is stored, and the error has the receipt of the earlier one.
    */
   ID_REUSED(false),
   /** The caller's deadline passed. */
@@ -150,8 +150,8 @@ public enum ErrorCode {
    */
   GROUP_BLOCKED(false),
   /**
-   * The message of a call is settled, deleted or removed, and has no reply; the text says if a
-   * reply may have expired.
+   * The message of a call is settled, deleted or removed, and has no reply; {@code stepOutcome}
+   * says whether its step was committed.
    */
   NO_REPLY(false),
   /**
