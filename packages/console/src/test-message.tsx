@@ -86,6 +86,7 @@ export function LastReply({ topic, group }: { topic: string; group: string }) {
       ) : (
         <p class="notice warning">
           <strong>The message is stored, but no reply came.</strong> {sentence(visible(answer.message))}.
+          {answer.reason ? ` Reason: ${visible(answer.reason)}` : ''}
         </p>
       )}
     </section>

@@ -79,10 +79,16 @@ export function callsOf(
   serveLeader(context, RETENTION_PREVIEW);
   serveCatchUp(context);
   const pageDeadline = (): number => context.clock.now() + PAGE_MILLISECONDS;
+  const handlers = bind(context, HANDLERS);
   return {
     answers: {
       ...backup,
-      ...bind(context, HANDLERS),
+      ...handlers,
+      DeleteGroup: async (request, deadline, ...rest) => {
+        const response = await handlers.DeleteGroup(request, deadline, ...rest);
+        await overviews.renew(deadline);
+        return response;
+      },
       Call: (...all) => replies.call(...all),
       ListSteps: (request, deadline, caller) => listSteps({ context, followers }, request, deadline, caller),
       GetTrend: (request, _deadline, { identity }) => trends.trend(request, identity),

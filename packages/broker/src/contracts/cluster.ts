@@ -108,7 +108,10 @@ export interface CancellingRun {
   readonly cancelled: readonly boolean[];
 }
 
-/** Answer to an {@link AppendBatch}, one row per run. */
+/**
+ * Answer to an {@link AppendBatch}, one row per run. With ID_REUSED, the row and `elsewhere` name
+ * the last message of the first run with that id. Earlier releases leave the sequence 0 then.
+ */
 export interface AppendReceipt {
   readonly type: 'receipt';
   readonly timestamp: number;

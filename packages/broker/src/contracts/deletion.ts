@@ -34,4 +34,8 @@ export interface PartitionDeletion {
    * the stay. Rejects with STALE_ROUTE while the group moves, and with NOT_READY while it is busy.
    */
   deleteStay(stay: StayToDelete, deadline: number): Promise<DeletedStay | null>;
+  /** True if {@link forgetReasons} has something to do. Since feature level 10. */
+  hasReasons(group: string, deadline: number): Promise<boolean>;
+  /** Empties the reasons that have outlasted a group's stays. Since feature level 10. */
+  forgetReasons(group: string, deadline: number): Promise<void>;
 }

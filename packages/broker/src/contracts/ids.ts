@@ -10,3 +10,7 @@ export const ID_CHECKSUM = 4;
 export function hasId(ids: Int32Array | undefined, run: number): ids is Int32Array {
   return ids !== undefined && ids[run * RUN_ID_WORDS] !== 0;
 }
+
+/** Ends the text of ID_REUSED. */
+export const REUSED_ID_ADVICE =
+  'That send is stored, and this one is not. If both are the same request, use the first receipt: another id would store it twice';

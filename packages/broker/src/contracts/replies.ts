@@ -33,6 +33,20 @@ export const unreplied = (code: ErrorCode, message: string): CallAnswer => ({
   message,
 });
 
+/** The values of CallAnswer.stepOutcome, and how a text says them. */
+const STEP_OUTCOMES = {
+  committed: 'its step was committed',
+  'not-committed': 'its step was not committed',
+  unknown: 'it is unknown whether its step was committed',
+} as const;
+export type StepOutcome = keyof typeof STEP_OUTCOMES;
+
+/** The answer for a message that will get no reply. */
+export const noReply = (stepOutcome: StepOutcome, why: string): CallAnswer => ({
+  ...unreplied('NO_REPLY', `${STEP_OUTCOMES[stepOutcome]}; ${why}`),
+  stepOutcome,
+});
+
 /** For an answer that is kept. A reply arrives as a view, which keeps its whole entry in memory. */
 export const withOwnBytes = (answer: CallAnswer): CallAnswer =>
   answer.reply.length === 0 ? answer : replied(new Uint8Array(answer.reply));

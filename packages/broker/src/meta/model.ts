@@ -90,6 +90,8 @@ export const EXCESS_IDS_LEVEL = 10;
 export const KEEP_NAMED_LEVEL = 10;
 /** Rows say since when their head fails, and subscriptions can retry for a time. */
 export const RETRY_FOR_LEVEL = 10;
+/** A deletion also empties the reasons of a group's stays that have ended. */
+export const FORGET_REASONS_LEVEL = 10;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 export const LOST_IDS = 1_000_000;
 /** Most partitions of one topic. */

@@ -59,9 +59,11 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   blockages: 120,
   stepPage: 121,
   planRetrying: 128,
+  hasReasons: 137,
+  forgetReasons: 138,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
-const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'discardDamaged'];
+const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'forgetReasons', 'discardDamaged'];
 /** Names of fields that are bytes. */
 const BYTES: readonly string[] = ['replacement', 'records', 'headMessage', 'stored', 'beginning'];
 

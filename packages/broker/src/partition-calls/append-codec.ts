@@ -43,6 +43,7 @@ import {
 import { RUN_ID_WORDS } from '../contracts/ids.ts';
 import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
 import { RUN_TIMERS } from '../peer/timer-codec.ts';
+import { withSafeAdvice } from './legacy.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
@@ -230,7 +231,11 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const errors: RunError[] = [];
   const count = reader.count();
   for (let at = 0; at < count; at++) {
-    const error = { run: reader.varint(), code: errorCode.read(reader), message: reader.string() };
+    const error = {
+      run: reader.varint(),
+      code: errorCode.read(reader),
+      message: withSafeAdvice(reader.string()),
+    };
     const current = isLong ? reader.varint() : 0;
     errors.push(current === 0 ? error : { ...error, currentSequence: current - 1 });
   }

@@ -7,6 +7,7 @@ import type { CallAnswer } from '@seriatim/protocol';
 import type { MessagePlace, ReplyQuestion } from '../contracts/replies.ts';
 import { CALL_KINDS, type PeerCall } from '../peer/call.ts';
 import { binary, bytes, empty, type Field, list, record, text, varint } from '../peer/codec.ts';
+import { fromEarlierLeader } from './legacy.ts';
 
 /** A question to another node. The asker numbers its questions. */
 export interface RemoteQuestion extends ReplyQuestion {
@@ -47,8 +48,31 @@ const question = record<RemoteQuestion>({
 const answer = record<RemoteAnswer>({
   id: varint,
   place: varint,
-  answer: record<CallAnswer>({ reply, code: text, message: text }),
+  answer: record<Pick<CallAnswer, 'reply' | 'code' | 'message'>>({ reply, code: text, message: text }),
 });
+const plainAnswers = record<RemoteAnswers>({ asker: text, answers: list(answer), lost: list(varint) });
+
+/**
+ * Each answer with a code has two further texts. They come last, where a node of an earlier release
+ * neither writes nor reads them.
+ */
+const answers: Field<RemoteAnswers> = {
+  write(writer, value) {
+    plainAnswers.write(writer, value);
+    for (const { answer: one } of value.answers)
+      if (one.code !== '') writer.string(one.reason ?? '').string(one.stepOutcome ?? '');
+  },
+  read(reader) {
+    const plain = plainAnswers.read(reader);
+    const complete = reader.done
+      ? fromEarlierLeader
+      : (one: CallAnswer): CallAnswer => ({ ...one, reason: reader.string(), stepOutcome: reader.string() });
+    const completed = plain.answers.map((one) =>
+      one.answer.code === '' ? one : { ...one, answer: complete(one.answer) },
+    );
+    return { ...plain, answers: completed };
+  },
+};
 
 /** From the node of the callers to a leader. */
 export const ASK_REPLIES: PeerCall<RemoteQuestions, null> = {
@@ -60,6 +84,6 @@ export const ASK_REPLIES: PeerCall<RemoteQuestions, null> = {
 /** The way back. A repeat is harmless. */
 export const TELL_REPLIES: PeerCall<RemoteAnswers, null> = {
   kind: CALL_KINDS.tellReplies,
-  request: binary(record({ asker: text, answers: list(answer), lost: list(varint) })),
+  request: binary(answers),
   answer: empty,
 };

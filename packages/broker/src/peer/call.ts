@@ -47,6 +47,7 @@ export const CALL_KINDS = {
   shareFences: 126,
   tellMemory: 127,
   trend: 136,
+  renewOverview: 139,
 } as const;
 
 /** The kind of work of the calls that serve only one purpose. */

@@ -237,25 +237,26 @@ const unknown = (code: ErrorCode, message: string): RefusalError =>
 
 /** The bytes that carry any thrown value to another node. */
 export function writeRefusal(error: unknown): Buffer {
-  const { code, message, outcome, leaderAddress, reached, refusedRun } =
+  const { code, message, outcome, leaderAddress, reached, refusedRun, firstReceipt } =
     error instanceof RefusalError
       ? error
       : unknown('INTERNAL', error instanceof Error ? error.message : String(error));
-  return Buffer.from(JSON.stringify({ code, message, outcome, leaderAddress, reached, refusedRun }), 'utf8');
+  const fields = { code, message, outcome, leaderAddress, reached, refusedRun, firstReceipt };
+  return Buffer.from(JSON.stringify(fields), 'utf8');
 }
 
 /** Reads what {@link writeRefusal} wrote. Other bytes give INTERNAL, outcome unknown. */
 export function readRefusal(body: Uint8Array, from: NodeId): RefusalError {
   try {
-    const { code, message, outcome, leaderAddress, reached, refusedRun }: RefusalError = JSON.parse(
-      Buffer.from(body).toString('utf8'),
-    );
+    const { code, message, outcome, leaderAddress, reached, refusedRun, firstReceipt }: RefusalError =
+      JSON.parse(Buffer.from(body).toString('utf8'));
     if (Object.hasOwn(ERRORS, code)) {
       return new RefusalError(code, message, {
         outcome: outcome === 'not-applied' ? outcome : 'unknown',
         leaderAddress: typeof leaderAddress === 'string' ? leaderAddress : undefined,
         reached,
         refusedRun,
+        firstReceipt,
       });
     }
   } catch {

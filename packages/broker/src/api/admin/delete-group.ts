@@ -4,7 +4,7 @@ import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { DELETE_GROUP_LEVEL } from '../../meta/model.ts';
+import { DELETE_GROUP_LEVEL, FORGET_REASONS_LEVEL } from '../../meta/model.ts';
 import { withoutFailuresOf } from '../../meta/repair.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pause } from '../../runtime/deadline.ts';
@@ -30,6 +30,7 @@ export async function deleteGroup(
     try {
       response ??= await deletion.attempt();
       await forgetFailures(context, request, deletion, deadline);
+      await deletion.forgetReasons();
       return response;
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
@@ -60,7 +61,7 @@ async function forgetFailures(
 }
 
 class StayByStay {
-  /** True once a partition has deleted a stay. */
+  /** True once a partition has deleted something. */
   hasBegun = false;
   readonly #context: ApiContext;
   readonly #request: DeleteGroupRequest;
@@ -86,6 +87,23 @@ class StayByStay {
       unsent.push(...((await this.#delete(stay, false))?.unsent ?? []));
     const last = first.earlier.length === 0 ? first : await this.#delete(present, true, unsent);
     return { existed: true, lastSequence: (last ?? first).lastSequence };
+  }
+
+  /** Actions outlast their stay, and nothing says where an ended stay was. So it asks everywhere. */
+  async forgetReasons(): Promise<void> {
+    const { administration, state } = this.#context;
+    const { group } = this.#request;
+    if (state.featureLevel < FORGET_REASONS_LEVEL || this.hasLostTopic) return;
+    const { id, partitions } = this.#topic();
+    if ([...state.subscriptions(id)].length === 0) return;
+    const shards = partitions.flatMap(({ replicas, shard }) => (replicas.length === 0 ? [] : shard));
+    const found = await Promise.all(
+      shards.map((shard) => administration.at(shard).hasReasons(group, this.#deadline)),
+    ).catch(throwNotApplied);
+    for (const shard of shards.filter((_, at) => found[at])) {
+      await administration.at(shard).forgetReasons(group, this.#deadline);
+      this.hasBegun = true;
+    }
   }
 
   /** True if the topic in which the deletion began is gone. Another may have its name now. */

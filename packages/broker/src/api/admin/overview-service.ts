@@ -1,4 +1,4 @@
-import { type Clock, META_SHARD } from '@seriatim/multiraft';
+import { META_SHARD } from '@seriatim/multiraft';
 import {
   type Cause,
   type Finding,
@@ -10,7 +10,9 @@ import {
 import { allows } from '@seriatim/protocol/grants';
 import type { Identity } from '../../access/identity.ts';
 import type { NodeView } from '../../contracts/cluster.ts';
-import { callPeer, servePeer } from '../../peer/call.ts';
+import { FORGET_REASONS_LEVEL } from '../../meta/model.ts';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.ts';
+import { empty } from '../../peer/codec.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
 import { fairCauses, fairFindings } from './fair-share.ts';
@@ -29,18 +31,32 @@ const SHARED_MILLISECONDS = 900;
 const REPORT_MILLISECONDS = 2_000;
 /** Most findings, most notes and most causes in an overview. */
 const ITEMS_MAX = 200;
+/** A renewal waits no longer for a node. What that node shares soon ends by itself. */
+const RENEW_MILLISECONDS = 100;
+
+/** Makes a node drop its shared report and overviews. Since feature level 10. */
+export const RENEW_OVERVIEW: PeerCall<null, null> = {
+  kind: CALL_KINDS.renewOverview,
+  request: empty,
+  answer: empty,
+};
 
 /** Collects the reports of all nodes, and shares the overview between its callers. */
 export class OverviewService {
   readonly #context: ApiContext;
   readonly #overview: () => Promise<ReturnType<typeof overviewOf>>;
   readonly #watched = new WeakMap<Identity, () => Promise<{ readonly overview: Overview }>>();
+  #renewals = 0;
 
   constructor(context: ApiContext) {
     const { awakeGroups, calls, clock, health, leaders, node, state } = context;
     this.#context = context;
-    const ownReport = shared(clock, () => reportOf(context, health()));
+    const ownReport = this.#shared(() => reportOf(context, health()));
     servePeer(calls, REPORT, ownReport);
+    servePeer(calls, RENEW_OVERVIEW, async () => {
+      this.#renewals++;
+      return null;
+    });
     const ask = async ({ id }: NodeView): Promise<NodeReport[]> => {
       if (id === node) return [await ownReport()];
       try {
@@ -50,7 +66,7 @@ export class OverviewService {
         throw error;
       }
     };
-    this.#overview = shared(clock, async () => {
+    this.#overview = this.#shared(async () => {
       const full = state.topics().filter((topic) => isNearlyFull(state.routeCount(topic.id), topic));
       const [reports, reasons] = await Promise.all([
         Promise.all(state.nodes().map(ask)),
@@ -100,7 +116,7 @@ export class OverviewService {
   async *watch(identity: Identity, signal: AbortSignal): AsyncGenerator<WatchOverviewResponse> {
     const { clock } = this.#context;
     const make = async () => ({ overview: await this.overview({ topic: '', name: '' }, identity) });
-    const next = this.#watched.get(identity) ?? shared(clock, make);
+    const next = this.#watched.get(identity) ?? this.#shared(make);
     this.#watched.set(identity, next);
     for (let response = await make(); !signal.aborted; response = await next()) {
       yield response;
@@ -111,22 +127,38 @@ export class OverviewService {
       if (signal.aborted) return;
     }
   }
+
+  /** Keeps all nodes from showing what they have collected so far, such as a deleted cause. */
+  async renew(deadline: number): Promise<void> {
+    const { alive, calls, clock, node, state } = this.#context;
+    const end = Math.min(deadline, clock.now() + RENEW_MILLISECONDS);
+    const nodes = state.featureLevel < FORGET_REASONS_LEVEL ? [] : state.nodes();
+    const others = nodes.filter(({ id }) => id !== node && alive(id));
+    // During the first round, a new overview can still get an old report.
+    for (let round = 0; round < 2 && clock.now() < end; round++) {
+      this.#renewals++;
+      await Promise.allSettled(others.map(({ id }) => callPeer(calls, id, RENEW_OVERVIEW, null, end)));
+    }
+  }
+
+  /** Calls `make` once for all who ask while it runs, or shortly afterwards. */
+  #shared<Value>(make: () => Promise<Value>): () => Promise<Value> {
+    const { clock } = this.#context;
+    let value: Promise<Value> | null = null;
+    let until = 0;
+    let renewals = 0;
+    return () => {
+      if (value !== null && clock.now() < until && renewals === this.#renewals) return value;
+      renewals = this.#renewals;
+      until = Number.POSITIVE_INFINITY;
+      value = make().finally(() => {
+        until = clock.now() + SHARED_MILLISECONDS;
+      });
+      return value;
+    };
+  }
 }
 
-/** True if overviews and lists of repairs show the topic to this identity. */
+/** True if this identity may see the topic's overview, its repairs, and why its groups wait. */
 export const maySee = ({ grants }: Identity, topic: string): boolean =>
   allows(grants, { rights: ['consume', 'resolve'], topic });
-
-/** Calls `make` once for all who ask while it runs, or shortly afterwards. */
-function shared<Value>(clock: Clock, make: () => Promise<Value>): () => Promise<Value> {
-  let value: Promise<Value> | null = null;
-  let until = 0;
-  return () => {
-    if (value !== null && clock.now() < until) return value;
-    until = Number.POSITIVE_INFINITY;
-    value = make().finally(() => {
-      until = clock.now() + SHARED_MILLISECONDS;
-    });
-    return value;
-  };
-}

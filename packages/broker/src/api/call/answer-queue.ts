@@ -13,7 +13,7 @@ const NO_ROOM = unreplied(
 );
 
 const bytesOf = ({ answer }: RemoteAnswer): number =>
-  answer.reply.length + answer.message.length + ANSWER_BYTES;
+  answer.reply.length + answer.message.length + (answer.reason?.length ?? 0) + ANSWER_BYTES;
 
 /** The answers that a leader has not sent to one node yet, by the ids of their questions. */
 export class AnswerQueue {

@@ -17,6 +17,7 @@ import { type MessagePlace, type ReplySink, unreplied, withOwnBytes } from '../.
 import type { SubscriptionView } from '../../contracts/subscription.ts';
 import { REPLIES_LEVEL } from '../../meta/model.ts';
 import { pause, pauseUnless } from '../../runtime/deadline.ts';
+import { maySee } from '../admin/overview-service.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
 import { requireFeatureLevel } from '../feature-level.ts';
@@ -114,7 +115,8 @@ export class CallHandler {
       const sent = receiptOf(message.messageGroup, await this.#produce(caller, send, deadline, attempt));
       onStored?.();
       const times = { until, latest: Math.min(until + EXPLAIN_MILLISECONDS, deadline) };
-      const found = await this.#awaitOne(subscription, sent.receipt, times, signal);
+      const whole = await this.#awaitOne(subscription, sent.receipt, times, signal);
+      const found = shownTo(caller, request.topic, whole);
       const debt = Math.min(caller.fetch(found.reply.length), deadline - clock.now());
       if (debt <= 0) return { ...sent, answer: found };
       const answer = withOwnBytes(found);
@@ -156,7 +158,7 @@ export class CallHandler {
       const answer = found.reply.length > 0 && !this.#hasRoom(heldBytes) ? NO_ROOM : withOwnBytes(found);
       this.#count(answer);
       hold(answer.reply.length);
-      gathered.add(place, answer);
+      gathered.add(place, shownTo(caller, request.topic, answer));
     });
     const interrupt = (): void => gathered.interrupt();
     signal.addEventListener('abort', interrupt);
@@ -295,6 +297,10 @@ export class CallHandler {
     };
   }
 }
+
+/** A reason can quote another caller's message, so it needs the right of ExplainGroup. */
+const shownTo = ({ identity }: Caller, topic: string, answer: CallAnswer): CallAnswer =>
+  !answer.reason || maySee(identity, topic) ? answer : { ...answer, reason: '' };
 
 /** Until the start of a new subscription is stored, it could be after a message sent now. */
 function requireStart({ generation, name, ready }: SubscriptionView): void {

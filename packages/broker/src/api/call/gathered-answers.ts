@@ -43,9 +43,9 @@ export class GatheredAnswers {
       });
     }
     let [count, bytes] = [0, 0];
-    for (const { reply, message } of this.#answers) {
+    for (const { reply, message, reason = '' } of this.#answers) {
       count++;
-      bytes += reply.length + message.length;
+      bytes += reply.length + message.length + reason.length;
       if (bytes >= Math.min(bytesMax, RESPONSE_BYTES_MAX)) break;
     }
     return { places: this.#places.splice(0, count), answers: this.#answers.splice(0, count) };

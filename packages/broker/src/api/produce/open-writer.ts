@@ -200,7 +200,7 @@ function fill(
   });
   if (unknown.length === 0) return [];
   const message =
-    'later producers have displaced this one in the group: what it stored there is not known; use a new name for this group';
+    'later producers have displaced this one in the group: what it stored there is not known; read the group to find out, and send only the rest under a new name';
   const refusal = new RefusalError('WRITER_UNKNOWN', message);
   return [errorOf(partition.partition, refusal, unknown, '')];
 }

@@ -7,6 +7,7 @@ import {
   ERRORS,
   type ErrorCode,
   encodeOrderedProduceResponse,
+  type FirstReceipt,
   isErrorCode,
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_NOT_APPLIED,
@@ -25,6 +26,7 @@ import {
   RUN_REFUSED,
   RUN_REPEAT,
   RUN_STORED,
+  type StoredElsewhere,
 } from '../../contracts/cluster.ts';
 import type { WantedChange } from '../../contracts/timers.ts';
 import type { Appended } from '../../partition-calls/partition-appender.ts';
@@ -42,6 +44,8 @@ const STORED_STATUSES: Readonly<Record<number, number>> = {
 interface OpenError extends PartitionError {
   readonly code: ErrorCode;
   readonly messageIndexes: number[];
+  /** The first run that has this error. */
+  readonly run: number;
 }
 
 /** Collects answers as they come; {@link ProduceAnswer.encode} at the end. */
@@ -108,7 +112,7 @@ export class ProduceAnswer {
   encode(unfitReason: string | null, timers: readonly WantedChange[] = []): Buffer {
     const errors = [...this.#errors.values()];
     if (this.#successful === 0 && unfitReason !== null) throwIfAllRetryable(errors, unfitReason);
-    if (this.#successful === 0) throwIfAlike(errors);
+    if (this.#successful === 0) throwIfAlike(errors, this.#runs);
     const results = this.#cancelResults;
     return encodeOrderedProduceResponse({
       partitionResponses: this.#responses,
@@ -176,7 +180,9 @@ export class ProduceAnswer {
       const notApplied = receipt.status[error.run] === RUN_REFUSED;
       const miss = error.code === 'SEQUENCE_CONFLICT' ? probes?.get(run) : undefined;
       const { code, message, currentSequence } = miss === undefined ? error : { ...miss, currentSequence: 0 };
-      this.#fail(run, partition, code, message, notApplied, leader, currentSequence);
+      const first =
+        code === 'ID_REUSED' ? firstReceiptOf(planned, receipt, error.run, elsewhere?.get(error.run)) : null;
+      this.#fail(run, partition, code, message, notApplied, leader, currentSequence, first);
     }
     if (messages === 0) return;
     if (baseOffset === Number.POSITIVE_INFINITY) baseOffset = 0;
@@ -198,13 +204,14 @@ export class ProduceAnswer {
     notApplied: boolean,
     leader: number,
     currentSequence = 0,
+    firstReceipt: FirstReceipt | null = null,
   ): void {
-    const key = `${partition} ${code} ${notApplied} ${message}`;
+    const key = firstReceipt === null ? `${partition} ${code} ${notApplied} ${message}` : `run ${run}`;
     let error = this.#errors.get(key);
     if (error === undefined) {
       const leaderAddress = this.#leaderAddress(leader);
       const rest = { messageIndexes: [], leaderAddress, currentSequence, retryable: ERRORS[code].retryable };
-      error = { partition, code, message, notApplied, ...rest };
+      error = { partition, code, message, notApplied, firstReceipt, run, ...rest };
       this.#errors.set(key, error);
     }
     const end = this.#runs.start[run + 1] ?? 0;
@@ -214,6 +221,23 @@ export class ProduceAnswer {
       error.messageIndexes.push(index);
     }
   }
+}
+
+function firstReceiptOf(
+  { batch, partition }: PlannedBatch,
+  { firstOffset, firstSequence }: AppendReceipt,
+  row: number,
+  earlier: StoredElsewhere | undefined,
+): FirstReceipt | null {
+  const sequence = firstSequence[row] ?? 0;
+  if (sequence === 0) return null;
+  const stay = earlier ?? { partition: partition.partition, routeEpoch: batch.routeEpoch[row] };
+  return {
+    partition: stay.partition,
+    offset: firstOffset[row] ?? 0,
+    sequence,
+    routeEpoch: stay.routeEpoch ?? 0,
+  };
 }
 
 /** Sets `retryable` in the errors of a response. Nodes of earlier releases leave it false. */
@@ -239,16 +263,21 @@ function throwIfAllRetryable(errors: readonly OpenError[], unfitReason: string):
   throw new RefusalError(first.code, message, { outcome: first.notApplied ? 'not-applied' : 'unknown' });
 }
 
-function throwIfAlike(errors: readonly OpenError[]): void {
+function throwIfAlike(errors: readonly OpenError[], runs: RequestRuns): void {
   const [first] = errors;
   if (first === undefined) return;
   // Answer a conflict with a response. A status has no room for the group's current sequence.
   if (errors.some(({ code }) => code === 'SEQUENCE_CONFLICT')) return;
   if (errors.some(({ code, notApplied }) => code !== first.code || notApplied !== first.notApplied)) return;
+  // A status has only one receipt, and a producer's runs belong to different callers.
+  const hasProducer = (runs.producerSequence[0] ?? 0) > 0;
+  if (hasProducer && runs.count > 1 && errors.some(({ firstReceipt }) => firstReceipt)) return;
   const others = errors.length === 1 ? '' : ` (and ${errors.length - 1} more errors)`;
   const where = first.partition === NO_PARTITION ? '' : `partition ${first.partition}: `;
   throw new RefusalError(first.code, `${where}${first.message}${others}`, {
     outcome: first.notApplied ? 'not-applied' : 'unknown',
     leaderAddress: first.leaderAddress === '' ? undefined : first.leaderAddress,
+    firstReceipt: first.firstReceipt ?? undefined,
+    refusedRun: first.firstReceipt && runs.count > 1 ? first.run : undefined,
   });
 }

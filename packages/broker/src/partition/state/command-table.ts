@@ -18,6 +18,7 @@ import {
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { applyDeleteGroup, COMMAND_DELETE_GROUP, decodeDeleteGroup } from './delete-command.ts';
+import { applyForgetReasons, COMMAND_FORGET_REASONS, decodeForgetReasons } from './forget-reasons.ts';
 import {
   applyEnd,
   applyLastingSleep,
@@ -381,6 +382,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeAwaitRoute(data),
     apply: () => {},
+  }),
+  row({
+    kind: COMMAND_FORGET_REASONS,
+    name: 'forgetReasons',
+    level: 10,
+    hasRecords: false,
+    decode: ({ data }) => decodeForgetReasons(data),
+    apply: applyForgetReasons,
   }),
 ];
 

@@ -59,7 +59,7 @@ export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, e
   if (!names.has(group) || records.routeEpoch(group) !== routeEpoch) return;
   const end = records.lastOffset(group) + 1;
   if (end > state.lowWatermark) deleted.add(group, end);
-  subscriptions.forgetReasons(keyOfGroup(group), Buffer.from(names.view(group)).toString('utf8'));
+  subscriptions.forgetReasons([keyOfGroup(group)], Buffer.from(names.view(group)).toString('utf8'));
   for (const action of actions) {
     if (commandKind(action) === COMMAND_STEPS) applySteps(state, decodeSteps(action), entry);
     else applyStanding(state, decodeStanding(action));

@@ -21,6 +21,7 @@ import {
 import {
   ENDED_NAMES_SINCE,
   GENERATION_START_SINCE,
+  type KeptAction,
   readSubscription,
   STREAKS_SINCE,
   SubscriptionProgress,
@@ -115,12 +116,17 @@ export class SubscriptionsState {
   }
 
   /** Empties the reasons in a group's actions, except those of its deletions. */
-  forgetReasons(key: GroupKey, name: string): void {
+  forgetReasons(keys: readonly GroupKey[], name: string): void {
     for (const subscription of this.#subscriptions.values()) {
       subscription.actions = subscription.actions.map((one) =>
-        (one.key === key || one.ended === name) && one.action !== 'delete' ? { ...one, why: '' } : one,
+        hasReasonOf(one, keys, name) ? { ...one, why: '' } : one,
       );
     }
+  }
+
+  /** True if {@link forgetReasons} would change something. */
+  hasReasons(keys: readonly GroupKey[], name: string): boolean {
+    return [...this.all()].some(({ actions }) => actions.some((one) => hasReasonOf(one, keys, name)));
   }
 
   /** True if any subscription has sent dead letters of the group. */
@@ -253,6 +259,14 @@ export class SubscriptionsState {
 /** True if the subscription or an operator has something left to do with the group of a row. */
 export function hasWork(rows: SubscriptionRows, row: number, floor: number): boolean {
   return rows.next(row) > floor || (rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== 0;
+}
+
+function hasReasonOf(
+  { action, ended, key, why }: KeptAction,
+  keys: readonly GroupKey[],
+  name: string,
+): boolean {
+  return (ended === name || keys.includes(key)) && action !== 'delete' && why !== '';
 }
 
 function isInUse({ rows, floor }: SubscriptionProgress, key: GroupKey, byPast: boolean): boolean {

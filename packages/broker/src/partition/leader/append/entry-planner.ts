@@ -17,7 +17,13 @@ import type { PendingBatch } from './pending-batch.ts';
 import { PendingIds } from './pending-ids.ts';
 import { PendingRuns } from './pending-runs.ts';
 import type { PendingTimers } from './pending-timers.ts';
-import { RunChecker, VERDICT_DUPLICATE, VERDICT_REPEAT, VERDICT_TAKE } from './run-checker.ts';
+import {
+  RunChecker,
+  VERDICT_DUPLICATE,
+  VERDICT_REPEAT,
+  VERDICT_REUSED,
+  VERDICT_TAKE,
+} from './run-checker.ts';
 
 /**
  * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
@@ -296,6 +302,9 @@ export class EntryPlanner {
         pending.timestamp = checker.timestamp;
       } else if (verdict === VERDICT_REPEAT) {
         this.#answerAgain(pending, RUN_REPEAT, false);
+      } else if (verdict === VERDICT_REUSED) {
+        this.#noteEarlierStay(pending);
+        pending.refuseReused(checker.message, checker.offset, checker.sequence);
       } else {
         if (checker.isForgotten) this.#noteForgotten(batch, run);
         pending.refuse(checker.code, checker.message, checker.currentSequence ?? undefined);
@@ -308,14 +317,19 @@ export class EntryPlanner {
 
   /** Gives a run the receipt of the original that the checker has found. */
   #answerAgain(pending: PendingBatch, status: number, arePlaceholders: boolean): void {
-    const { earlierStay, inFlight, offset, sequence } = this.#checker;
+    const { inFlight, offset, sequence } = this.#checker;
     if (arePlaceholders) {
       pending.duplicate(status, 0, 0, inFlight);
       return;
     }
+    this.#noteEarlierStay(pending);
+    pending.duplicate(status, offset, sequence, inFlight);
+  }
+
+  #noteEarlierStay(pending: PendingBatch): void {
+    const { earlierStay } = this.#checker;
     if (earlierStay !== undefined)
       pending.noteElsewhere(earlierStay.partition, this.#knowsIds() ? earlierStay.routeEpoch : null);
-    pending.duplicate(status, offset, sequence, inFlight);
   }
 
   #noteForgotten({ groupStart, groupEnd, routeEpoch, body }: AppendBatch, run: number): void {

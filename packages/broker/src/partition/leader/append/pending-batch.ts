@@ -104,7 +104,7 @@ export class PendingBatch {
     this.#sequences.push(sequence);
   }
 
-  /** Call it before {@link duplicate} for the same run, if another partition has the original. */
+  /** Call it before the result of the same run, if another partition has the original. */
   noteElsewhere(partition: number, routeEpoch: number | null): void {
     const place = { run: this.#status.length, partition };
     this.#elsewhere.push(routeEpoch === null ? place : { ...place, routeEpoch });
@@ -125,6 +125,14 @@ export class PendingBatch {
     this.#status.push(RUN_REFUSED);
     this.#offsets.push(0);
     this.#sequences.push(0);
+  }
+
+  /** The row names the last message of the first run with the id. */
+  refuseReused(message: string, offset: number, sequence: number): void {
+    const run = this.#status.length;
+    this.refuse('ID_REUSED', message);
+    this.#offsets[run] = offset;
+    this.#sequences[run] = sequence;
   }
 
   /**

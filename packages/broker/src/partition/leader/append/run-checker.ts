@@ -1,6 +1,6 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
-import { hasId, ID_CHECKSUM, RUN_ID_WORDS } from '../../../contracts/ids.ts';
+import { hasId, ID_CHECKSUM, REUSED_ID_ADVICE, RUN_ID_WORDS } from '../../../contracts/ids.ts';
 import { lastFormerEpoch, nameKey } from '../../state/former-groups.ts';
 import { type GroupNumber, NO_GROUP } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
@@ -28,6 +28,8 @@ export const VERDICT_DUPLICATE = 1;
 export const VERDICT_REFUSE = 2;
 /** Another run with its id was stored before: that receipt is in the checker's fields. */
 export const VERDICT_REPEAT = 3;
+/** Like VERDICT_REFUSE, and the fields have the receipt of the last message with the run's id. */
+export const VERDICT_REUSED = 4;
 
 const CURRENT = 0;
 
@@ -165,16 +167,19 @@ export class RunChecker {
 
   #checkRepeat(batch: AppendBatch, run: number, original: IdRow): number {
     const last = lastSequenceIn(original);
+    this.offset = lastOffsetIn(original);
+    this.sequence = last;
+    this.earlierStay =
+      last === 0 || this.inFlight ? undefined : this.#state.records.earlierStay(this.group, last);
     if (original.rows[original.at + ID_CHECKSUM] !== batch.ids?.[run * RUN_ID_WORDS + ID_CHECKSUM]) {
-      const message = `an earlier send to this group has the same id, but other values or timers (its last sequence is ${last}); use a new id for new values`;
-      return this.refuse('ID_REUSED', message);
+      const message = `an earlier send to this group has the same id, but other values or timers (its last sequence is ${last}). ${REUSED_ID_ADVICE}`;
+      this.refuse('ID_REUSED', message);
+      return VERDICT_REUSED;
     }
     // Placeholders have no offset and no sequence.
     const before = last === 0 ? 0 : (batch.count[run] as number) - 1;
-    this.offset = lastOffsetIn(original) - before;
-    this.sequence = last - before;
-    this.earlierStay =
-      last === 0 || this.inFlight ? undefined : this.#state.records.earlierStay(this.group, last);
+    this.offset -= before;
+    this.sequence -= before;
     return VERDICT_REPEAT;
   }
 

@@ -291,6 +291,14 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#byAwake([stay.group], deadline, () => this.#deletion.delete(stay, deadline));
   }
 
+  hasReasons(group: string, deadline: number): Promise<boolean> {
+    return this.#by(deadline, async () => this.#deletion.hasReasons(group));
+  }
+
+  forgetReasons(group: string, deadline: number): Promise<void> {
+    return this.#by(deadline, () => this.#deletion.forgetReasons(group));
+  }
+
   plan(
     subscription: SubscriptionId,
     cause: string,

@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { DeletedStay, StayToDelete } from '../../../contracts/deletion.ts';
 import { ALL_SENDS_SO_FAR, encodeDeleteGroup } from '../../state/delete-command.ts';
+import { encodeForgetReasons, hasReasons } from '../../state/forget-reasons.ts';
 import { groupAt, groupNumbers } from '../../state/former-groups.ts';
 import { type GroupKey, type GroupNumber, keyOfGroup, NO_GROUP } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
@@ -20,7 +21,7 @@ const READS_MAX = 20;
 export interface GroupDeletionOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'isClosing' | 'isQuiet' | 'whileClosed'>;
   readonly outboxes: Pick<Outboxes, 'sourcesToItself' | 'unreadable'>;
-  readonly subscriptions: Pick<PartitionSubscriptions, 'dispatcher' | 'dropDeleted'>;
+  readonly subscriptions: Pick<PartitionSubscriptions, 'dispatcher' | 'dispatchers' | 'dropDeleted'>;
   /** True while an operator's call is under way that could change the group's position. */
   readonly isActedOn: (dispatchers: readonly SubscriptionDispatcher[], key: GroupKey) => boolean;
 }
@@ -58,6 +59,27 @@ export class GroupDeletion {
     } finally {
       this.#running.delete(stay);
     }
+  }
+
+  /** See PartitionDeletion.hasReasons. */
+  hasReasons(group: string): boolean {
+    return hasReasons(this.#options.state, group) || this.#quoting(group).length > 0;
+  }
+
+  /** See PartitionDeletion.forgetReasons. */
+  async forgetReasons(group: string): Promise<void> {
+    await this.#options.term.commitForCaller(encodeForgetReasons(group));
+    this.#forgetLastLetters(group);
+  }
+
+  /** The overview quotes the reason of each subscription's last dead letter. */
+  #quoting(group: string): SubscriptionDispatcher[] {
+    const all = [...this.#options.subscriptions.dispatchers.values()];
+    return all.filter(({ letters: { last } }) => last?.group === group && last.reason !== '');
+  }
+
+  #forgetLastLetters(group: string): void {
+    for (const { letters } of this.#quoting(group)) letters.last &&= { ...letters.last, reason: '' };
   }
 
   /** An unreadable entry may have sends of the group to itself, which the command must refuse. */
@@ -158,6 +180,7 @@ export class GroupDeletion {
     // If the command is not applied, the term ends, and these dispatchers with it.
     await whenApplied;
     for (const action of planned) action.finish();
+    this.#forgetLastLetters(stay.group);
     const position = state.steps.lastPosition;
     // A position of 0 would mean all sends of the partition that gets the mark.
     const unsent = position === 0 ? [] : sources.map((source) => ({ source, position }));

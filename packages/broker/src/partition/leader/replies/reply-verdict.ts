@@ -1,20 +1,25 @@
 /** Says why a stored message has no reply. It reads nothing, and wakes no group. */
 import type { CallAnswer } from '@seriatim/protocol';
-import { unreplied } from '../../../contracts/replies.ts';
+import { type MessagePlace, noReply, type StepOutcome, unreplied } from '../../../contracts/replies.ts';
 import { type GroupKey, NO_KEY } from '../../state/group-key.ts';
 import { firstUnsettled } from '../../state/subscription-progress.ts';
 import { NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { nextOf } from '../operator/group-explanation.ts';
 import { blockageOf, stateOf } from '../operator/group-standing.ts';
+import { outcomeByActions } from './step-outcome.ts';
 
 const STORED = 'The message will still be handled.';
+const PASSED =
+  "the message was skipped, discarded or sent to the dead-letter topic, or came before the subscription's start";
 const OR_EXPIRED = ", or its reply has expired after the topic's idWindow";
 
+/** The verdict on a settled message whose outcome only a search of the log can tell. */
+export const UNSEARCHED: CallAnswer = noReply('unknown', 'the message is settled, and has no reply');
+
 /** A message without a reply. `key` is NO_KEY if retention removed it and its group is gone. */
-export interface Unanswered {
+export interface Unanswered extends Pick<MessagePlace, 'group' | 'offset'> {
   readonly key: GroupKey;
-  readonly offset: number;
 }
 
 /** Null: a reply can still come without an operator. Only committed progress counts. */
@@ -24,23 +29,42 @@ export function verdictOf(dispatcher: SubscriptionDispatcher, message: Unanswere
   const { generation, paused, ready } = dispatcher.settings();
   // A reset is under way, and may deliver the message again.
   if (!ready || generation !== applied.generation) return null;
-  const orExpired = offset < state.replies.expiredBelow ? OR_EXPIRED : '';
   if (key !== NO_KEY && state.deleted.covers(message))
-    return unreplied('NO_REPLY', 'the message was deleted with its group, and so was any reply');
+    return noReply('unknown', 'the message was deleted with its group, and so was any reply');
   if (offset < state.lowWatermark && !mayBeInHand(dispatcher, message))
-    return unreplied('NO_REPLY', `retention has removed the message. It got no reply${orExpired}`);
+    return noReply(
+      'unknown',
+      `retention has removed the message. It got no reply${orExpired(dispatcher, offset)}`,
+    );
   if (offset < firstUnsettled(applied, key)) {
-    const how = 'its step gave none, or it was skipped, discarded or sent to the dead-letter topic';
-    return unreplied('NO_REPLY', `the message is settled, and has no reply: ${how}${orExpired}`);
+    return settled(dispatcher, offset, outcomeByActions(applied, message));
   }
   const blockage = blockageOf(applied, key) || (paused ? 'the subscription is paused' : '');
   return blockage === '' ? null : blocked(blockage);
 }
 
-export const blocked = (blockage: string): CallAnswer =>
-  unreplied('GROUP_BLOCKED', `${withoutStack(blockage)}. ${STORED}`);
+/** The answer for a message that is settled and stored, and has no reply. */
+export function settled(
+  dispatcher: SubscriptionDispatcher,
+  offset: number,
+  outcome: StepOutcome,
+): CallAnswer {
+  if (outcome === 'unknown') return UNSEARCHED;
+  return noReply(
+    outcome,
+    outcome === 'committed' ? `it gave no reply${orExpired(dispatcher, offset)}` : PASSED,
+  );
+}
 
-/** Servers pass these sentences on to their own users, who must not see a worker's stack. */
+const orExpired = ({ state }: SubscriptionDispatcher, offset: number): string =>
+  offset < state.replies.expiredBelow ? OR_EXPIRED : '';
+
+/** Takes a text of {@link blockageOf}, which another partition may have sent. */
+export function blocked(blockage: string): CallAnswer {
+  const [state, ...reason] = withoutStack(blockage).split(': ');
+  return { ...unreplied('GROUP_BLOCKED', `${state}. ${STORED}`), reason: reason.join(': ') };
+}
+
 const withoutStack = (reason: string): string => reason.split('\n', 1)[0] ?? '';
 
 /** The answer when the time is over. It has the sentence of ExplainGroup. */
@@ -50,9 +74,8 @@ export function overdue(dispatcher: SubscriptionDispatcher, key: GroupKey, isStu
   const next = isStuck
     ? 'The group gets no further message until the targets accept its unsent messages.'
     : nextOf(dispatcher, stateOf(dispatcher, key, row));
-  const reason = rows.details.get(key)?.reason ?? '';
-  const why = reason === '' ? '' : ` Last reason: ${withoutStack(reason)}`;
-  return unreplied('DEADLINE', `no reply came in time. ${STORED} About its group: ${next}${why}`);
+  const message = `no reply came in time. ${STORED} About its group: ${next}`;
+  return { ...unreplied('DEADLINE', message), reason: withoutStack(rows.details.get(key)?.reason ?? '') };
 }
 
 /** True if a consumer may have got the message before retention removed it. */

@@ -1,6 +1,7 @@
 import { type CallAnswer, ERRORS } from '@seriatim/protocol';
 import {
   type MessagePlace,
+  noReply,
   type ReplyQuestion,
   type ReplySink,
   replied,
@@ -16,7 +17,7 @@ import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions
 import type { Outboxes } from '../steps/outboxes.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { asRefusal, succeeds } from '../term/refusals.ts';
+import { asRefusal, orElse, succeeds } from '../term/refusals.ts';
 import { EarlierBlockages, type MovedCaller } from './earlier-blockages.ts';
 import {
   type FoundStay,
@@ -26,18 +27,21 @@ import {
   type MessageFinderOptions,
   surelyHasStay,
 } from './message-finder.ts';
-import { blocked, overdue, verdictOf } from './reply-verdict.ts';
+import { blocked, overdue, settled, UNSEARCHED, verdictOf } from './reply-verdict.ts';
+import { outcomeByLog, type StepOutcomeOptions } from './step-outcome.ts';
 
 /** The pause between two reviews. It grows with the callers, so that reviews cost little. */
 const REVIEW_MILLISECONDS_MIN = 20;
 const CALLERS_PER_MILLISECOND = 100;
+/** Searches of the log that run at once. They have their own queue, so that no reply waits. */
+const SEARCHES_MAX = 2;
 
 const WRONG_RECEIPT = unreplied(
   'INVALID_REQUEST',
   'the receipt names no stored message of its group; use the receipt of a send to this topic, unchanged. A restore can also have undone the send',
 );
-const GROUP_ENDED = unreplied(
-  'NO_REPLY',
+const GROUP_ENDED = noReply(
+  'committed',
   'retention has removed the message, and its group has ended; the reply has ended with it',
 );
 const NOT_CHECKED = unreplied(
@@ -47,6 +51,7 @@ const NOT_CHECKED = unreplied(
 
 export interface ReplyWaitsOptions
   extends Pick<LeaderContext, 'clock' | 'config' | 'definitions' | 'movesOf' | 'term'>,
+    Pick<StepOutcomeOptions, 'source'>,
     MessageFinderOptions {
   readonly entries: StepEntries;
   readonly outboxes: Pick<Outboxes, 'isStuck'>;
@@ -80,6 +85,7 @@ export class ReplyWaits {
   readonly #askings = new Set<Asking>();
   readonly #byOffset = new Map<number, Set<Waiter>>();
   readonly #reads: TaskQueue<Waiter>;
+  readonly #searches: TaskQueue<Waiter>;
   readonly #reviews: Round;
   #count = 0;
 
@@ -87,6 +93,7 @@ export class ReplyWaits {
     this.#options = options;
     this.#earlier = new EarlierBlockages(options);
     this.#reads = new TaskQueue(options.term, SIZES.replyReads, (waiter) => this.#readOrRefuse(waiter));
+    this.#searches = new TaskQueue(options.term, SEARCHES_MAX, (waiter) => this.#search(waiter));
     this.#reviews = new Round(options.term, () => this.#reviewWhileWaiting());
     options.term.onEnd(() => {
       for (const asking of this.#askings) {
@@ -189,6 +196,7 @@ export class ReplyWaits {
     const moved: (MovedCaller & { readonly waiter: Waiter })[] = [];
     for (const { waiters } of this.#askings) {
       for (const waiter of waiters) {
+        if (this.#searches.has(waiter)) continue;
         if (this.#verdict(waiter) !== null) decided.push(waiter);
         const { subscription, message, stay } = waiter;
         if (!stay?.earlier.length || subscriptions.dispatcher(subscription)?.earlier.hasPassed(stay.key))
@@ -204,8 +212,21 @@ export class ReplyWaits {
     if (decided.length === 0 || !(await succeeds(term.confirm()))) return;
     for (const waiter of decided) {
       const verdict = this.#verdict(waiter);
-      if (verdict !== null) this.#answer(waiter, verdict);
+      if (verdict === null || !waiter.asking.waiters.has(waiter)) continue;
+      if (verdict === UNSEARCHED) this.#searches.add(waiter);
+      else this.#answer(waiter, verdict);
     }
+    this.#searches.start();
+  }
+
+  async #search(waiter: Waiter): Promise<void> {
+    const { message, stay, subscription } = waiter;
+    const dispatcher = this.#options.subscriptions.dispatcher(subscription);
+    // After a change during its time in the queue, the next review decides.
+    if (!stay || dispatcher === undefined || this.#verdict(waiter) !== UNSEARCHED) return;
+    const search = outcomeByLog(this.#options, dispatcher.applied, { ...message, key: stay.key });
+    const outcome = await search.catch(orElse('unknown' as const));
+    this.#answer(waiter, settled(dispatcher, message.offset, outcome));
   }
 
   /** The answer of a waiter that needs no longer wait. Starts the read that a decision needs. */
@@ -223,7 +244,7 @@ export class ReplyWaits {
     const dispatcher = subscriptions.dispatcher(subscription);
     return dispatcher === undefined
       ? null
-      : verdictOf(dispatcher, { key: waiter.stay.key, offset: message.offset });
+      : verdictOf(dispatcher, { key: waiter.stay.key, group: message.group, offset: message.offset });
   }
 
   #timeOut({ waiters }: Asking): void {
@@ -255,6 +276,7 @@ export class ReplyWaits {
     others?.delete(waiter);
     if (others?.size === 0) this.#byOffset.delete(message.offset);
     this.#reads.delete(waiter);
+    this.#searches.delete(waiter);
     this.#count--;
     if (asking.waiters.size > 0) return true;
     asking.cancelTimer();
