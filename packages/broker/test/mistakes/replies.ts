@@ -139,7 +139,8 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       expect(setup.partition.state.subscriptions.get(1)?.floor).toBe(3);
       expect(await calls.ask(setup, receipt)).toMatchObject({
         text: 'GROUP_BLOCKED',
-        message: 'the group is paused: a test. The message will still be handled.',
+        message: 'the group is paused. The message will still be handled.',
+        reason: 'a test',
       });
     },
     mutants: [

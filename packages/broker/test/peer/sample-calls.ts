@@ -5,6 +5,7 @@
 
 import { CATCH_UP } from '../../src/api/admin/catch-up-all.ts';
 import { REPORT } from '../../src/api/admin/node-report.ts';
+import { RENEW_OVERVIEW } from '../../src/api/admin/overview-service.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
 import { TREND } from '../../src/api/admin/trend-service.ts';
 import { LATER_STREAM } from '../../src/api/consume/worker-succession.ts';
@@ -401,6 +402,20 @@ const PLAIN_CALLS = {
         },
         hex('010161010203017200000101'),
       ],
+      [
+        {
+          asker: 'a',
+          answers: [
+            {
+              id: 2,
+              place: 3,
+              answer: { reply: utf8(''), code: 'c', message: 'm', reason: 'r', stepOutcome: 's' },
+            },
+          ],
+          lost: [],
+        },
+        hex('010161010203000163016d0001720173'),
+      ],
     ],
     [[null, hex('')]],
   ),
@@ -462,4 +477,5 @@ export const SAMPLE_CALLS = {
     [[null, hex('')]],
   ),
   126: samples(SHARE_FENCES, [[['a'], hex('01010161')]], [[null, hex('')]]),
+  139: samples(RENEW_OVERVIEW, [[null, hex('')]], [[null, hex('')]]),
 };

@@ -77,7 +77,7 @@ function checkAttempt(story: Story, attempt: CallAttempt): string | undefined {
       : `first receipt: ${JSON.stringify(receipt)} names no message with this id`;
   if (copy.value !== value) return `reused: another value is answered with ${placeOf(copy)}`;
   if (isGone(story, copy, attempt)) return `id kept: ${placeOf(copy)} answers after its id has ended`;
-  return checkReceipt(story, copy, attempt) ?? checkReply(story, copy, attempt);
+  return checkReceipt(story, copy, attempt) ?? checkReply(story, copy, attempt) ?? checkStep(copy, attempt);
 }
 
 function checkReceipt({ attempts }: Story, copy: Copy, attempt: CallAttempt): string | undefined {
@@ -109,6 +109,13 @@ function checkReply(story: Story, copy: Copy, { reply, code, until }: CallAttemp
   if (first.reply !== undefined && !isOld)
     return `first reply: NO_REPLY for ${placeOf(copy)}, and not "${first.reply}"`;
   return undefined;
+}
+
+function checkStep(copy: Copy, { from, stepOutcome, until }: CallAttempt): string | undefined {
+  const ranAt = copy.effects[0]?.at ?? Number.POSITIVE_INFINITY;
+  const isWrong =
+    stepOutcome === 'committed' ? ranAt > until : stepOutcome === 'not-committed' && ranAt < from;
+  return isWrong ? `step outcome: ${placeOf(copy)} is wrongly called ${stepOutcome}` : undefined;
 }
 
 /** Only a failure may halt a group. A repeat, and a stored call without a reply, must not. */

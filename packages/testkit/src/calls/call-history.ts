@@ -21,6 +21,8 @@ export interface CallOutcome {
   readonly reply?: string | undefined;
   /** Why the attempt has failed, or has no reply. */
   readonly code?: string | undefined;
+  /** As in CallAnswer. */
+  readonly stepOutcome?: string | undefined;
   /** The failure said that this attempt has stored nothing. */
   readonly isNotApplied?: boolean | undefined;
 }

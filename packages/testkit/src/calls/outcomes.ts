@@ -10,7 +10,7 @@ export function outcomeOfReceipt(receipt: Receipt): CallOutcome {
 export function outcomeOfResponse({ receipt, duplicate, answer }: CallResponse): CallOutcome {
   if (!receipt || !answer) throw new Error('a CallResponse lacks its receipt or its answer');
   const stored = { receipt: placeIn(receipt), duplicate };
-  if (answer.code !== '') return { ...stored, code: answer.code };
+  if (answer.code !== '') return { ...stored, code: answer.code, stepOutcome: answer.stepOutcome };
   return { ...stored, reply: Buffer.from(answer.reply).toString() };
 }
 

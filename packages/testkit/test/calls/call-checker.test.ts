@@ -121,6 +121,11 @@ test.each<[string, string, Partial<CallHistory>]>([
     'NO_REPLY while the step is outstanding',
     { ...PARKED, attempts: [attempt(5 * WINDOW, { receipt: receipt(0), code: 'NO_REPLY' })] },
   ],
+  [
+    'step outcome',
+    'the denial of a committed step',
+    repeat({ receipt: receipt(0), code: 'NO_REPLY', stepOutcome: 'not-committed' }, 2 * WINDOW),
+  ],
   ['reused', 'another value with the first receipt', repeat({ value: '20', receipt: receipt(0) })],
   ['reused', 'a refusal of the same value', repeat({ code: 'ID_REUSED' })],
   ['id kept', 'a reply after a deletion', { ...operator('deletion', 50), ...repeat({ reply: 'first' }) }],

@@ -1,15 +1,20 @@
 import {
+  decodeProduceReply,
+  encodeProduceReply,
+  fromServiceError,
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_NOT_APPLIED,
   MESSAGE_STATUS_REPEAT,
   MESSAGE_STATUS_STORED,
   MessageWalker,
+  toServiceError,
 } from '@seriatim/protocol';
 import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../../../protocol/test/request-bytes.ts';
 import { hashId, idsOfRuns } from '../../../src/api/produce/run-ids.ts';
 import { RUN_REPEAT } from '../../../src/contracts/cluster.ts';
 import { decodeAppendAnswer, encodeAppendAnswer } from '../../../src/partition-calls/append-codec.ts';
+import { readRefusal, writeRefusal } from '../../../src/peer/peer-calls.ts';
 import { timerNodes } from '../timer-nodes.ts';
 
 const message = (messageGroup: string, value: string, others: object = {}) => ({
@@ -56,6 +61,37 @@ describe('a request with ids', () => {
       expect(answer.statuses).toEqual([...values.map(() => MESSAGE_STATUS_NOT_APPLIED), STORED]);
       expect(answer.partitionErrors).toMatchObject([{ code: 'ID_REUSED', notApplied: true }]);
     }
+  });
+
+  test('gives each reused id the receipt of the last message that it has stored', async () => {
+    const { send } = await timerNodes(9);
+    const head = { runLengths: [2, 2], runIds: ['x', 'y'] };
+    const messages = (value: string) => [...'aabb'].map((group) => message(group, value));
+    const { offsets, partitions, routeEpochs } = await send(messages('1'), [], head);
+    const receipts = [1, 3].map((at) => ({
+      partition: partitions[at],
+      offset: offsets[at],
+      sequence: 2,
+      routeEpoch: routeEpochs[at],
+    }));
+    const producer = { producerId: 1, producerEpoch: 1, runSequences: [1, 1] };
+    const { partitionErrors, sequences } = await send(messages('2'), [], { ...head, ...producer });
+    expect(sequences).toEqual([0, 0, 0, 0]);
+    expect(Object.fromEntries(partitionErrors.map((one) => [one.messageIndexes, one.firstReceipt]))).toEqual({
+      '0,1': receipts[0],
+      '2,3': receipts[1],
+    });
+
+    const refusal = await send(messages('2'), [], head).catch((error) => error);
+    for (const carried of [
+      fromServiceError(toServiceError(refusal)),
+      decodeProduceReply(encodeProduceReply({ call: 1, answer: refusal })).answer,
+      readRefusal(writeRefusal(refusal), 1 as never),
+    ])
+      expect(carried).toMatchObject({
+        code: 'ID_REUSED',
+        firstReceipt: receipts[refusal.refusedRun] ?? 'no run',
+      });
   });
 
   describe('and timer changes', () => {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   AWAIT_ROUTE_LEVEL,
   DELETE_GROUP_LEVEL,
+  FORGET_REASONS_LEVEL,
   IDS_LEVEL,
   LASTING_SLEEP_LEVEL,
   MOVES_LEVEL,
@@ -35,6 +36,7 @@ const GATES: [number, string[]][] = [
   [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],
   [LASTING_SLEEP_LEVEL, ['lastingSleep', 'lastingWake']],
   [AWAIT_ROUTE_LEVEL, ['awaitRoute']],
+  [FORGET_REASONS_LEVEL, ['forgetReasons']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {

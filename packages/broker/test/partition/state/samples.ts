@@ -10,6 +10,7 @@ import {
   encodeRemoveBefore,
 } from '../../../src/partition/state/command.ts';
 import { ALL_SENDS_SO_FAR, encodeDeleteGroup } from '../../../src/partition/state/delete-command.ts';
+import { encodeForgetReasons } from '../../../src/partition/state/forget-reasons.ts';
 import {
   encodeInstall,
   encodeSeal,
@@ -269,6 +270,13 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
     ]),
   ],
   awaitRoute: [encodeAwaitRoute(300)],
+  forgetReasons: [
+    append(),
+    PAUSE,
+    progress({}),
+    encodeForget(ENDS, COMMAND_END),
+    encodeForgetReasons(ROUTES[0].group),
+  ],
 };
 
 /** The last command of a log, and the image after it. */

@@ -177,7 +177,11 @@ test('a cancelled stream ends its wait, and a node that stops answers its caller
 test('a group that is parked in its earlier partition blocks a caller in the new one', () =>
   withCalls(async ({ cluster, work, call, awaitAll }) => {
     work();
-    const parked = { code: 'GROUP_BLOCKED', message: expect.stringMatching(/parked: .*no such account/) };
+    const parked = {
+      code: 'GROUP_BLOCKED',
+      message: 'the group is parked. The message will still be handled.',
+      reason: expect.stringContaining('no such account'),
+    };
     const first = await call(1, 'a', 'poison');
     expect(first.answer).toMatchObject(parked);
     await cluster.admin.routes.move('t', ['a'], 1 - first.receipt.partition);
@@ -202,6 +206,55 @@ test('a reply stays when its group moves and sleeps, and a wait wakes nothing', 
     expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['NO_REPLY', 'y2']);
     const repeat = await call(2, 'a', 'y', { id: 'second' });
     expect([repeat.duplicate, repeat.receipt, textOf(repeat.answer)]).toEqual([true, first.receipt, 'y2']);
+    const { group, ...firstReceipt } = first.receipt;
+    for (const id of IDS)
+      await expect(call(id, group, 'z', { id: 'second' })).rejects.toMatchObject({
+        code: 'ID_REUSED',
+        firstReceipt,
+      });
+  }));
+
+test("a sleeping group's dead letters have no step, and a timer's letter does not count for a message", () =>
+  withCalls(async ({ cluster, sleep, call }) => {
+    const { routes, subscriptions, topics } = cluster.admin;
+    const name = 'letters';
+    await subscriptions.delete('t', 's');
+    await topics.create({ name: 'dead', partitions: 1 });
+    await subscriptions.create({
+      topic: 't',
+      name,
+      steps: true,
+      maxDeliveries: 1,
+      timersInOrder: true,
+      poisonPolicy: 'skip',
+      deadLetterTopic: 'dead',
+    });
+    const values = ['timer', 'silent', 'poison'];
+    for (const id of values) {
+      await call(1, 'a', id, { name, id, timeoutMs: 1 });
+      await sleep(2_000);
+    }
+    const consumer = cluster.consumer({ topic: 't', subscription: name, steps: true });
+    for (const event of ['connected', 'failed'] as const) consumer.events.on(event, () => {});
+    void consumer.run(({ timestamp, value }, step) => {
+      if (`${value}` === 'poison') throw new Error('no such account');
+      if (`${value}` === 'timer') step.setTimer('t', { at: timestamp + 1_000, value: 'poison' });
+    });
+    await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
+    // The timer has come ahead of message 2, so its action names that message.
+    expect(await subscriptions.listActions('t', name, { group: 'a' })).toMatchObject([
+      { sequence: 3 },
+      { sequence: 2 },
+    ]);
+    for (const node of IDS) {
+      const calls = await Promise.all(values.map((id) => call(node, 'a', id, { name, id })));
+      expect(calls.map(({ answer }) => answer.stepOutcome)).toEqual([
+        'committed',
+        'committed',
+        'not-committed',
+      ]);
+    }
   }));
 
 test('a cancelled call frees its wait and its bytes at once', () =>

@@ -38,9 +38,8 @@ it('a caller waits on while the handler fails, and hears the reason at its deadl
   await review(setup);
   expect(hasty).toMatchObject({
     text: 'DEADLINE',
-    message: expect.stringMatching(
-      /will still be handled.*After the delay.*Last reason: invalid step: too large$/,
-    ),
+    message: expect.stringMatching(/will still be handled.*After the delay.*the later ones\.$/),
+    reason: 'invalid step: too large',
   });
   await pass(setup, 100);
   reply(one, 'at last');
@@ -71,8 +70,12 @@ it.each(['skip', 'discard'])(
     await review(setup);
     one.step('', [], 'too large');
     await review(setup);
-    const parked = expect.stringContaining('parked: invalid step: too large');
-    expect(caller).toMatchObject({ text: 'GROUP_BLOCKED', message: parked });
+    const parked = 'the group is parked. The message will still be handled.';
+    expect(caller).toMatchObject({
+      text: 'GROUP_BLOCKED',
+      message: parked,
+      reason: 'invalid step: too large',
+    });
     await call('act', 1, 'a', { ...ACTOR, type, headSequence: 0 });
     const answer = await ask(setup, receipt);
     expect([answer.text, answer.message.includes('expired')]).toEqual(['NO_REPLY', false]);
@@ -114,7 +117,7 @@ it('a message that retention has removed before its delivery has no reply', asyn
   const receipt = await send(setup, 'a');
   await remove(setup, 1);
   const removed = { text: 'NO_REPLY', message: expect.stringContaining('retention has removed') };
-  expect(await ask(setup, receipt)).toMatchObject(removed);
+  expect(await ask(setup, receipt)).toMatchObject({ ...removed, stepOutcome: 'unknown' });
 });
 
 it('a new leader reads a reply from the log, and never takes a failed read for no reply', async () => {
@@ -234,5 +237,5 @@ it('a reply outlasts its message, but not its group', async () => {
   await turn(setup);
   expect([setup.partition.group('a'), setup.partition.replies.count]).toEqual([null, 1]);
   const ended = { text: 'NO_REPLY', message: expect.stringContaining('its group has ended') };
-  expect(await ask(setup, receipt)).toMatchObject(ended);
+  expect(await ask(setup, receipt)).toMatchObject({ ...ended, stepOutcome: 'committed' });
 });

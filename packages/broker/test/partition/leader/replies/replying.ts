@@ -38,9 +38,9 @@ export function reply(holder: Stepper, ...values: (string | null)[]): void {
 
 /** Waits for one reply. `text` becomes that reply, an error code, or `lost`. */
 export function wait(setup: Setup, message: MessagePlace, milliseconds = 30_000, subscription = 1) {
-  const caller = { text: 'waits', message: '', cancel: () => {} };
-  const answer = (_place: number, { reply: value, code, message: why }: CallAnswer): void => {
-    Object.assign(caller, { text: code || Buffer.from(value).toString(), message: why });
+  const caller = { text: 'waits', message: '', reason: '', stepOutcome: '', cancel: () => {} };
+  const answer = (_place: number, { reply: value, code, ...why }: CallAnswer): void => {
+    Object.assign(caller, { text: code || Buffer.from(value).toString(), ...why });
   };
   const lost = (): void => void Object.assign(caller, { text: 'lost' });
   const question = { subscription: subscription as SubscriptionId, messages: [message], milliseconds };
