@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import { expect, test, vi } from 'vitest';
 import { deleteGroup } from '../../../src/api/admin/delete-group.ts';
-import { DELETE_GROUP_LEVEL } from '../../../src/meta/model.ts';
+import { DELETE_GROUP_LEVEL, FORGET_REASONS_LEVEL } from '../../../src/meta/model.ts';
 import { FakeCluster, node } from '../fakes.ts';
 
 const DELETED = { existed: true, lastSequence: 7 };
@@ -32,7 +32,13 @@ function setUp(lateCatchUp: (deadline: number) => void) {
     submitChecked,
   };
   const request = { topic: 'orders', group: 'a', who: '', why: '' };
-  return { repairs, submitChecked, run: () => deleteGroup(context as never, request, DEADLINE) };
+  return {
+    context,
+    deleteStay,
+    repairs,
+    submitChecked,
+    run: () => deleteGroup(context as never, request, DEADLINE),
+  };
 }
 
 test('a repair that begins during a deletion loses the failure of the group', async () => {
@@ -50,4 +56,24 @@ test('a node that has deleted a group reports success, even if it then fails to 
   repairs.set(1, REPAIR);
   expect(await run()).toEqual(DELETED);
   expect([deadlines, submitChecked.mock.calls]).toEqual([[1_000], [[FORGET, DEADLINE]]]);
+});
+
+test('a lost question for reasons is repeated without a second deletion, until the time is over', async () => {
+  const { context, deleteStay, run } = setUp(() => {});
+  const lost = new RefusalError('NOT_LEADER', 'no answer', { outcome: 'unknown' });
+  const hasReasons = vi.fn().mockRejectedValue(lost).mockRejectedValueOnce(lost).mockResolvedValueOnce(true);
+  const forgetReasons = vi.fn();
+  let time = 0;
+  const after = (_milliseconds: number, task: () => void): void => {
+    time += DEADLINE / 3;
+    task();
+  };
+  Object.assign(context, {
+    clock: { now: () => time, after },
+    state: { ...context.state, featureLevel: FORGET_REASONS_LEVEL, subscriptions: () => [{}] },
+    administration: { at: () => ({ deleteStay, forgetReasons, hasReasons }) },
+  });
+  expect(await run()).toEqual(DELETED);
+  expect([deleteStay.mock.calls.length, forgetReasons.mock.calls]).toEqual([1, [['a', DEADLINE]]]);
+  await expect(run()).rejects.toMatchObject({ code: 'NOT_LEADER', outcome: 'unknown' });
 });

@@ -12,7 +12,7 @@ const IDS = [1, 2, 3] as NodeId[];
 const group = 'customer';
 const contentPlaces = (of: string): string[] =>
   ['key', 'value', 'headername', 'header'].map((part) => of + part);
-/** The right `read` shows these places. An id has a marker too, but a node keeps only its hash. */
+/** The right `read` shows these places. No call ever shows the marker of an id or a refused emit. */
 const DATA = [
   ...['', 'timer', 'steptimer', 'ownemit'].flatMap(contentPlaces),
   'timername',
@@ -31,7 +31,6 @@ const EXPLAINED = [
   'replacement',
   'replacewhy',
   'correctionwhy',
-  'refusedemit',
 ];
 
 function content(of: string) {
@@ -183,6 +182,7 @@ test.each([
     await scene.mark();
     const marked = await sweep(scene);
     expect.soft(placesIn(marked)).toEqual([...DATA, ...EXPLAINED].sort());
+    expect.soft(marked.shown.get('state')).toContain('ListSteps');
     expect.soft(READING_CALLS.filter((name) => !marked.answered.has(name))).toEqual([]);
     expect
       .soft([...(marked.shown.get('parking') ?? [])])
