@@ -89,7 +89,7 @@ class StayByStay {
     return { existed: true, lastSequence: (last ?? first).lastSequence };
   }
 
-  /** Actions outlast their stay, and nothing says where an ended stay was. So it asks everywhere. */
+  /** Asks all partitions: actions outlast their stay, and nothing says where that was. */
   async forgetReasons(): Promise<void> {
     const { administration, state } = this.#context;
     const { group } = this.#request;

@@ -12,7 +12,7 @@ const IDS = [1, 2, 3] as NodeId[];
 const group = 'customer';
 const contentPlaces = (of: string): string[] =>
   ['key', 'value', 'headername', 'header'].map((part) => of + part);
-/** The right `read` shows these places. No call ever shows the marker of an id or a refused emit. */
+/** The right `read` shows these places. No call shows the marker of an id or a refused emit. */
 const DATA = [
   ...['', 'timer', 'steptimer', 'ownemit'].flatMap(contentPlaces),
   'timername',
