@@ -8,6 +8,7 @@ const STEPS = { steps: true, emitsTo: ['full', 't'] };
 const SLEEPY = { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 };
 const API = 'api/admin/delete-group.ts';
 const COMMAND = 'partition/state/delete-command.ts';
+const ACTIONS = 'partition/state/subscription-state.ts';
 const DELETION = 'partition/leader/operator/group-deletion.ts';
 const STANDING = 'partition/leader/operator/deleted-standing.ts';
 const INTAKE = 'partition/leader/dispatch/group-intake.ts';
@@ -47,7 +48,7 @@ const waiting = (kind: string): Mistake<Library> => ({
     await broker.advance('1s');
     expect(handled.filter((value) => value !== 'a0')).toEqual(['a3']);
   },
-  mutants: kind === 'parked' ? [without(COMMAND, 'subscriptions.forgetReasons(', 'void (')] : [],
+  mutants: kind === 'parked' ? [without(ACTIONS, "{ ...one, why: '' }", 'one')] : [],
 });
 
 const pendingTimer = (moves: boolean): Mistake<Library> => ({
