@@ -18,6 +18,8 @@ export interface CallProblem {
   readonly message: string;
   readonly details?: ErrorDetails;
   readonly cause?: unknown;
+  readonly reason?: string | undefined;
+  readonly stepOutcome?: string | undefined;
 }
 
 /**
@@ -27,19 +29,35 @@ export interface CallProblem {
  * - DEADLINE, CANCELLED, CLOSED: the message can still be handled, however late.
  * - GROUP_BLOCKED: the group is parked or paused. The message can still be handled.
  * - NO_REPLY: the message is settled, and has no reply, or the reply has expired. Or the message's
- *   group was deleted, or has ended.
+ *   group was deleted, or has ended. `stepOutcome` says whether the request took effect.
  * - INVALID_MESSAGE: the message was handled, but its reply does not fit the caller's schema.
  *   `details.reply` has its bytes.
  */
 export class CallError extends SeriatimError {
   readonly stored: true = true;
   readonly receipt: CallReceipt;
+  /**
+   * With NO_REPLY, it says whether the message's step was committed. It is `committed` with
+   * INVALID_MESSAGE, and `unknown` with all other codes.
+   */
+  readonly stepOutcome?: 'committed' | 'not-committed' | 'unknown';
+  /**
+   * With GROUP_BLOCKED and DEADLINE: why the group waits, such as the first line of a handler's
+   * error. Only a caller with the right `consume` or `resolve` gets it.
+   *
+   * It can hold the data of another user's request. So it is not enumerable: `JSON.stringify` and
+   * `console.log` leave it out.
+   */
+  declare readonly reason?: string | undefined;
 
   /** @hidden */
-  constructor({ code, message, details, cause }: CallProblem, receipt: CallReceipt) {
+  constructor({ code, message, details, cause, reason, stepOutcome }: CallProblem, receipt: CallReceipt) {
     const text = `message ${receipt.sequence} of group "${receipt.group}" is stored: ${message}`;
     super(code, text, { outcome: 'unknown', details, cause });
     this.name = 'CallError';
     this.receipt = receipt;
+    this.stepOutcome =
+      stepOutcome === 'committed' || stepOutcome === 'not-committed' ? stepOutcome : 'unknown';
+    if (reason) Object.defineProperty(this, 'reason', { value: reason, writable: true, configurable: true });
   }
 }

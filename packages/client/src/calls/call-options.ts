@@ -13,6 +13,7 @@ import {
   text,
   wholeNumber,
 } from '../contracts/arguments.ts';
+import { readIndependent } from '../contracts/independent.ts';
 import { unreadable } from '../contracts/message-input.ts';
 import { meansId, type SendId, sendId } from '../contracts/send-id.ts';
 import type { CallReceipt } from './call-error.ts';
@@ -38,7 +39,8 @@ export interface ReplyOptions {
 /** Options of `call`. */
 export interface MessageCallOptions extends ReplyOptions {
   /**
-   * A repeat with this id stores nothing, and gets the first reply.
+   * A repeat with this id stores nothing, and gets the first reply. With another value, it fails
+   * with ID_REUSED. To get the first reply then, pass the error's `details.receipt` to `reply`.
    *
    * The topic remembers the id for its `idWindow`, and at least until the message's step has run.
    * After the step, it keeps the id for about half of `idWindow`, or longer. If you delete the
@@ -47,16 +49,23 @@ export interface MessageCallOptions extends ReplyOptions {
    * @defaultValue a new id
    */
   readonly id?: SendId;
+  /**
+   * True: the call has no order with other pending calls and sends. If its send fails, it fails
+   * alone. It also works while its group is halted. Use it in a server that calls for many users.
+   * @defaultValue false
+   */
+  readonly independent?: boolean | undefined;
 }
 
 /** The options that a method has besides those of {@link ReplyOptions}. */
-export type FurtherOption = 'id' | 'schema';
+export type FurtherOption = 'id' | 'independent' | 'schema';
 
 /** The options after their checks. A typed topic checks `schema`. */
 export interface CheckedOptions {
   readonly timeoutMilliseconds: number | undefined;
   readonly signal: SharedSignal | undefined;
   readonly id: string | undefined;
+  readonly independent: boolean;
   readonly schema: unknown;
 }
 
@@ -81,6 +90,7 @@ export function readCallOptions(given: unknown, further: readonly FurtherOption[
       timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
       signal: signal && SharedSignal.of(signal),
       id: sendId(id, 'id'),
+      independent: readIndependent(options),
       schema,
     };
   } catch (error) {

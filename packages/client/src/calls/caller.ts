@@ -3,9 +3,11 @@ import { TOPIC_NAME } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { accepting } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
+import { asksForIndependence } from '../contracts/independent.ts';
 import type { Receipt } from '../contracts/message.ts';
 import { randomWord } from '../runtime/random-word.ts';
 import type { CallReceipt } from './call-error.ts';
+import { warnIfInStep } from './call-in-step.ts';
 import { callReceipt, type FurtherOption, readCallOptions } from './call-options.ts';
 import type { WaitOrder } from './reply-wait.ts';
 import { ReplyWaits } from './reply-waits.ts';
@@ -46,7 +48,10 @@ const name = accepting<string>(
   '1 to 128 of [A-Za-z0-9._-]',
   (value) => typeof value === 'string' && TOPIC_NAME.test(value),
 );
-const CALL_OPTIONS: Record<'plain' | 'typed', FurtherOption[]> = { plain: ['id'], typed: ['id', 'schema'] };
+const CALL_OPTIONS: Record<'plain' | 'typed', FurtherOption[]> = {
+  plain: ['id', 'independent'],
+  typed: ['id', 'independent', 'schema'],
+};
 
 /** Makes the calls of all producers of one cluster connection: a send with an id, and a wait. */
 export class Caller {
@@ -78,6 +83,7 @@ export class Caller {
     given: CallArguments<Reply>,
     send: (order: CallSend<Reply>, waiter: CallWaiter<Reply>) => void,
   ): Promise<Reply> {
+    warnIfInStep(this.#cluster.clock);
     return traced('call', given, (waiter) => {
       let order: CallSend<Reply>;
       try {
@@ -85,7 +91,8 @@ export class Caller {
       } catch (error) {
         // A refused call still takes its place, so that later messages don't overtake it.
         const refusal = toSeriatimError(error);
-        order = { options: undefined, objection: () => refusal, stored: () => Promise.reject(refusal) };
+        const options = { independent: asksForIndependence(given.options) };
+        order = { options, objection: () => refusal, stored: () => Promise.reject(refusal) };
       }
       send(order, waiter);
     });
@@ -110,7 +117,7 @@ export class Caller {
     const { topic, readerFor } = given;
     const subscription = name(given.subscription, 'subscription');
     const options = readCallOptions(given.options, CALL_OPTIONS[readerFor ? 'typed' : 'plain']);
-    const { signal, timeoutMilliseconds = given.defaultMilliseconds } = options;
+    const { signal, independent, timeoutMilliseconds = given.defaultMilliseconds } = options;
     const read = readerFor?.(options.schema);
     this.#requireRoom();
     // Otherwise a race between the send and its deadline would decide if the message is stored.
@@ -119,7 +126,12 @@ export class Caller {
     const deadline = this.#cluster.clock.now() + timeoutMilliseconds;
     let group = '';
     return {
-      options: { id: options.id ?? `${this.#idPrefix}-${this.#ids++}`, timeoutMilliseconds, signal },
+      options: {
+        id: options.id ?? `${this.#idPrefix}-${this.#ids++}`,
+        timeoutMilliseconds,
+        signal,
+        independent,
+      },
       isIdMadeUp: options.id === undefined,
       objection: (messageGroup) => {
         group = messageGroup;

@@ -150,13 +150,14 @@ export class ReplyLine {
     return stream;
   }
 
-  #answered(link: NodeLink, wait: ReplyWait, { reply, code, message }: CallAnswer): void {
+  #answered(link: NodeLink, wait: ReplyWait, answer: CallAnswer): void {
+    const { reply, code, message, reason, stepOutcome } = answer;
     if (code === '') {
       this.#backoff.succeeded();
       wait.succeed(Buffer.isBuffer(reply) ? reply : Buffer.from(reply));
       return;
     }
-    const problem = { code: code as SeriatimErrorCode, message };
+    const problem = { code: code as SeriatimErrorCode, message, reason, stepOutcome };
     if (!isRetryable(code)) this.#refuse(wait, problem);
     else if (code === 'DEADLINE') this.#pause(wait, problem, 0);
     else this.#retry(link, [wait], problem, 0);

@@ -1,4 +1,5 @@
 import { AsyncResource } from 'node:async_hooks';
+import { awaitStep, runStep } from '../calls/call-in-step.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { isPostpone } from '../contracts/postpone.ts';
@@ -262,12 +263,14 @@ export class HandlerPool {
       this.#work(group, rest);
     };
     const running = this.#watch.begin(task, group.begunAt, fail);
-    working.then((result) => {
+    const succeed = (result: unknown): void => {
       if (!this.#watch.end(running)) return;
       this.#returned.check(result);
       this.#handled(group, task);
       this.#work(group, rest);
-    }, fail);
+    };
+    if (group.step === null) working.then(succeed, fail);
+    else void awaitStep(working, succeed, fail);
   }
 
   /** Returns null if the handler has already ended. */
@@ -281,7 +284,7 @@ export class HandlerPool {
   }
 
   #call(task: Task, step: OpenStep | null): Promise<void> | null {
-    const result = this.#handler(task, step);
+    const result = step === null ? this.#handler(task, step) : runStep(this.#handler, task, step);
     if (isPromise(result)) return Promise.resolve(result);
     this.#returned.check(result);
     return null;

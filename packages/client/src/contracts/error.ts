@@ -65,13 +65,15 @@ export function isRetryable(code: string): boolean {
  * Any other failure halts the group: all further messages fail with this error until you call
  * `resumeGroup`.
  *
- * Other producers can still send to the group.
+ * Sends with `independent: true`, and other producers, can still send to the group.
  */
 export class GroupHaltedError extends SeriatimError {
   /** @hidden */
   constructor(cause: SeriatimError) {
+    // The receipt of ID_REUSED would give this caller the reply to somebody else's request.
+    const { receipt: _receipt, ...details } = cause.details;
     super('EARLIER_FAILED', `an earlier message of the group failed: ${cause.message}`, {
-      details: cause.details,
+      details,
       cause,
     });
     this.name = 'GroupHaltedError';

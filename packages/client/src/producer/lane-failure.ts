@@ -9,7 +9,9 @@ import {
   SeriatimError,
   type SeriatimErrorCode,
 } from '../contracts/error.ts';
-import { type Lane, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
+import { type Lane, type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import type { Segment } from './segment-queue.ts';
+import type { SendCall } from './send-call.ts';
 
 /** What kept a message from being stored. */
 export type FailureReason = Pick<RunRefusal, 'code' | 'message' | 'reached'>;
@@ -39,7 +41,7 @@ const CONDITION_FAILED: ReadonlySet<string> = new Set(['SEQUENCE_CONFLICT', 'ID_
  * send, so later calls go on: a producer that serves many web requests must not stop for one.
  */
 export function haltsGroup({ id, unknown, first }: Run, { code }: RunRefusal): boolean {
-  if (first.call.order.neverHalts === true) return false;
+  if (first.call.independent || first.call.order.neverHalts === true) return false;
   const lacksIds = code === 'UNSUPPORTED' && id !== undefined && !unknown;
   return !CONDITION_FAILED.has(code) && !lacksIds;
 }
@@ -58,18 +60,26 @@ export function verdictOf(run: Run, refusal: RunRefusal, idempotent: boolean): V
 
 /**
  * Fails a run that was refused for good, and the messages that wait behind it. Those would
- * otherwise overtake a message that the caller may send again. Returns the run's error.
+ * otherwise overtake a message that the caller may send again. An independent run takes only the
+ * rest of its own call along. Returns the run's error.
  */
 export function failRun(run: Run, refusal: RunRefusal, now: number): SeriatimError {
   const { lane } = run;
-  const { currentSequence } = refusal;
-  const details = { group: lane.group, partition: lane.partition, attempts: run.attempts };
+  const { group, partition } = lane;
+  const { currentSequence, firstReceipt } = refusal;
   const error = new SeriatimError(refusal.code as SeriatimErrorCode, refusal.message, {
     outcome: run.unknown ? 'unknown' : 'not-applied',
-    details: currentSequence === undefined ? details : { ...details, currentSequence },
+    details: {
+      group,
+      partition,
+      attempts: run.attempts,
+      ...(currentSequence !== undefined && { currentSequence }),
+      ...(firstReceipt && { receipt: { group, ...firstReceipt } }),
+    },
   });
   for (const segment of segmentsOf(run)) failSegment(segment, error);
-  failWaiting(lane, new GroupHaltedError(error));
+  if (run.first.call.independent) failRestOfCall(run, error);
+  else failWaiting(lane, new GroupHaltedError(error));
   lane.run = null;
   // After a refused condition, only a delayed attempt may still store the run.
   const mayBeStored = run.unknown && !CONDITION_FAILED.has(refusal.code);
@@ -84,7 +94,27 @@ export function failRun(run: Run, refusal: RunRefusal, now: number): SeriatimErr
   return error;
 }
 
-/** Fails all messages that wait in a lane. */
+/** Messages of the run's call that did not fit into the run are at the head of their queue. */
+function failRestOfCall({ lane, first: { call } }: Run, cause: SeriatimError): void {
+  const queue = lane.queueOf(call);
+  while (queue.first?.call === call) failSegment(queue.take(queue.first.count), new GroupHaltedError(cause));
+}
+
+/** Fails all independent sends that wait in a lane. `error` must concern each of them. */
+export function failIndependent({ independent }: Lane, error: SeriatimError): void {
+  for (const segment of independent?.takeFrom(() => true) ?? []) failSegment(segment, error);
+}
+
+/** Fails an independent call that was given up before it entered its lanes. */
+export function failHeld(call: SendCall, abandoned: SeriatimError): void {
+  for (const [index, group] of call.order.groups.entries())
+    call.failed(
+      index,
+      call.refusal ?? lateError(abandoned, null, false, { group, partition: -1, run: null }),
+    );
+}
+
+/** Fails all ordered sends that wait in a lane. */
 export function failWaiting(lane: Lane, error: SeriatimError): void {
   for (const segment of lane.takeFrom(() => true)) failSegment(segment, error);
 }
@@ -121,6 +151,7 @@ export function abandonLane(lane: Lane, reason: FailureReason | null): void {
       if (abandoned === null || segment.answered) continue;
       const error = lateError(abandoned, reason, continues, lane);
       failSegment(segment, error);
+      if (segment.call.independent) continue;
       if ((segment.behind ?? lane.first)?.call.abandoned === null) run.givenUp ??= error;
     }
     if (!continues) {
@@ -129,6 +160,8 @@ export function abandonLane(lane: Lane, reason: FailureReason | null): void {
       lane.nextSequence = run.firstSequence;
     }
   }
+  for (const segment of lane.independent?.takeAbandoned() ?? [])
+    failSegment(segment, lateError(segment.call.abandoned as SeriatimError, reason, false, lane));
   const all = dropped !== null;
   const behind = lane.takeFrom((segment) => all || segment.call.abandoned !== null);
   for (const segment of behind) {
@@ -161,7 +194,7 @@ export function returnRun(run: Run): void {
     failWaiting(lane, error);
   }
   for (const segment of segments.reverse()) {
-    if (!segment.answered) lane.putFirst(segment);
+    if (!segment.answered) lane.queueOf(segment.call).putFirst(segment);
   }
 }
 
@@ -191,7 +224,7 @@ function lateError(
   given: SeriatimError,
   reason: FailureReason | null,
   uncertain: boolean,
-  lane: Lane,
+  lane: Pick<Lane, 'group' | 'partition' | 'run'>,
 ): SeriatimError {
   const late = given.code === 'DEADLINE' && reason !== null;
   const code = late ? (reason.code as SeriatimErrorCode) : given.code;

@@ -5,11 +5,12 @@
  */
 
 import { Buffer } from 'node:buffer';
-import type { ReachedLimit } from '@seriatim/protocol';
+import type { FirstReceipt, ReachedLimit } from '@seriatim/protocol';
 import type { GroupHaltedError, SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { Backoff, type BackoffConfig } from '../runtime/backoff.ts';
 import { type EncodedGroup, encodeGroup } from './encoded-messages.ts';
+import { type Segment, SegmentQueue } from './segment-queue.ts';
 import type { SendCall } from './send-call.ts';
 
 /** Refusals that an election causes. */
@@ -20,22 +21,6 @@ const TAKEN_LANES_MAX = 1_024;
 const ELECTION_MILLISECONDS = 300;
 /** A queue with more lanes than this has a backlog. */
 const BACKLOG_LANES = 32;
-
-/** Consecutive messages of one call that belong to the lane's group. */
-export interface Segment {
-  readonly call: SendCall;
-  /** Index of its first message in the call; the others follow by `call.next`. */
-  head: number;
-  last: number;
-  count: number;
-  /** True if its messages have already failed, although the run continues. */
-  answered: boolean;
-  /**
-   * The next segment in the lane or run. A linked list is enough, because most have one or two
-   * segments.
-   */
-  behind: Segment | null;
-}
 
 /** From InitProducer or OpenWriter. Sequences count per identity and group, from 1. */
 export interface ProducerIdentity {
@@ -111,6 +96,8 @@ export interface RunRefusal {
   readonly reached?: ReachedLimit | undefined;
   /** With SEQUENCE_CONFLICT: the group's last sequence. */
   readonly currentSequence?: number | undefined;
+  /** With ID_REUSED: where the first send with the id is stored. */
+  readonly firstReceipt?: FirstReceipt | null | undefined;
 }
 
 /** Gives a run's segments as an array, for code where speed does not matter. */
@@ -126,8 +113,11 @@ export function isAwaited(run: Run): boolean {
   return segmentsOf(run).some(({ answered }) => !answered);
 }
 
-/** The messages of one group that are not settled yet. */
-export class Lane {
+/**
+ * The messages of one group that are not settled yet. The lane itself queues the ordered sends.
+ * Independent sends use the same sequences, but wait in a second queue, so no failure reaches them.
+ */
+export class Lane extends SegmentQueue {
   readonly topic: TopicLanes;
   readonly group: string;
   readonly encodedGroup: EncodedGroup;
@@ -153,16 +143,17 @@ export class Lane {
   keepsIdentitySince: number | null = null;
   /** The run that is in flight or waits for its retry. */
   run: Run | null = null;
-  /** Set after a message failed for good. New messages fail with it until `resumeGroup`. */
+  /** Set after a message failed for good. Ordered sends fail with it until `resumeGroup`. */
   halted: GroupHaltedError | null = null;
   /** True if the lane is in a {@link LaneQueue}. */
   queued = false;
   /** True if the lane got a message or an answer since the last sweep; see `lane-sweeper.ts`. */
   used = true;
-  first: Segment | null = null;
-  last: Segment | null = null;
+  /** Null until the group's first independent send. None of its calls is held. */
+  independent: SegmentQueue | null = null;
 
   constructor(topic: TopicLanes, group: string) {
+    super();
     this.topic = topic;
     this.group = group;
     this.encodedGroup = encodeGroup(group);
@@ -170,11 +161,19 @@ export class Lane {
 
   /** True if the lane has something to send now. */
   get ready(): boolean {
-    return this.run === null ? this.first?.call.held === false : !this.run.inFlight;
+    return this.run === null ? this.nextQueue.first?.call.held === false : !this.run.inFlight;
   }
 
   get idle(): boolean {
-    return this.run === null && this.first === null;
+    return this.run === null && this.nextQueue.first === null;
+  }
+
+  /** The queue that gives the next run: the one with the older call, unless that call is held. */
+  get nextQueue(): SegmentQueue {
+    const { first, independent } = this;
+    if (independent === null || independent.first === null) return this;
+    if (first === null || first.call.held) return independent;
+    return first.call.number < independent.first.call.number ? this : independent;
   }
 
   /** Continues under `identity`. */
@@ -185,57 +184,11 @@ export class Lane {
     this.nextSequence = nextSequence;
   }
 
-  /** Appends message `index` of a call. */
-  append(call: SendCall, index: number): void {
-    const { last } = this;
-    if (last !== null && last.call === call) {
-      call.link(last.last, index);
-      last.last = index;
-      last.count++;
-      return;
-    }
-    const segment: Segment = { call, head: index, last: index, count: 1, answered: false, behind: null };
-    if (last === null) this.first = segment;
-    else last.behind = segment;
-    this.last = segment;
-  }
-
-  /** Returns a segment to the head of the lane. */
-  putFirst(segment: Segment): void {
-    segment.behind = this.first;
-    this.first = segment;
-    this.last ??= segment;
-  }
-
-  /** Takes the first `count` messages of the first segment out of the lane. */
-  take(count: number): Segment {
-    const segment = this.first as Segment;
-    if (count === segment.count) {
-      this.first = segment.behind;
-      if (this.first === null) this.last = null;
-      segment.behind = null;
-      return segment;
-    }
-    const { call, head } = segment;
-    let last = head;
-    for (let i = 1; i < count; i++) last = call.next(last);
-    segment.head = call.next(last);
-    segment.count -= count;
-    return { call, head, last, count, answered: false, behind: null };
-  }
-
-  /** Removes the first segment that `from` accepts, and all segments after it. Returns them. */
-  takeFrom(from: (segment: Segment) => boolean): Segment[] {
-    const taken: Segment[] = [];
-    let kept: Segment | null = null;
-    for (let segment = this.first; segment !== null; segment = segment.behind) {
-      if (taken.length > 0 || from(segment)) taken.push(segment);
-      else kept = segment;
-    }
-    if (kept === null) this.first = null;
-    else kept.behind = null;
-    this.last = kept;
-    return taken;
+  /** The queue in which the messages of `call` wait. */
+  queueOf(call: SendCall): SegmentQueue {
+    if (!call.independent) return this;
+    this.independent ??= new SegmentQueue();
+    return this.independent;
   }
 }
 

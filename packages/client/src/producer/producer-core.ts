@@ -20,7 +20,7 @@ import {
 import { SendLoop } from './send-loop.ts';
 
 /** Options of a call that only takes a timeout. @inline */
-export type TimeLimit = Omit<SendOptions, 'signal' | 'id'>;
+export type TimeLimit = Omit<SendOptions, 'signal' | 'id' | 'independent'>;
 
 /** Options of a producer's `close`. */
 export interface ProducerCloseOptions extends TimeLimit {

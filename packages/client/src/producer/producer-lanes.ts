@@ -8,6 +8,8 @@ import {
   dropRun,
   type FailureReason,
   failFromFirst,
+  failHeld,
+  failIndependent,
   failRun,
   failWaiting,
   haltsGroup,
@@ -32,6 +34,8 @@ export class ProducerLanes {
   readonly #config: ProducerConfig;
   readonly #events: EventEmitter<ProducerEvents>;
   readonly #onReady: () => void;
+  /** Independent calls that are held. They stay outside the lanes, so that they delay nobody. */
+  readonly #held = new Set<SendCall>();
   /** Adds the messages that still linger, so that they fail together with the ones before them. */
   readonly beforeFailure: () => void;
   /** The last error that kept lanes from getting an identity, or null. */
@@ -71,15 +75,19 @@ export class ProducerLanes {
   add(call: SendCall): void {
     const { groups } = call.order;
     const topic = this.topic(call.order.topic);
+    if (call.independent && call.held) {
+      this.#held.add(call);
+      return;
+    }
     let lane: Lane | null = null;
     for (let index = 0; index < call.length; index++) {
       const group = groups[index] as string;
       if (lane === null || lane.group !== group) lane = topic.lane(group);
       // The caller's equal string can now die young, so the garbage collector need not copy it.
       groups[index] = lane.group;
-      if (lane.halted !== null) call.failed(index, lane.halted);
+      if (lane.halted !== null && !call.independent) call.failed(index, lane.halted);
       else {
-        lane.append(call, index);
+        lane.queueOf(call).append(call, index);
         this.ready(lane);
       }
     }
@@ -114,15 +122,16 @@ export class ProducerLanes {
 
   /** Lets the lanes of a call go on after it was held. */
   release(call: SendCall): void {
-    for (const lane of this.#lanesOf(call)) this.ready(lane);
+    if (this.#held.delete(call)) this.add(call);
+    else for (const lane of this.#lanesOf(call)) this.ready(lane);
   }
 
-  /** True if no earlier call of its groups waits for its result. */
+  /** True if no earlier ordered call of its groups waits for its result. */
   isNext(call: SendCall): boolean {
     return this.#lanesOf(call).every(
       ({ run, first }) =>
         (first === null || first.call.number >= call.number) &&
-        (run === null || segmentsOf(run).every(({ answered }) => answered)),
+        (run === null || run.first.call.independent || segmentsOf(run).every(({ answered }) => answered)),
     );
   }
 
@@ -164,11 +173,12 @@ export class ProducerLanes {
    */
   failUnopened(lane: Lane, error: SeriatimError): void {
     this.beforeFailure();
+    failIndependent(lane, error);
     if (hasHaltingMessage(lane)) this.halt(lane, error);
     else failFromFirst(lane, error);
   }
 
-  /** Fails the waiting messages of a lane. It takes no more until {@link resumeGroup}. */
+  /** Fails the ordered sends of a lane. It takes no more until {@link resumeGroup}. */
   halt(lane: Lane, error: SeriatimError): void {
     lane.halted = new GroupHaltedError(error);
     failWaiting(lane, error);
@@ -196,6 +206,8 @@ export class ProducerLanes {
 
   /** Fails the messages of calls that were given up: in the lanes of `call`, or in all. */
   abandon(call?: SendCall): void {
+    if (call === undefined) for (const held of this.#held) this.#abandonHeld(held);
+    else if (this.#abandonHeld(call)) return;
     this.beforeFailure();
     const outage = this.#outage();
     const all = (): Iterable<Lane>[] => [...this.topics.values()].map(({ lanes }) => lanes.values());
@@ -207,6 +219,13 @@ export class ProducerLanes {
         this.ready(lane);
       }
     }
+  }
+
+  /** Fails a call that was given up outside the lanes. Returns false for any other call. */
+  #abandonHeld(call: SendCall): boolean {
+    if (call.abandoned === null || !this.#held.delete(call)) return false;
+    failHeld(call, call.abandoned);
+    return true;
   }
 
   /**

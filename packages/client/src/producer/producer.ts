@@ -44,7 +44,7 @@ export type ProducerOptions = (ClusterOptions | { readonly cluster: ClusterConne
  * The errors of a group arrive in the order of your calls, but BUFFER_FULL, a timeout and an abort
  * come immediately. After the outcome `unknown`, the producer keeps asking the broker whether the
  * message is stored. Meanwhile, the later messages of that group wait. Some failures halt the
- * group: see {@link GroupHaltedError}.
+ * group: see {@link GroupHaltedError}. A send with {@link SendOptions.independent} fails alone.
  *
  * @example
  * ```ts
@@ -168,6 +168,9 @@ export class OrderedProducer {
    * message keeps its order among this producer's sends. Until it is stored, the call fails as a
    * send does, but it never halts its group. After that, it fails with a {@link CallError}.
    *
+   * In a server, pass `independent: true`, so that one bad request does not fail the others. In a
+   * step, use `step.emit` instead of a call.
+   *
    * The subscription must have steps. A caller needs the `produce` and `read` rights. While 100,000
    * calls of a `Cluster` wait for replies, further ones fail with BUFFER_FULL. Closing the producer
    * does not end the wait for a reply; closing the cluster does.
@@ -185,7 +188,7 @@ export class OrderedProducer {
 
   /**
    * Waits again for the reply to a stored message, and sends nothing. `receipt` comes from a
-   * {@link CallError}, or is the receipt of a send together with its `group`.
+   * {@link CallError}, is `details.receipt` of ID_REUSED, or is a send's receipt with its `group`.
    *
    * Throws INVALID_REQUEST if the receipt does not refer to a stored message.
    */

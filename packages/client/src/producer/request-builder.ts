@@ -2,9 +2,10 @@ import type { Buffer } from 'node:buffer';
 import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
-import type { Lane, LaneQueue, ProducerIdentity, Run, Segment, TopicLanes } from './lane.ts';
+import type { Lane, LaneQueue, ProducerIdentity, Run, TopicLanes } from './lane.ts';
 import { ageOf, needsAge, needsProbe } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
+import type { Segment, SegmentQueue } from './segment-queue.ts';
 import type { SendOrder } from './send-call.ts';
 
 /** An encoded OrderedProduce request. */
@@ -37,7 +38,8 @@ const isWhole = ({ expectedSequence, id }: SendOrder): boolean => (expectedSeque
 const idOf = ({ call: { order }, head }: Segment): string | undefined => order.id ?? order.ids?.[head];
 
 /** True if the send that a segment begins with shares its run with no other send. */
-const goesAlone = (segment: Segment): boolean => isWhole(segment.call.order) || idOf(segment) !== undefined;
+const goesAlone = (segment: Segment): boolean =>
+  segment.call.independent || isWhole(segment.call.order) || idOf(segment) !== undefined;
 
 /**
  * Tells whether a message may join a run, by its timers and those of the run's first message. The
@@ -99,7 +101,7 @@ export class RequestBuilder {
   add(lane: Lane): boolean {
     const identity = lane.run?.identity ?? lane.identity;
     if (identity === null || (this.#runs[0]?.identity ?? identity) !== identity) return false;
-    if (lane.run === null && !this.empty && !this.#fitsWhole(lane)) return false;
+    if (lane.run === null && !this.empty && !this.#fitsWhole(lane.nextQueue)) return false;
     const run = lane.run ?? this.#newRun(lane);
     if (run.bytes !== null) {
       const bytesMax = Math.min(this.#bytesMax, run.requestBytesMax);
@@ -136,7 +138,7 @@ export class RequestBuilder {
    * Tells whether the lane's next call fits, if it expects a sequence or has an id. Such a call
    * can't be split, and neither can the timers of the next message.
    */
-  #fitsWhole({ first }: Lane): boolean {
+  #fitsWhole({ first }: SegmentQueue): boolean {
     if (first === null) return true;
     const { messages, bytes } = first.call.order;
     if (!isWhole(first.call.order)) return this.#fitsChanges(messages?.timers?.get(first.head)?.count ?? 0);
@@ -155,16 +157,17 @@ export class RequestBuilder {
     let first: Segment | null = null;
     let last: Segment | null = null;
     let count = 0;
-    const expectation = lane.first?.call.order.expectedSequence;
-    const id = lane.first === null ? undefined : idOf(lane.first);
-    const firstTimers = lane.first?.call.order.messages?.timers?.get(lane.first.head);
+    const queue = lane.nextQueue;
+    const expectation = queue.first?.call.order.expectedSequence;
+    const id = queue.first === null ? undefined : idOf(queue.first);
+    const firstTimers = queue.first?.call.order.messages?.timers?.get(queue.first.head);
     const changesBefore = this.#timerChanges;
-    while (lane.first !== null && !lane.first.call.held) {
-      if (first !== null && (goesAlone(first) || goesAlone(lane.first))) break;
-      const taken = this.#encode(lane, lane.first, count === 0, firstTimers);
+    while (queue.first !== null && !queue.first.call.held) {
+      if (first !== null && (goesAlone(first) || goesAlone(queue.first))) break;
+      const taken = this.#encode(lane, queue.first, count === 0, firstTimers);
       if (taken === 0) break;
-      const whole = taken === lane.first.count;
-      const segment = lane.take(taken);
+      const whole = taken === queue.first.count;
+      const segment = queue.take(taken);
       if (last === null) first = segment;
       else last.behind = segment;
       last = segment;
@@ -255,6 +258,8 @@ export class RequestBuilder {
       runIds: hasIds ? runs.map(({ id = '' }) => id) : NO_IDS,
       runAgesMs: this.#hasAges ? runs.map((run) => ageOf(run, this.#now)) : NO_AGES,
     });
+    // Without retries, an attempt that ends at one call's deadline fails all calls in it.
+    const mayEndEarly = idempotent || !runs.some(({ first }) => first.call.independent);
     return {
       topic,
       link,
@@ -262,7 +267,7 @@ export class RequestBuilder {
       runs,
       messages: this.#messages,
       bytes: this.#writer.take(),
-      deadline: this.#deadline,
+      deadline: mayEndEarly ? this.#deadline : Number.POSITIVE_INFINITY,
       attemptMilliseconds: this.#attemptMilliseconds,
       writer: this.#writer,
     };

@@ -111,6 +111,8 @@ export interface SendOrder {
    * later ones go on. Nobody could resume the group in a server that only makes calls.
    */
   readonly neverHalts?: boolean | undefined;
+  /** See `SendOptions.independent`. */
+  readonly independent?: boolean | undefined;
   /** The id of the whole call; only with one group. */
   readonly id?: string | undefined;
   /** Only with `waiters`: the id of each message. Undefined if no message has one. */
@@ -131,6 +133,7 @@ export class SendCall {
   readonly number: number;
   /** Number of messages. */
   readonly length: number;
+  readonly independent: boolean;
   readonly result: Promise<SendResult>;
   readonly failures: SendFailure[] = [];
   duplicates = 0;
@@ -154,6 +157,7 @@ export class SendCall {
     this.order = order;
     this.number = owner.nextNumber();
     this.length = count;
+    this.independent = order.independent === true;
     this.#owner = owner;
     this.#rows = new Float64Array(count * ROW);
     this.#pending = count;
@@ -163,7 +167,7 @@ export class SendCall {
     if (count === 0) this.#finish();
   }
 
-  /** True while the call keeps its place in its lanes, but must not be sent. */
+  /** True while the call must not be sent. An ordered call keeps its place in its lanes. */
   get held(): boolean {
     return this.waitsForSpace || this.validating || this.refusal !== null;
   }

@@ -18,6 +18,7 @@ import {
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
+import { asksForIndependence, readIndependent } from '../contracts/independent.ts';
 import { groupOf } from '../contracts/legacy.ts';
 import type { Receipt } from '../contracts/message.ts';
 import {
@@ -44,6 +45,8 @@ export interface SendOptions {
    * the same group fail with ID_REUSED. All messages of the call must have one group, and fit into
    * one request. Below feature level 9, the call fails with UNSUPPORTED.
    *
+   * - ID_REUSED means that the first send is stored. The error's `details.receipt` names the last
+   *   message of that send, unless it had only timers, or the node is of an earlier release.
    * - A repeat changes no timer. Its timers may differ only in their due times.
    * - A repeat gets no SEQUENCE_CONFLICT. A send that fails with a conflict leaves its id unused.
    * - After TOO_MANY_IDS, repeat the send when older ids have expired.
@@ -52,6 +55,17 @@ export interface SendOptions {
    * @defaultValue none
    */
   readonly id?: SendId;
+  /**
+   * True: the send has no order with other pending sends. If it fails, it fails alone, and halts
+   * nothing. It also works while its group is halted. Use it in a server that sends for many users.
+   *
+   * - The producer's retries still store it only once, with or without an id.
+   * - The messages of one array keep their order within each group.
+   * - Within one group, each independent send takes its own round trip.
+   * - A named producer's `positions` count the stored ones, but can't tell which those are.
+   * @defaultValue false
+   */
+  readonly independent?: boolean | undefined;
   /** @defaultValue the producer's */
   readonly timeout?: Duration | undefined;
   /** {@link timeout} as a number. */
@@ -122,6 +136,7 @@ const OPTION_NAMES: readonly string[] = [
   'timeoutMilliseconds',
   'signal',
   'expectedSequence',
+  'independent',
 ];
 const optionalSignal = optional(abortSignal);
 const sequence = wholeNumber();
@@ -195,6 +210,7 @@ export class SendIntake {
       if (messages.length > 0) this.#calls.enter(call);
     } catch (error) {
       const refusal = toSeriatimError(error);
+      if (options === NO_OPTIONS) options = { ...options, independent: asksForIndependence(given.options) };
       const groups = validGroups(given.shared ? [given.shared] : given.messages, this.#config.groupBytesMax);
       const end = ending(waiter, trace, resultOf);
       if (groups.length === 0) end.reject(refusal);
@@ -223,6 +239,7 @@ export class SendIntake {
       expectedSequence,
       id,
       neverHalts,
+      independent: options.independent,
       waiter,
     };
     const call = new SendCall(order, this.#calls);
@@ -333,11 +350,13 @@ function readOptions(given: unknown): CheckedOptions {
     if (!hasId && 'id' in options) warnIgnored('id', 'it is no own, enumerable property', '; pass { id }');
     const id = hasId ? sendId(options['id'], 'id') : undefined;
     const hasLimit = 'timeout' in options || 'timeoutMilliseconds' in options || 'signal' in options;
-    if (hasId && !hasLimit && !('expectedSequence' in options)) return { id, isPlain: true };
+    const independent = readIndependent(options);
+    if (hasId && !hasLimit && !independent && !('expectedSequence' in options)) return { id, isPlain: true };
     const { signal, expectedSequence: expected } = options;
     return {
       id,
       isPlain: false,
+      independent,
       timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
       signal: optionalSignal(signal, 'signal'),
       // Null is refused: a caller who lost the number must not write without the condition.

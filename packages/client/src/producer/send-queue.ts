@@ -47,6 +47,7 @@ class CallSet extends Set<SendCall> {
  *
  * Every call takes its place in the lanes at once, even if it must wait for space or for a schema,
  * or is refused. So one rule keeps the order: a message that fails takes those behind it along.
+ * Independent calls are the exception: they need no place, and take nothing along.
  */
 export class SendQueue implements CallOwner {
   readonly #config: ProducerConfig;
@@ -190,7 +191,7 @@ export class SendQueue implements CallOwner {
   #refuse(call: SendCall, error: SeriatimError, urgent = URGENT_CODES.has(error.code)): void {
     if (call.settled) return;
     call.refusal ??= error;
-    this.#refused.set(call, urgent || this.#refused.size >= REFUSED_CALLS_MAX);
+    this.#refused.set(call, urgent || call.independent || this.#refused.size >= REFUSED_CALLS_MAX);
     this.reviewRefused();
   }
 

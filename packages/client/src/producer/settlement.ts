@@ -13,12 +13,13 @@ import {
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
-import { isAwaited, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
+import { isAwaited, type Run, type RunRefusal, segmentsOf } from './lane.ts';
 import { abandonLane, dropRun, type FailureReason, returnRun, verdictOf } from './lane-failure.ts';
 import { retryDeadline } from './late-retry.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
 import { countLosses, FUTILE_ATTEMPTS_MAX } from './request-exchange.ts';
+import type { Segment } from './segment-queue.ts';
 
 /** Refusals that concern the caller, not a message. */
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
@@ -103,9 +104,9 @@ export class Settlement {
   /** Handles a request that was refused as a whole, or got no answer. */
   #failed(request: BuiltRequest, error: RefusalError): void {
     const { topic, link, queues, runs } = request;
-    const { reached } = error;
+    const { reached, firstReceipt } = error;
     const { code, message } = missingFeature(runs, error) ?? error;
-    const refusal = { code, message, reached, notApplied: error.outcome === 'not-applied' };
+    const refusal = { code, message, reached, firstReceipt, notApplied: error.outcome === 'not-applied' };
     if (error instanceof UnreachableError) {
       for (const { partition } of queues) {
         this.#cluster.view.forgetLeader(topic.name, partition, link.address);

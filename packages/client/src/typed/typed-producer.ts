@@ -59,7 +59,7 @@ export class TypedProducer<Value> {
    * the schema, the call sends nothing and throws INVALID_MESSAGE. The error's `details` then have
    * the `index` of the message and the schema's `issues`. If the schema throws, the call throws
    * that error. The timeout includes the validation. Calls of the same groups that were made before
-   * the error arrives fail with EARLIER_FAILED.
+   * the error arrives fail with EARLIER_FAILED, unless one of the two is `independent`.
    *
    * It refuses values that JSON can't represent: bytes, `BigInt`, `Map`, `Set`, `NaN`, `Infinity`,
    * an invalid `Date`, and built-in objects without `toJSON`. The message keeps fields that the

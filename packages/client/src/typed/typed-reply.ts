@@ -32,15 +32,16 @@ async function readReply<Reply>(
   reply: Buffer,
   receipt: CallReceipt,
 ): Promise<Reply> {
+  const unfit = { code: 'INVALID_MESSAGE', stepOutcome: 'committed' } as const;
   let result: SchemaResult<Reply>;
   try {
     result = await readValue(schema, reply);
   } catch (cause) {
     const message = `it was handled, but the schema of the reply threw: ${reasonOf(cause)}`;
-    throw new CallError({ code: 'INVALID_MESSAGE', message, details: { reply }, cause }, receipt);
+    throw new CallError({ ...unfit, message, details: { reply }, cause }, receipt);
   }
   const { issues } = result;
   if (issues === undefined) return (result as { value: Reply }).value;
   const message = `it was handled, but ${describeIssues(issues, 'the reply')}`;
-  throw new CallError({ code: 'INVALID_MESSAGE', message, details: { reply, issues } }, receipt);
+  throw new CallError({ ...unfit, message, details: { reply, issues } }, receipt);
 }

@@ -1,7 +1,9 @@
 import { getEventListeners } from 'node:events';
+import { inspect } from 'node:util';
 import {
   type BrokerConnection,
   CallError,
+  type CallReceipt,
   Cluster,
   type StandardSchema,
   UnreachableError,
@@ -197,9 +199,13 @@ describe('a stored message without a reply', () => {
     expect(parked).toMatchObject({
       code: 'GROUP_BLOCKED',
       stored: true,
-      message: expect.stringContaining('poison'),
+      reason: expect.stringContaining('poison'),
     });
-    expect(await failureOf(call('h', SILENT))).toMatchObject({ code: 'NO_REPLY', stored: true });
+    expect(await failureOf(call('h', SILENT))).toMatchObject({
+      code: 'NO_REPLY',
+      stored: true,
+      stepOutcome: 'committed',
+    });
   });
 
   it('says that it was handled if the reply does not fit', async () => {
@@ -448,7 +454,7 @@ describe('waits', () => {
 it.each([
   ['DEADLINE', 10],
   ['GROUP_BLOCKED', 1],
-])("%s has a handler's error without its stack", async (code, maxDeliveries) => {
+])("%s has a handler's error only in `reason`, without its stack", async (code, maxDeliveries) => {
   const { served, topic } = await setUp();
   await served.createSubscription('buggy', { steps: true, maxDeliveries });
   const consumer = served.consumer({ subscription: 'buggy', state: NUMBER });
@@ -457,6 +463,70 @@ it.each([
     throw new TypeError('a bug');
   });
   const error = await failureOf(topic.call('buggy', { group: 'a', value: 1 }, { timeout: '2s' }));
-  expect(error).toMatchObject({ code, message: expect.stringContaining('a bug') });
-  expect(error.message).not.toContain('calls.test.ts');
+  expect(error).toMatchObject({ code, reason: expect.stringContaining('a bug') });
+  expect(error.message + error.reason).not.toContain('calls.test.ts');
+  expect(JSON.stringify(error) + inspect(error)).not.toContain('a bug');
+});
+
+it('gives the first receipt with ID_REUSED, but not to the calls behind it', async () => {
+  const { topic, call, work } = await setUp();
+  work();
+  await Promise.all([call('g', 5, { id: 'a' }), call('g', 1), call('h', 7, { id: 'a' })]);
+  const [reused, behind] = await Promise.all([failureOf(call('g', 6, { id: 'a' })), failureOf(call('g', 1))]);
+  expect([reused.code, reused.outcome, behind.code]).toEqual(['ID_REUSED', 'not-applied', 'EARLIER_FAILED']);
+  expect(behind.details).not.toHaveProperty('receipt');
+  const together = await Promise.all(['g', 'h'].map((group) => failureOf(call(group, 9, { id: 'a' }))));
+  const replies = [reused, ...together].map(({ details }) =>
+    topic.reply('s', details['receipt'] as CallReceipt),
+  );
+  expect(await Promise.all(replies)).toEqual([5, 5, 7]);
+});
+
+describe('independent calls', () => {
+  const independent = true;
+  const resultsOf = (calls: Promise<unknown>[]) =>
+    Promise.all(calls.map((call) => call.catch(({ code }) => code)));
+
+  it('fail alone', async () => {
+    const { broker, topic, call, work } = await setUp();
+    work();
+    await call('g', 1, { id: 'a' });
+    broker.failNext('TOO_MANY_TIMERS');
+    const bad = [
+      topic.call('s', { group: 'g', value: 9, timers: { late: { after: '1h', value: 9 } } }, { independent }),
+      call('g', 9, { independent, id: 'a' }),
+      call('g', 9, { independent, id: 'a'.repeat(300) }),
+      call('g', 'ten' as never, { independent }),
+      call('g', 9, { independent, timeoutMilliseconds: 0 }),
+      topic.call('other', { group: 'g', value: 9 }, { independent }),
+    ];
+    expect(await resultsOf([...bad, call('g', 1, { independent }), call('g', 1)])).toEqual([
+      'TOO_MANY_TIMERS',
+      'ID_REUSED',
+      'INVALID_ARGUMENT',
+      'INVALID_MESSAGE',
+      'DEADLINE',
+      'UNKNOWN_SUBSCRIPTION',
+      2,
+      3,
+    ]);
+  });
+
+  it('neither wait for the schema of another call, nor make others wait', async () => {
+    const { cluster, call, work } = await setUp();
+    work();
+    const schema: StandardSchema<number> = {
+      '~standard': { version: 1, validate: () => new Promise(() => {}) },
+    };
+    const stuck = (options = {}) =>
+      cluster.topic('t', { schema }).call('s', { group: 'g', value: 9 }, options);
+    const timeout = '2s';
+    const calls = [
+      stuck({ independent }),
+      call('g', 1, { timeout }),
+      stuck(),
+      call('g', 1, { independent, timeout }),
+    ];
+    expect(await resultsOf(calls)).toEqual(['DEADLINE', 1, 'DEADLINE', 2]);
+  });
 });

@@ -1,0 +1,23 @@
+/** The option `independent` of sends and calls. */
+import { flag, object, optional, warnIgnored } from './arguments.ts';
+
+const optionalFlag = optional(flag);
+
+/** Throws INVALID_ARGUMENT. */
+export function readIndependent(options: Readonly<Record<string, unknown>>): boolean {
+  if (!('independent' in options)) return false;
+  if (Object.keys(options).includes('independent'))
+    return optionalFlag(options['independent'], 'independent') === true;
+  // Released clients accept an object whose class has this name. Such sends must keep their order.
+  warnIgnored('independent', 'it is no own, enumerable property', '; pass { independent }');
+  return false;
+}
+
+/** For options that were refused. A send with a wrong id, for example, must still fail alone. */
+export function asksForIndependence(options: unknown): boolean {
+  try {
+    return readIndependent(object(options ?? {}, 'options'));
+  } catch {
+    return false;
+  }
+}
