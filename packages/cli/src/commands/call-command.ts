@@ -36,8 +36,12 @@ export async function call(terminal: Terminal, options: CallCommandOptions): Pro
     reply = await producer.call(topic, subscription, { group, value, key }, { id, signal: stop.signal });
   } catch (error) {
     if (options.json && error instanceof CallError) {
-      const { code, message, stored, receipt } = error;
-      await writeJson(terminal, { id, stored, receipt, code, message });
+      const { code, message, stored, receipt, reason, stepOutcome } = error;
+      const further = code === 'NO_REPLY' ? { stepOutcome } : { reason };
+      await writeJson(terminal, { id, stored, receipt, code, message, ...further });
+    } else if (options.json && error instanceof SeriatimError && error.code === 'ID_REUSED') {
+      const { code, message, details } = error;
+      await writeJson(terminal, { id, firstReceipt: details['receipt'], code, message });
     }
     throw explained(error, { ...options, id });
   } finally {
@@ -54,7 +58,8 @@ function explained(error: unknown, options: CallCommandOptions & { readonly id: 
   const { topic, subscription, group, id } = options;
   const repeat = `repeat the command with --id${id.startsWith('-') ? '=' : ' '}${quoted(id)}`;
   if (error instanceof CallError) {
-    const text = `error: ${error.code}: ${error.message}`;
+    const reason = error.reason === undefined ? '' : `\nReason: ${safe(error.reason)}`;
+    const text = `error: ${error.code}: ${error.message}${reason}`;
     if (FINAL_CODES.has(error.code)) return new ExitError(text, EXIT_NO_REPLY_EVER);
     const explain = commandText('group explain', [topic, subscription, group]);
     return new ExitError(

@@ -19,11 +19,13 @@ import { Sink } from '../sink.ts';
 const ANSWERS: Readonly<Record<string, object>> = {
   text: { reply: Buffer.from('paid\u001b[2J') },
   bytes: { reply: Buffer.from([255]) },
-  parked: { code: 'GROUP_BLOCKED', message: 'the group is parked' },
-  silent: { code: 'NO_REPLY', message: 'its step gave no reply' },
+  parked: { code: 'GROUP_BLOCKED', message: 'the group is parked', reason: 'no card\u001b[2J' },
+  silent: { code: 'NO_REPLY', message: 'its step gave no reply', stepOutcome: 'committed' },
   unsubscribed: { code: 'UNKNOWN_SUBSCRIPTION', message: 'the subscription was deleted' },
   gone: { code: 'UNKNOWN_TOPIC', message: 'the topic was deleted' },
 };
+
+const firstReceipt = { partition: 2, offset: 4, sequence: 2, routeEpoch: 1 };
 
 async function seriatim(line: string, isTTY = false) {
   const server = new Server();
@@ -32,14 +34,15 @@ async function seriatim(line: string, isTTY = false) {
     GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     InitProducer: unaryHandler(async () => ({ producerId: 1, epoch: 1 })),
-    OrderedProduce: unaryHandler(async () =>
-      encodeOrderedProduceResponse({
+    OrderedProduce: unaryHandler(async () => {
+      if (line.includes('--id reused')) throw new RefusalError('ID_REUSED', 'other values', { firstReceipt });
+      return encodeOrderedProduceResponse({
         statuses: [MESSAGE_STATUS_STORED],
         partitions: [2],
         offsets: [5],
         sequences: [3],
-      }),
-    ),
+      });
+    }),
   });
   server.addService(subscriptionsService, {
     AwaitReplies(stream: ServerWritableStream<AwaitRepliesRequest, unknown>) {
@@ -76,6 +79,19 @@ it('prints the reply as it is, but keeps control characters from a terminal', as
 it('prints the id and the reply as JSON', async () => {
   const { out } = await seriatim('call t s --value 1 --group bytes --id a --json');
   expect(JSON.parse(out)).toEqual({ id: 'a', replyBase64: '/w==' });
+});
+
+it('prints why the group waits, and whether the step was committed', async () => {
+  const parked = await seriatim('call t s --value 1 --group parked --json');
+  expect(parked.err).toContain('\nReason: no card\\u001b[2J\n');
+  expect(JSON.parse(parked.out).reason).toBe('no card\u001b[2J');
+  const silent = await seriatim('call t s --value 1 --group silent --json');
+  expect(JSON.parse(silent.out).stepOutcome).toBe('committed');
+});
+
+it('prints the first receipt of a reused id', async () => {
+  const { code, out } = await seriatim('call t s --value 1 --group text --id reused --json');
+  expect([code, JSON.parse(out).firstReceipt]).toEqual([1, { group: 'text', ...firstReceipt }]);
 });
 
 it('says with its exit code what became of the message', async () => {
