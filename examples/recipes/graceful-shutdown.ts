@@ -16,9 +16,6 @@ const BODY_BYTES_MAX = 1_000_000;
 
 const cluster = new Cluster({ endpoints: SERIATIM_ENDPOINTS.split(',') });
 const producer = cluster.producer();
-// A final refusal halts its group. Each send here is awaited, and its caller sees the error. So the
-// group can go on.
-producer.events.on('halted', ({ topic, group }) => producer.resumeGroup(topic, group));
 const worker = cluster.consumer({ topic: 'orders', subscription: 'billing' });
 
 const stopping = new AbortController();
@@ -52,7 +49,9 @@ cluster.close();
 async function accept(request: IncomingMessage): Promise<number> {
   if (!(Number(request.headers['content-length']) <= BODY_BYTES_MAX)) return 413;
   try {
-    await producer.send('orders', { group: request.url?.slice(1) ?? '', value: await text(request) });
+    const message = { group: request.url?.slice(1) ?? '', value: await text(request) };
+    // One bad request must neither fail other requests nor halt its group.
+    await producer.send('orders', message, { independent: true });
     return 202;
   } catch (error) {
     console.error(error);

@@ -16,7 +16,10 @@ const CIPHER = 'aes-256-gcm';
 
 const idOf = (key: Buffer): Buffer => createHash('sha256').update(key).digest().subarray(0, ID_END);
 
-/** Encrypts a message's value, a state, or a timer's value. */
+/**
+ * Encrypts a message's value, a state, or a timer's value. The bytes differ each time, so a repeat
+ * with an id fails with ID_REUSED. The first send is then stored, and `details.receipt` names it.
+ */
 export async function seal(keys: KeyStore, group: string, plain: string | Uint8Array): Promise<Buffer> {
   const key = await keys.getOrSet(group, randomBytes(32));
   const nonce = randomBytes(NONCE_END - ID_END);

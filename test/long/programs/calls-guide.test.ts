@@ -8,6 +8,18 @@ import { repository } from '../../support/source-files.ts';
 
 const page = readFileSync(join(repository, 'docs/build/serve-requests.md'), 'utf8');
 
+async function startPrograms(cluster: ProcessCluster) {
+  const edited = page.replaceAll("['127.0.0.1:7101']", JSON.stringify(cluster.endpoints));
+  const programs = edited.replace('listen(8080', 'listen(0').matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms);
+  const { start } = save([...programs].map(([, name = '', code = '']) => [name, code]));
+  const [bank, server] = [start('bank.mjs'), start('server.mjs')];
+  await Promise.all([bank.printed('ready'), server.printed('port')]);
+  const origin = `http://127.0.0.1:${/port (\d+)/.exec(server.stdout)?.[1]}`;
+  const post = (path: string, key: string, body: string) =>
+    fetch(origin + path, { method: 'POST', headers: { 'Idempotency-Key': key }, body });
+  return { bank, server, post };
+}
+
 it('answers as the page says, and gives the same answers after a crash', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
@@ -15,19 +27,94 @@ it('answers as the page says, and gives the same answers after a crash', async (
     ...page.matchAll(/curl localhost:8080(\S+) -H 'Idempotency-Key: (.*?)' -d '(.*?)'\n(.*)/g),
   ];
   expect(requests).toHaveLength(3);
-  const edited = page.replaceAll("['127.0.0.1:7101']", JSON.stringify(cluster.endpoints));
-  const programs = edited.replace('listen(8080', 'listen(0').matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms);
-  const { start } = save([...programs].map(([, name = '', code = '']) => [name, code]));
   for (let life = 0; life < 2; life++) {
-    const [bank, server] = [start('bank.mjs'), start('server.mjs')];
-    await Promise.all([bank.printed('ready'), server.printed('port')]);
-    const origin = `http://127.0.0.1:${/port (\d+)/.exec(server.stdout)?.[1]}`;
-    const post = (path: string, key: string, body: string) =>
-      fetch(origin + path, { method: 'POST', headers: { 'Idempotency-Key': key }, body });
+    const { bank, server, post } = await startPrograms(cluster);
     for (const [, path = '', key = '', body = '', answer] of requests)
       expect(await (await post(path, key, body)).text()).toBe(answer);
     for (const body of ['{"cents":1}', '{"cents":"x"}', '{'])
       expect((await post('/ann', 'a', body)).status).toBe(400);
+    expect((await post('/ann', 'c', `{"cents":${Number.MAX_SAFE_INTEGER}}`)).status).toBe(400);
     await Promise.all([bank.end('SIGKILL'), server.end('SIGKILL')]);
   }
+});
+
+const VISITORS = 1_000;
+const ACCOUNTS = 10;
+const REQUESTS_PER_VISITOR = 3;
+/** Each kind of bad request, by the code that it gets. */
+const MISTAKES = Object.entries<(note: string) => { key?: string; body?: string }>({
+  INVALID_JSON: (note) => ({ body: `{${note}` }),
+  INVALID_MESSAGE: (note) => ({ body: JSON.stringify({ cents: note }) }),
+  MESSAGE_TOO_LARGE: (note) => ({ body: JSON.stringify({ cents: 1, note: note.padEnd(1_100_000) }) }),
+  INVALID_ARGUMENT: (note) => ({ key: note.padEnd(300, '-') }),
+  ID_REUSED: () => ({ key: 'opening' }),
+});
+
+it('books each valid request of a crowd once, among bad requests and while a leader is killed', async () => {
+  const nodes = await ProcessCluster.start();
+  onTestFinished(() => nodes.destroy());
+  const { bank, post } = await startPrograms(nodes);
+  const accounts = Array.from({ length: ACCOUNTS }, (_, index) => `account-${index}`);
+  for (const account of accounts) await (await post(`/${account}`, 'opening', '{"cents":0}')).text();
+  const { partition } = await nodes.cluster
+    .producer()
+    .send('accounts', { group: 'account-0', value: '{"cents":0}' });
+
+  /** The answer to each valid request, by its amount, which no other request has. */
+  const answers = new Map<number, string>();
+  const counts = { answered: 0, refused: 0, atKill: 0, slowestMilliseconds: 0 };
+  const visit = async (visitor: number): Promise<void> => {
+    for (let round = 0; round < REQUESTS_PER_VISITOR; round++) {
+      const cents = 1 + round * VISITORS + visitor;
+      const note = `secret-${cents}`;
+      const isBad = (Math.floor(visitor / ACCOUNTS) + round) % 10 === 0;
+      const [error, spoil] = (isBad && MISTAKES[Math.floor(visitor / 100) % MISTAKES.length]) || [];
+      const { key = note, body = JSON.stringify({ cents, note }) } = spoil?.(note) ?? {};
+      const began = performance.now();
+      const text = await (await post(`/${accounts[visitor % ACCOUNTS]}`, key, body)).text();
+      counts.slowestMilliseconds = Math.max(counts.slowestMilliseconds, performance.now() - began);
+      if (isBad) {
+        expect(text).toBe(JSON.stringify({ error }));
+        counts.refused++;
+      } else answers.set(cents, text);
+      if (++counts.answered !== VISITORS / 2) continue;
+      await nodes.kill(await nodes.leaderOf('accounts', partition));
+      counts.atKill = counts.answered;
+    }
+  };
+  await Promise.all(Array.from({ length: VISITORS }, (_, visitor) => visit(visitor)));
+  expect([answers.size, counts.refused]).toEqual([2_700, 300]);
+  expect(counts.atKill).toBeLessThan(counts.answered);
+
+  // The log gives the exact answer to each request, so no answer can have another's text.
+  const balances = new Map<string, number>();
+  const booked: [number, string][] = [];
+  for await (const { group, value } of nodes.cluster.reader().read({ topic: 'accounts' })) {
+    const { cents } = JSON.parse(value.toString());
+    const balance = (balances.get(group) ?? 0) + cents;
+    balances.set(group, balance);
+    if (cents !== 0) booked.push([cents, JSON.stringify({ ok: true, balance })]);
+  }
+  expect(booked.sort()).toEqual([...answers].sort());
+  for (const account of accounts)
+    expect(Number(await nodes.admin.subscriptions.state('accounts', 'ledger', account))).toBe(
+      balances.get(account),
+    );
+
+  // The page's worker never fails. This one puts a visitor's text into its error.
+  await bank.end('SIGKILL');
+  await using worker = nodes.cluster.consumer({ topic: 'accounts', subscription: 'ledger', steps: true });
+  worker.events.on('parked', () => {});
+  void worker.run((message) => void message.reject(`the bank refused ${message.value}`));
+  for (const note of ['secret-first', 'secret-second']) {
+    const answer = await post('/charity', note, JSON.stringify({ cents: 1, note }));
+    expect([answer.status, await answer.json()]).toEqual([
+      423,
+      { error: 'GROUP_BLOCKED', stepOutcome: 'unknown' },
+    ]);
+  }
+  console.log(
+    `${VISITORS} visitors, ${ACCOUNTS} accounts: ${booked.length} requests booked once, ${counts.refused} refused; ` +
+      `leader killed after ${counts.atKill} answers; slowest answer ${Math.round(counts.slowestMilliseconds)} ms`,
+  );
 });
