@@ -513,20 +513,17 @@ describe('independent calls', () => {
   });
 
   it('neither wait for the schema of another call, nor make others wait', async () => {
-    const { cluster, call, work } = await setUp();
+    const { broker, cluster, call, work } = await setUp();
     work();
     const schema: StandardSchema<number> = {
       '~standard': { version: 1, validate: () => new Promise(() => {}) },
     };
     const stuck = (options = {}) =>
       cluster.topic('t', { schema }).call('s', { group: 'g', value: 9 }, options);
-    const timeout = '2s';
-    const calls = [
-      stuck({ independent }),
-      call('g', 1, { timeout }),
-      stuck(),
-      call('g', 1, { independent, timeout }),
-    ];
-    expect(await resultsOf(calls)).toEqual(['DEADLINE', 1, 'DEADLINE', 2]);
+    const calls = [stuck({ independent }), call('g', 1), stuck(), call('g', 1, { independent })];
+    expect(await Promise.all([calls[1], calls[3]])).toEqual([1, 2]);
+    const results = resultsOf(calls);
+    await broker.advance('31s');
+    expect(await results).toEqual(['DEADLINE', 1, 'DEADLINE', 2]);
   });
 });
