@@ -89,7 +89,7 @@ it('books each valid request of a crowd once, among bad requests and while a lea
   // The log gives the exact answer to each request, so no answer can have another's text.
   const balances = new Map<string, number>();
   const booked: [number, string][] = [];
-  for await (const { group, value } of nodes.cluster.reader().read({ topic: 'accounts' })) {
+  for await (const { group, value } of nodes.cluster.reader().read({ topic: 'accounts', untilEnd: true })) {
     const { cents } = JSON.parse(value.toString());
     const balance = (balances.get(group) ?? 0) + cents;
     balances.set(group, balance);
