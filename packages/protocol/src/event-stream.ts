@@ -1,0 +1,44 @@
+/**
+ * The text of a group's server-sent events, which the node and the SDK both serve.
+ *
+ * Each block has data. Some libraries drop the id of a block without data, and others report such
+ * a block as a message. So the lines that are no event end no block: they join the next event's.
+ */
+import { isUtf8 } from 'node:buffer';
+
+/** The headers of a stream. Without the last one, nginx holds events back. */
+export const EVENT_STREAM_HEADERS: Readonly<Record<string, string>> = {
+  'cache-control': 'no-store',
+  'content-type': 'text/event-stream',
+  'x-accel-buffering': 'no',
+};
+
+/** Begins a stream. An EventSource waits so many milliseconds before it connects again. */
+export const RETRY_LINE = 'retry: 1000\n';
+
+/** Keeps proxies from closing a quiet stream, and shows a reader that is gone. */
+export const COMMENT_LINE = ':\n';
+/** The time between two comments. */
+export const COMMENT_MILLISECONDS = 15_000;
+
+/** One event. Its `id` is the position after it. With null, the reader keeps its last id. */
+export function eventBlock(
+  type: 'message' | 'position' | 'gap' | 'reset' | 'error',
+  id: string | null,
+  data: object,
+): string {
+  const typeLine = type === 'message' ? '' : `event: ${type}\n`;
+  const idLine = id === null ? '' : `id: ${id}\n`;
+  return `${typeLine}${idLine}data: ${oneLine(data)}\n\n`;
+}
+
+/** A message's value, as a field of its event's data. */
+export const valueField = (value: Buffer): { value: string } | { valueBase64: string } =>
+  isUtf8(value) ? { value: value.toString() } : { valueBase64: value.toString('base64') };
+
+/** JSON escapes CR and LF. Some readers also split lines at these three characters. */
+const oneLine = (data: object): string =>
+  JSON.stringify(data).replace(
+    /[\u0085\u2028\u2029]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
