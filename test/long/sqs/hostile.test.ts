@@ -104,3 +104,15 @@ it('ends an upload that stalls for 30 s, and no longer counts its bytes', async 
     await Promise.all([open.close({ drainMilliseconds: 0 }), broker.advance('1m')]);
   }
 });
+
+it('reads a body in chunks, up to the same limit', async () => {
+  const open = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
+  onTestFinished(() => open.close({ drainMilliseconds: 0 }));
+  const chunked = head('ListQueues', 0).replace('content-length: 0', 'transfer-encoding: chunked');
+  const list = (spaces: number): Promise<string> =>
+    answerOf(
+      write(`${chunked}2\r\n{}\r\n${spaces.toString(16)}\r\n${' '.repeat(spaces)}\r\n0\r\n\r\n`, open),
+    );
+  expect(await list(16_382)).toContain('200 OK');
+  expect(await list(16_383)).toContain('at most 16384');
+});

@@ -138,22 +138,23 @@ export class RequestHandler {
     const admitBody = this.keys && checkSignature(request, this.keys, Date.now());
     const action = ACTIONS.get(name);
     if (!action) throw new SqsError('UnsupportedOperation', `this endpoint does not offer ${name}`);
-    const bytes = Number(request.headers['content-length']);
+    const declaredBytes = Number(request.headers['content-length'] ?? 0);
     const isSend = name.startsWith('SendMessage');
     const { requestBytesMax } = limits;
     const bytesMax = isSend ? requestBytesMax : Math.min(requestBytesMax, SMALL_BODY_BYTES_MAX);
-    if (!(bytes <= bytesMax)) {
-      const why = isSend ? '(limit requestBytesMax)' : 'for this action';
-      throw invalid('Content-Length', `given, and at most ${bytesMax} ${why}`);
-    }
+    const why = isSend ? '(limit requestBytesMax)' : 'for this action';
+    if (declaredBytes > bytesMax) throw invalid('Content-Length', `at most ${bytesMax} ${why}`);
     const unknown = this.#meter('unknown');
     const admitted = this.#meter('admitted');
     try {
       const chunks: Buffer[] = [];
+      let bytes = 0;
       // Only bytes that have arrived count, so a caller can't reserve the space with headers alone.
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+        bytes += chunk.length;
+        if (bytes > bytesMax) throw invalid('the body', `at most ${bytesMax} bytes ${why}`);
         if (connection.state === 'admitted') admitted.add(chunk.length);
-        else if (bytes > SMALL_BODY_BYTES_MAX) unknown.add(chunk.length);
+        else if (Math.max(bytes, declaredBytes) > SMALL_BODY_BYTES_MAX) unknown.add(chunk.length);
         const small = (chunks.at(-1)?.length ?? CHUNK_BYTES_MIN) < CHUNK_BYTES_MIN ? chunks.pop() : undefined;
         chunks.push(small === undefined ? chunk : Buffer.concat([small, chunk]));
       }
