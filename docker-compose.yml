@@ -44,6 +44,8 @@ x-environment: &environment
   # No TLS and no tokens: the ports are published only on 127.0.0.1. For a secured cluster, see
   # cluster/docker-compose.secure.yml.
   SERIATIM_INSECURE: "true"
+  # HTTP clients in this network may use these names. Others are refused, against DNS rebinding.
+  SERIATIM_HTTP_HOST_NAMES: seriatim-1,seriatim-2,seriatim-3
   # The node that starts first makes the secret; the others find it on the volume that they share.
   SERIATIM_CLUSTER_SECRET_FILE: /var/lib/seriatim-secret/cluster-secret
   SERIATIM_PEERS: 1=seriatim-1:7201,2=seriatim-2:7201,3=seriatim-3:7201

@@ -132,6 +132,9 @@ spec:
               value: $(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc:7101
             - name: SERIATIM_ADVERTISE_PEER
               value: $(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc:7201
+            # Only a node that asks for no credentials checks these names.
+            - name: SERIATIM_HTTP_HOST_NAMES
+              value: seriatim,seriatim.$(POD_NAMESPACE).svc,seriatim.$(POD_NAMESPACE).svc.cluster.local,$(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc
             - name: SERIATIM_DATA_DIRECTORY
               value: /var/lib/seriatim/data
             - name: SERIATIM_TLS_CERTIFICATE_FILE

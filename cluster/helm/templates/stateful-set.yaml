@@ -6,6 +6,7 @@
 {{- end }}
 {{- $ports := include "seriatim.ports" . | fromYaml }}
 {{- $domain := printf "%s.$(POD_NAMESPACE).svc" (include "seriatim.headless" .) }}
+{{- $service := printf "%s.$(POD_NAMESPACE).svc" .Release.Name }}
 {{- $peers := list }}
 {{- range until (int .Values.founders) }}
 {{- $peers = append $peers (printf "%d=%s-%d.%s:%v" (add1 .) $.Release.Name (add1 .) $domain $ports.peer) }}
@@ -89,6 +90,9 @@ spec:
             - name: SERIATIM_ADVERTISE_{{ upper $name }}
               value: $(POD_NAME).{{ $domain }}:{{ $port }}
             {{- end }}
+            # Only a node that asks for no credentials checks these names.
+            - name: SERIATIM_HTTP_HOST_NAMES
+              value: {{ .Release.Name }},{{ $service }},{{ $service }}.cluster.local,$(POD_NAME).{{ $domain }}
             - name: SERIATIM_DATA_DIRECTORY
               value: {{ $data }}/data
             - name: SERIATIM_TLS_CERTIFICATE_FILE

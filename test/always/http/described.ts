@@ -60,7 +60,12 @@ export interface ServerEvent {
   readonly data: Record<string, unknown>;
 }
 
-const EVENT_SCHEMAS: Record<string, string> = { message: 'MessageEvent', gap: 'GapEvent', error: 'Refusal' };
+const EVENT_SCHEMAS: Record<string, string> = {
+  message: 'MessageEvent',
+  gap: 'GapEvent',
+  reset: 'ResetEvent',
+  error: 'Refusal',
+};
 
 /** Reads an event stream by the rules of an EventSource, but does not connect again. */
 export class Follower {
@@ -101,7 +106,8 @@ export class Follower {
     expect(broken).toBeUndefined();
     this.lastEventId = id ?? this.lastEventId;
     if (data === undefined) return;
-    expectSchema(EVENT_SCHEMAS[type] ?? type, JSON.parse(data));
+    if (type === 'position') expect(data).toBe('{}');
+    else expectSchema(EVENT_SCHEMAS[type] ?? type, JSON.parse(data));
     this.events.push({ type, data: JSON.parse(data) });
   }
 }

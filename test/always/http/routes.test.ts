@@ -5,6 +5,7 @@ import { ProcessCluster } from '../../support/process-cluster.ts';
 import { DESCRIPTION, Follower, fetchDescribed, nameOf } from './described.ts';
 
 const BYTES = { 'content-type': 'application/octet-stream' };
+const PAGE = { origin: 'http://other.example' };
 let nodes: ProcessCluster;
 
 beforeAll(async () => {
@@ -101,7 +102,7 @@ describe('a send', () => {
       'expect: 100-continue',
       'content-length: 2',
     ];
-    expect(await raw(head)).toMatch(/^HTTP\/1.1 415/);
+    expect(await raw([...head, `origin: ${PAGE.origin}`])).toMatch(/^HTTP\/1.1 415/);
     const socket = connect({ host: '127.0.0.1', port: portOf(1) });
     const rest = ['content-type: application/json', 'host: 127.0.0.1', 'connection: close'];
     socket.write(`${[...head, ...rest].join('\r\n')}\r\n\r\n`);
@@ -128,9 +129,9 @@ describe('bad input', () => {
     [`${SEND}&group=h`, BYTES, 400, 'twice'],
     [`${SEND}&token=secret`, BYTES, 400, 'unknown'],
     ['absent/messages?group=g', BYTES, 404, 'does not exist'],
-    [SEND, {}, 415, 'without a content-type'],
-    [SEND, { 'content-type': 'application/x-www-form-urlencoded' }, 415, '--json'],
-    [SEND, { 'content-type': 'Text/Plain ; x=application/json' }, 415, 'text/plain'],
+    [SEND, PAGE, 415, 'without a content-type'],
+    [SEND, { ...PAGE, 'content-type': 'application/x-www-form-urlencoded' }, 415, '--json'],
+    [SEND, { ...PAGE, 'content-type': 'Text/Plain ; x=application/json' }, 415, 'text/plain'],
     [SEND, { 'content-type': 'multipart/form-data; boundary=x' }, 415, 'multipart'],
     [SEND, { ...BYTES, 'content-encoding': 'gzip' }, 415, 'uncompressed'],
     [SEND, keyed(''), 400, '1 to 256'],
@@ -155,7 +156,15 @@ describe('bad input', () => {
 
   test.each<[string, string[], string, number, string]>([
     ['two keys', ['content-length: 1', 'idempotency-key: a', 'idempotency-key: b'], 'x', 400, 'twice'],
-    ['chunks', ['transfer-encoding: chunked'], '1\r\nx\r\n0\r\n\r\n', 411, 'chunks'],
+    ['no length', [], '', 411, 'content-length'],
+    ['compressed chunks', ['transfer-encoding: gzip, chunked'], '1\r\nx\r\n0\r\n\r\n', 411, 'chunked'],
+    [
+      'chunks that are cut off',
+      ['transfer-encoding: chunked'],
+      '1\r\nx\r\n',
+      400,
+      'before the whole request',
+    ],
     ['a body that is cut off', ['content-length: 9'], 'x', 400, 'before the whole request'],
     ['two lengths', ['content-length: 1', 'content-length: 2'], 'x', 400, 'not valid HTTP'],
     ['another expectation', ['content-length: 0', 'expect: more'], '', 417, '100-continue'],
@@ -169,7 +178,7 @@ describe('bad input', () => {
     expect(await raw([`POST /v1/topics/${SEND}ü HTTP/1.1`])).toMatch(/^HTTP\/1.1 400 .*percent-encode/s);
   });
 
-  test.each(['after=x', 'after=1:', 'last=-1', 'last=', 'after=1&last=1'])(
+  test.each(['after=x', 'after=1:', 'last=-1', 'last=', 'after=1&last=1', 'notices=1', 'lastEventId=x'])(
     'in events?%s gets 400',
     async (query) => {
       expect((await fetchDescribed(url(`untouched/events?group=g&${query}`))).status).toBe(400);
@@ -241,6 +250,18 @@ describe('a call', () => {
     expect(await (await state('idle', 'c')).text()).toBe('y');
   });
 
+  test('with a reused key fails alone, and gets the first receipt', async () => {
+    work('worked');
+    const first = await jsonOf(await call('worked', 'group=crowd', 'silent', keyed('used')));
+    expect(first.error.stepOutcome).toBe('committed');
+    const keys = ['1', 'used', '2', '3', 'used', '4'];
+    const answers = await Promise.all(keys.map((key) => call('worked', 'group=crowd', 'x', keyed(key))));
+    expect(answers.map(({ status }) => status)).toEqual([200, 409, 200, 200, 409, 200]);
+    const { error } = await jsonOf(await post('calls/messages?group=crowd', 'x', keyed('used')));
+    expect({ ...error.firstReceipt, duplicate: false }).toEqual(first.receipt);
+    expect(await answers[1]?.json()).toMatchObject({ error: { firstReceipt: error.firstReceipt } });
+  });
+
   test('to a paused subscription gets 423', async () => {
     await nodes.admin.subscriptions.pause('calls', 'paused');
     expect(await jsonOf(await call('paused', 'group=d', 'z'))).toMatchObject(
@@ -261,9 +282,15 @@ describe('events', () => {
   test('begin where the caller says', async () => {
     const positions: string[] = [];
     for (const value of 'abc') positions.push((await send('start', value)).position);
-    const resumed = follow('group=start&last=3', { 'last-event-id': positions[1] ?? '' });
+    const resumed = follow('group=start&last=3&lastEventId=1', { 'last-event-id': positions[1] ?? '' });
     await expect.poll(() => [resumed.values, resumed.lastEventId]).toEqual([['c'], positions[2]]);
-    for (const query of [`after=${positions[0]}`, 'after=1', 'last=2']) {
+    for (const query of [
+      `after=${positions[0]}`,
+      'after=1',
+      'last=2',
+      'last=2&lastEventId=',
+      'last=0&lastEventId=1',
+    ]) {
       const follower = follow(`group=start&${query}`);
       await expect.poll(() => follower.values).toEqual(['b', 'c']);
     }
@@ -284,6 +311,32 @@ describe('events', () => {
       await expect.poll(() => second.values).toEqual(['new']);
     },
   );
+
+  test('with notices report a deletion once, live and after a break', async () => {
+    const query = 'group=deleted&notices=true';
+    const told = ({ events }: Follower) =>
+      events.flatMap(({ data }) => data['reason'] ?? data['value'] ?? []);
+    await send('deleted', 'a');
+    const live = follow(query);
+    await expect.poll(() => told(live)).toEqual(['a']);
+    const before = live.lastEventId;
+    await nodes.admin.groups.delete('t', 'deleted');
+    await expect.poll(() => told(live)).toEqual(['a', 'deleted']);
+    const later = [before, live.lastEventId].map((id) => follow(query, { 'last-event-id': id }, 2));
+    await send('deleted', 'b');
+    await expect
+      .poll(() => [live, ...later].map(told))
+      .toEqual([['a', 'deleted', 'b'], ['deleted', 'b'], ['b']]);
+  });
+
+  test('with notices begin again after a position that is not valid', async () => {
+    const { position } = await send('invalid', 'a');
+    for (const id of [`${position}0`, `${position}:1:abc`, 'p0:1', 'nonsense']) {
+      const follower = follow('group=invalid&notices=true', { 'last-event-id': id });
+      await expect.poll(() => follower.values, { message: id }).toEqual(['a']);
+      expect(follower.events[0], id).toEqual({ type: 'reset', data: { reason: 'replaced' } });
+    }
+  });
 
   test('report removed messages once', async () => {
     for (const value of 'ab') await send('gap', value);

@@ -14,7 +14,7 @@ import type { StreamName } from '../api/calls.ts';
 import { IDS_LEVEL } from '../meta/model.ts';
 import { pause } from '../runtime/deadline.ts';
 import { httpAttempt } from './attempt-header.ts';
-import { discardBody, readBody, valueBytesOf } from './http-body.ts';
+import { type BodySize, discardBody, jsonSizeOf, readBody, valueSizeOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
 import { produceWithKey } from './http-keyed-produce.ts';
 import { idempotencyKeyOf, serveCall, serveSend, serveState } from './http-messages.ts';
@@ -29,8 +29,6 @@ import {
 } from './http-routes.ts';
 import { slowLinkMilliseconds, type UnsentBytes } from './unsent-bytes.ts';
 
-/** Largest request with JSON. A message of the default maximum size fits, in Base64. */
-const BODY_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Most bytes of all requests being read or handled. Above it, callers get OVERLOADED. */
 const BYTES_IN_FLIGHT_MAX: number = 32 * 1024 * 1024;
 /** Such a request always has space. So nobody can keep operators out with large ones. */
@@ -47,6 +45,12 @@ export interface HttpApiOptions {
   readonly messageBytesMax: number;
   /** Event streams share this limit with the streams of gRPC. */
   readonly unsent: UnsentBytes;
+}
+
+/** The body of one request, which counts for the bytes of the port. */
+interface HeldBody {
+  readonly read: () => Promise<Buffer>;
+  readonly release: () => void;
 }
 
 /** Serves the calls of the HTTP port: `/api/NAME` and the plain routes. */
@@ -78,9 +82,9 @@ export class HttpApi {
     if (!api.answers(name) && !api.streams(name) && name !== 'OrderedProduce') {
       throw new RefusalError('UNSUPPORTED', 'HTTP does not offer this call');
     }
-    await this.#holding(name, caller, jsonBytesOf(request), async (releaseBytes) => {
-      if (name === 'Call') return this.#call(caller, request, response, releaseBytes);
-      const json = textOf(await this.#readBody(request, response));
+    await this.#holding(name, { caller, request, response }, jsonSizeOf(request), async (body) => {
+      if (name === 'Call') return this.#call(caller, request, response, body);
+      const json = textOf(await body.read());
       const given = requestFromJson(name, json);
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
@@ -92,6 +96,9 @@ export class HttpApi {
             attempt: httpAttempt(request),
           }));
       sendAnswer(response, name, answer);
+    }).catch(async (error: unknown) => {
+      await discardBody(request, clock);
+      throw error;
     });
   }
 
@@ -112,10 +119,8 @@ export class HttpApi {
       if (this.#isFinishing) throw shuttingDown();
       const target = readTarget(match, request, response);
       const exchange = { ...target, api, clock, caller, request, response, signal: controller.signal };
-      const bytes = method === 'POST' ? valueBytesOf(request, messageBytesMax) : 0;
-      await this.#holding(action, caller, bytes, (releaseBytes) =>
-        this.#route(match.name, exchange, releaseBytes),
-      );
+      const size = method === 'POST' ? valueSizeOf(request, messageBytesMax) : null;
+      await this.#holding(action, exchange, size, (body) => this.#route(match.name, exchange, body));
     } catch (error) {
       await discardBody(request, clock);
       throw error;
@@ -137,20 +142,12 @@ export class HttpApi {
     while (this.#exchanges.size > 0 && clock.now() < end) await pause(clock, FINISH_LOOK_MILLISECONDS);
   }
 
-  async #readBody(request: IncomingMessage, response: ServerResponse): Promise<Buffer> {
-    const confirmWaiting = this.#presence.confirmationOf(request.socket);
-    const body = await readBody(request, response);
-    await confirmWaiting();
-    return body;
-  }
-
-  #route(name: HttpRouteName, exchange: HttpExchange, releaseBytes: () => void): Promise<void> {
-    const readValue = () => this.#readBody(exchange.request, exchange.response);
+  #route(name: HttpRouteName, exchange: HttpExchange, body: HeldBody): Promise<void> {
     switch (name) {
       case 'send':
-        return serveSend(exchange, readValue);
+        return serveSend(exchange, body.read);
       case 'call':
-        return serveCall(exchange, readValue, releaseBytes);
+        return serveCall(exchange, body.read, body.release);
       case 'state':
         return serveState(exchange);
       case 'events':
@@ -164,23 +161,31 @@ export class HttpApi {
    */
   async #holding(
     name: MethodName,
-    caller: Caller,
-    bytes: number,
-    work: (releaseBytes: () => void) => Promise<void>,
+    { caller, request, response }: Pick<HttpExchange, 'caller' | 'request' | 'response'>,
+    size: BodySize | null,
+    work: (body: HeldBody) => Promise<void>,
   ): Promise<void> {
-    if (bytes > SMALL_BYTES_MAX && this.#bytesInFlight + bytes > BYTES_IN_FLIGHT_MAX)
-      throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
-    const release = caller.hold(name, this.#options.api.streams(name) ? 'streams' : 'requestsInFlight');
-    this.#bytesInFlight += bytes;
-    let heldBytes = bytes;
-    const releaseBytes = (): void => {
-      this.#bytesInFlight -= heldBytes;
-      heldBytes = 0;
+    let heldBytes = 0;
+    const reserve = (bytes: number): void => {
+      const total = this.#bytesInFlight - heldBytes + bytes;
+      if (bytes > SMALL_BYTES_MAX && total > BYTES_IN_FLIGHT_MAX)
+        throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
+      this.#bytesInFlight = total;
+      heldBytes = bytes;
     };
+    const read = async (): Promise<Buffer> => {
+      if (size === null) return Buffer.alloc(0);
+      const confirmWaiting = this.#presence.confirmationOf(request.socket);
+      const body = await readBody(request, response, size, reserve);
+      await confirmWaiting();
+      return body;
+    };
+    const release = caller.hold(name, this.#options.api.streams(name) ? 'streams' : 'requestsInFlight');
     try {
-      await work(releaseBytes);
+      reserve(size?.declaredBytes ?? 0);
+      await work({ read, release: () => reserve(0) });
     } finally {
-      releaseBytes();
+      reserve(0);
       release();
     }
   }
@@ -189,13 +194,11 @@ export class HttpApi {
     caller: Caller,
     request: IncomingMessage,
     response: ServerResponse,
-    onStored: () => void,
+    { read, release: onStored }: HeldBody,
   ): Promise<void> {
     const { api, clock } = this.#options;
     // No limit counts the JSON during the wait, so no variable may keep it.
-    const given = await this.#readBody(request, response).then((body) =>
-      requestFromJson('Call', textOf(body)),
-    );
+    const given = await read().then((body) => requestFromJson('Call', textOf(body)));
     const controls = { signal: signalOf(response), onStored, attempt: httpAttempt(request) };
     const answer = await api.answer(
       'Call',
@@ -266,20 +269,6 @@ function signalOf(response: ServerResponse): AbortSignal {
     if (!response.writableEnded) controller.abort();
   });
   return controller.signal;
-}
-
-function jsonBytesOf({ method, headers }: IncomingMessage): number {
-  // A page of another site can't send this content type without the server's consent.
-  const isJson = /^application\/json(?:;|$)/.test(headers['content-type'] ?? '');
-  if (method !== 'POST' || !isJson || headers['content-length'] === undefined) {
-    throw new RefusalError(
-      'INVALID_REQUEST',
-      'use POST, with content-type application/json and a content-length',
-    );
-  }
-  const bytes = Number(headers['content-length']);
-  if (bytes <= BODY_BYTES_MAX) return bytes;
-  throw new RefusalError('BATCH_TOO_LARGE', `the request has ${bytes} bytes, the limit is ${BODY_BYTES_MAX}`);
 }
 
 function textOf(body: Buffer): string {

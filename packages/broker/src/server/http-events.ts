@@ -1,17 +1,19 @@
 /** The route that follows a group with server-sent events. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { decodeFetchResponse, ERRORS, type FetchRequest, RefusalError } from '@seriatim/protocol';
+import {
+  COMMENT_LINE,
+  COMMENT_MILLISECONDS,
+  EVENT_STREAM_HEADERS,
+  eventBlock,
+  RETRY_LINE,
+} from '@seriatim/protocol/event-stream';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { EventCursor } from './http-event-cursor.ts';
-import { refusalJson, sendRefusal } from './http-refusal.ts';
+import { refusalBody, sendRefusal } from './http-refusal.ts';
 import { isPassing, PAUSE_MILLISECONDS_MAX, RETRY_WINDOW_MILLISECONDS } from './http-retry.ts';
 import type { HttpExchange } from './http-routes.ts';
 import type { Outlet, UnsentBytes } from './unsent-bytes.ts';
-
-/** A comment keeps proxies from closing a quiet stream, and shows a reader that is gone. */
-const COMMENT_MILLISECONDS = 15_000;
-/** How long an EventSource waits before it connects again. */
-const RECONNECT_MILLISECONDS = 1_000;
 
 /**
  * Writes a group's messages no faster than the reader takes them. Resolves when the reader has
@@ -23,7 +25,7 @@ export async function serveEvents(exchange: HttpExchange, unsent: UnsentBytes): 
   const outlet = unsent.open(() => response.destroy());
   signal.addEventListener('abort', () => outlet.close());
   const comment = (): void => {
-    if (response.headersSent && outlet.bytes === 0) response.write(':\n\n');
+    if (response.headersSent && outlet.bytes === 0) response.write(lineFor(request, COMMENT_LINE));
     cancelComment = clock.after(COMMENT_MILLISECONDS, comment);
   };
   let cancelComment = clock.after(COMMENT_MILLISECONDS, comment);
@@ -53,7 +55,7 @@ export function refuseEvents(
     return;
   }
   if (!response.headersSent) begin(response);
-  response.end(`event: error\ndata: ${refusalJson(refusal)}\n\n`);
+  response.end(eventBlock('error', null, refusalBody(refusal)));
 }
 
 /** Reads the group, and continues at the cursor after passing trouble. */
@@ -63,7 +65,7 @@ async function follow(exchange: HttpExchange, cursor: EventCursor, outlet: Outle
   const unused = { partition: 0, offset: 0, responseBytes: 0, timeMs: 0 };
   let giveUp: number | null = clock.now() + RETRY_WINDOW_MILLISECONDS;
   while (!signal.aborted) {
-    const request: FetchRequest = { ...fields, ...unused, ...cursor.start };
+    const request: FetchRequest = { ...fields, ...unused, ...cursor.start() };
     try {
       await outlet.writable();
       for await (const bytes of api.stream('Fetch', caller, request, signal, () => outlet.responseBytesMax)) {
@@ -84,7 +86,13 @@ async function follow(exchange: HttpExchange, cursor: EventCursor, outlet: Outle
 }
 
 function begin(response: ServerResponse): void {
-  // Without the second header, nginx holds events back.
-  response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
-  response.write(`retry: ${RECONNECT_MILLISECONDS}\n\n`);
+  response.writeHead(200, EVENT_STREAM_HEADERS);
+  response.write(lineFor(response.req, RETRY_LINE));
 }
+
+/**
+ * Without notices, a line that is no event has a block of its own. This looks at the URL, because
+ * a refusal can come before the node has read the parameters.
+ */
+const lineFor = ({ url = '' }: IncomingMessage, line: string): string =>
+  /[?&]notices=true(?:&|$)/.test(url) ? line : `${line}\n`;

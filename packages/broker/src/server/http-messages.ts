@@ -57,8 +57,9 @@ export async function serveSend(exchange: HttpExchange, readValue: ReadValue): P
     const [error] = answer.partitionErrors;
     if (error === undefined) return answer;
     const outcome = error.notApplied ? 'not-applied' : 'unknown';
-    throw new RefusalError(isErrorCode(error.code) ? error.code : 'INTERNAL', error.message, { outcome });
-  }).catch((error: unknown) => throwExplained(error, key));
+    const code = isErrorCode(error.code) ? error.code : 'INTERNAL';
+    throw new RefusalError(code, error.message, { outcome, firstReceipt: error.firstReceipt ?? undefined });
+  }).catch((error: unknown) => throwExplained(error, group, key));
   const receipt = {
     group,
     partition: stored.partitions[0] ?? 0,
@@ -95,7 +96,7 @@ export async function serveCall(
         attempt,
       });
     },
-  ).catch((error: unknown) => throwExplained(error, id));
+  ).catch((error: unknown) => throwExplained(error, exchange.group, id));
   if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');
   // Only this request knows an id that the node has made up.
   const stored = shown(receipt, duplicate && key !== null);
@@ -103,7 +104,13 @@ export async function serveCall(
   response.setHeader('seriatim-duplicate', String(stored.duplicate));
   const { code, reply } = answer;
   if (code === '') return sendValue(response, reply);
-  const error = { code, message: answer.message, outcome: 'stored' };
+  const error = {
+    code,
+    message: answer.message,
+    outcome: 'stored',
+    reason: answer.reason || undefined,
+    stepOutcome: answer.stepOutcome || undefined,
+  };
   sendJson(response, UNANSWERED_STATUS[code] ?? 202, { error, receipt: stored });
 }
 
@@ -161,10 +168,14 @@ function produceRequest(topic: string, message: Message, id: string | null): Buf
 }
 
 /** Adds what the caller can do if its message may be stored. The node may have made `key` up. */
-function throwExplained(error: unknown, key: string | null): never {
+function throwExplained(error: unknown, group: string, key: string | null): never {
   if (!(error instanceof RefusalError)) throw error;
   const { code, message, outcome, reached } = error;
   if (code === 'MESSAGE_TOO_LARGE') throw new HttpRefusal(413, message, code);
+  if (error.firstReceipt !== undefined) {
+    const firstReceipt = { group, ...error.firstReceipt };
+    throw new RefusalError(code, message, { outcome, firstReceipt });
+  }
   if (outcome !== 'unknown') throw error;
   const advice =
     key === null

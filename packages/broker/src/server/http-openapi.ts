@@ -4,9 +4,12 @@ import { VERSION } from '../runtime/version.ts';
 import { HTTP_ROUTES, type HttpRouteName } from './http-routes.ts';
 
 const TEXT = { type: 'string' };
-const COUNT = { type: 'integer', minimum: 0 };
-const POSITION = { type: 'string', pattern: '^(\\d+:)?\\d+$' };
-const BYTES = { 'application/octet-stream': {} };
+/** Without the format, generated clients have only 32 bits for it. */
+const COUNT = { type: 'integer', format: 'int64', minimum: 0 };
+const POSITION = { type: 'string', pattern: '^\\d+(:[0-9a-f]+){0,3}$' };
+const BYTES = { 'application/octet-stream': { schema: { ...TEXT, format: 'binary' } } };
+/** Any JSON. For a bare `{}`, openapi-python-client writes code that fails. */
+const ANY_JSON = { 'application/json': { schema: { allOf: [{}] } } };
 
 const schema = (name: string): object => ({ $ref: `#/components/schemas/${name}` });
 const parameter = (name: string): object => ({ $ref: `#/components/parameters/${name}` });
@@ -23,7 +26,7 @@ const object = (properties: object, ...optional: string[]): object => ({
 const REFUSALS: Readonly<Record<number, string>> = {
   400: 'The request is wrong.',
   401: 'The credentials are missing or not valid.',
-  403: 'The caller lacks a right.',
+  403: 'The caller lacks a right, or httpHostNames lacks the host name.',
   404: 'The topic or the subscription does not exist.',
   429: 'A limit is reached. For a limit of the caller, Retry-After says how long to wait.',
   503: 'The cluster is not available at the moment.',
@@ -32,9 +35,9 @@ const REFUSALS: Readonly<Record<number, string>> = {
 const SEND_REFUSALS: Readonly<Record<number, string>> = {
   ...REFUSALS,
   409: 'ID_REUSED: another value has this Idempotency-Key.',
-  411: 'The request has no Content-Length.',
+  411: 'The request has neither a Content-Length nor chunks.',
   413: 'The message is too large.',
-  415: 'The body is compressed, or has a content type that a form can send.',
+  415: 'The body is compressed, or a page of another site could have sent it.',
   501: 'The cluster offers no ids and calls until its upgrade is finished.',
 };
 
@@ -44,10 +47,9 @@ const refusals = (table: Readonly<Record<number, string>>): object => ({
 });
 
 const VALUE = {
-  description:
-    'The value of the message, stored byte for byte. The content type is not stored. Types that a form can send, such as text/plain, are refused.',
+  description: 'The value of the message, stored byte for byte. The content type is not stored.',
   required: true,
-  content: { 'application/json': {}, ...BYTES },
+  content: { ...ANY_JSON, ...BYTES },
 };
 
 const CALL_HEADERS = {
@@ -109,7 +111,7 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
     responses: {
       200: {
         description:
-          'Server-sent events, whose ids are positions. The data is JSON: a MessageEvent, a GapEvent for the event gap, or a Refusal for the event error, which ends the stream.',
+          'Server-sent events, whose ids are positions. The data is JSON: a MessageEvent, a GapEvent for the event gap, or a Refusal for the event error, which ends the stream. With notices, the event reset has a ResetEvent, and the event position an empty object.',
         content: { 'text/event-stream': { schema: TEXT } },
       },
       ...refusals(REFUSALS),
@@ -142,6 +144,12 @@ const PARAMETERS: Readonly<Record<string, object>> = {
     description: 'With true, each message has its messageId.',
     schema: { type: 'boolean' },
   },
+  notices: {
+    in: 'query',
+    description: 'With true, the stream has the events position and reset, and each block has data.',
+    schema: { type: 'boolean' },
+  },
+  lastEventId: { in: 'query', description: 'Like Last-Event-ID, if that header is missing.', schema: TEXT },
   'Idempotency-Key': {
     in: 'header',
     description: 'The id of the message in its group. A repeat stores nothing.',
@@ -159,28 +167,51 @@ const ERROR_FIELDS = {
   message: { ...TEXT, description: 'A sentence for people.' },
 };
 
+const RECEIPT_FIELDS = {
+  group: TEXT,
+  sequence: COUNT,
+  routeEpoch: COUNT,
+  position: { ...POSITION, description: 'For the parameter after.' },
+  partition: COUNT,
+  offset: COUNT,
+};
+
 const SCHEMAS = {
   Receipt: object({
-    group: TEXT,
-    sequence: COUNT,
-    routeEpoch: COUNT,
-    position: { ...POSITION, description: "The id of the message's event." },
-    partition: COUNT,
-    offset: COUNT,
+    ...RECEIPT_FIELDS,
     duplicate: { type: 'boolean', description: 'An earlier attempt stored the message.' },
   }),
+  FirstReceipt: object(RECEIPT_FIELDS),
   Refusal: object({
     error: object(
       {
         ...ERROR_FIELDS,
         outcome: { ...TEXT, enum: ['not-applied', 'unknown'], description: 'unknown: it may be stored.' },
         limit: object({ name: TEXT, retryAfterMs: { type: 'number' } }),
+        firstReceipt: {
+          ...schema('FirstReceipt'),
+          description: 'With ID_REUSED: the stored message that has this key.',
+        },
       },
       'limit',
+      'firstReceipt',
     ),
   }),
   Unanswered: object({
-    error: object({ ...ERROR_FIELDS, outcome: { ...TEXT, enum: ['stored'] } }),
+    error: object(
+      {
+        ...ERROR_FIELDS,
+        outcome: { ...TEXT, enum: ['stored'] },
+        reason: {
+          ...TEXT,
+          description:
+            "Why the group waits. Only with the right consume or resolve. It can have another caller's data.",
+        },
+        stepOutcome: { ...TEXT, description: 'With NO_REPLY: committed, not-committed or unknown.' },
+      },
+      'reason',
+      'stepOutcome',
+    ),
     receipt: schema('Receipt'),
   }),
   MessageEvent: object(
@@ -197,6 +228,9 @@ const SCHEMAS = {
     'valueBase64',
   ),
   GapEvent: object({ removedMessages: { ...COUNT, description: 'So many are not stored any more.' } }),
+  ResetEvent: object({
+    reason: { ...TEXT, description: 'deleted, ended or replaced. Treat other words alike.' },
+  }),
 };
 
 function pathItem(name: HttpRouteName): [string, object] {

@@ -43,9 +43,25 @@ export const invalid = (message: string): RefusalError => new RefusalError('INVA
 /** Shows a caller's text in a sentence. */
 export const quoted = (text: string): string => JSON.stringify(text.slice(0, 100));
 
+/** What a refusal's JSON says. */
+export function refusalBody({
+  code,
+  message,
+  outcome,
+  reached: limit,
+  firstReceipt: first,
+  refusedRun,
+}: RefusalError): object {
+  const firstReceipt = first && {
+    ...first,
+    position: `${first.routeEpoch}:${first.sequence}`,
+    run: refusedRun,
+  };
+  return { error: { code, message, outcome, limit, firstReceipt } };
+}
+
 /** The refusal as one line of JSON, without the line break. */
-export const refusalJson = ({ code, message, outcome, reached: limit }: RefusalError): string =>
-  JSON.stringify({ error: { code, message, outcome, limit } });
+const refusalJson = (refusal: RefusalError): string => JSON.stringify(refusalBody(refusal));
 
 /** Answers with `{"error": …}`. In a stream that has begun, this is the last line. */
 export function sendRefusal(response: ServerResponse, refusal: RefusalError): void {

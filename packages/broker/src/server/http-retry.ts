@@ -34,7 +34,8 @@ export async function withRetries<Answer>(
       if (mayRepeat) await pauseUnless(clock, wait, signal);
       if (mayRepeat && !signal.aborted) continue;
       if (!mayBeApplied) throw error;
-      throw new RefusalError(error.code, error.message, { outcome: 'unknown', reached: error.reached });
+      const { code, message, reached, firstReceipt } = error;
+      throw new RefusalError(code, message, { outcome: 'unknown', reached, firstReceipt });
     }
   }
 }

@@ -43,7 +43,7 @@ export const HTTP_ROUTES: Readonly<Record<HttpRouteName, HttpRoute>> = {
     method: 'GET',
     path: '/v1/topics/{topic}/events',
     action: 'Fetch',
-    parameters: ['group', 'after', 'last', 'messageIds'],
+    parameters: ['group', 'after', 'last', 'messageIds', 'notices', 'lastEventId'],
   },
 };
 

@@ -12,7 +12,7 @@ import { sendPage } from './console-pages.ts';
 import type { HttpApi } from './http-api.ts';
 import { refuseEvents } from './http-events.ts';
 import { openApiText } from './http-openapi.ts';
-import { HttpRefusal, refuseUnreadable, sendRefusal } from './http-refusal.ts';
+import { HttpRefusal, quoted, refuseUnreadable, sendRefusal } from './http-refusal.ts';
 import { HTTP_ROUTES, matchRoute, OPENAPI_PATH, ROUTES_PREFIX, unknownRoute } from './http-routes.ts';
 
 /** What the HTTP port serves, and to whom. */
@@ -23,17 +23,20 @@ export interface HttpOptions {
   /** Null while the node starts. */
   readonly api: () => HttpApi | null;
   readonly connections: ConnectionLimits;
+  /** The setting `httpHostNames`. */
+  readonly hostNames?: string | undefined;
   readonly guard: Guard;
   readonly tls: TlsOptions | null;
   readonly onFailure: FailureListener;
 }
 
 /**
- * The headers must have arrived within this time. A full port closes idle connections sooner; a
- * shorter time would only make many clients connect again and again.
+ * How long a connection may wait for the headers of its first or next request. A balancer commonly
+ * uses an idle connection for 60 s, and answers 502 if the node closes it just then. A full port
+ * closes idle connections sooner.
  */
-const HEADERS_MILLISECONDS = 60_000;
-/** The same for the whole request. The largest one takes 66 s at 256 kbit/s. */
+const IDLE_MILLISECONDS = 75_000;
+/** A whole request must arrive within this time. The largest one takes 66 s at 256 kbit/s. */
 const REQUEST_MILLISECONDS = 90_000;
 const API_PREFIX = '/api/';
 /**
@@ -62,12 +65,18 @@ export class HttpServer {
   /** The latest response of each connection. */
   readonly #responses = new WeakMap<Duplex, ServerResponse>();
   readonly #gate: TlsGate | null;
+  readonly #hostNames: ReadonlySet<string>;
 
   constructor(options: HttpOptions) {
     this.#options = options;
+    this.#hostNames = new Set(['localhost', ...(options.hostNames?.toLowerCase().match(/[^\s,]+/g) ?? [])]);
     this.#table = new ConnectionTable(options.connections, PROBE_CONNECTIONS);
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
-    const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: HEADERS_MILLISECONDS };
+    const timeouts = {
+      requestTimeout: REQUEST_MILLISECONDS,
+      headersTimeout: IDLE_MILLISECONDS,
+      keepAliveTimeout: IDLE_MILLISECONDS,
+    };
     this.#server = createServer(
       { ...timeouts, IncomingMessage: requestClass(options.guard) },
       (request, response) => void this.#answer(request, response),
@@ -128,7 +137,7 @@ export class HttpServer {
     try {
       if (isPage) return await this.#page(path, request, response);
       const caller = await this.#identify(request, response, action);
-      if (!this.#options.guard.secured) requireLocalName(request);
+      if (!this.#options.guard.secured) requireKnownName(request, this.#hostNames);
       this.#requireSpare(socket, SPARE_PARTS[match?.name ?? action]);
       if (name !== null) await this.#api().serve(name, caller, request, response);
       else if (match !== null) await this.#api().serveRoute(match, caller, request, response);
@@ -232,11 +241,11 @@ function requestClass(guard: Guard): typeof IncomingMessage {
  * Any web site can point its own name at this machine (DNS rebinding). Its pages could then call a
  * node that asks for no credentials.
  */
-function requireLocalName({ headers }: IncomingMessage): void {
+function requireKnownName({ headers }: IncomingMessage, names: ReadonlySet<string>): void {
   const host = (headers.host ?? '').replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
-  if (host === 'localhost' || isIP(host) !== 0) return;
+  if (names.has(host.toLowerCase()) || isIP(host) !== 0) return;
   throw new RefusalError(
     'PERMISSION_DENIED',
-    'this node is not secured: call it as localhost, or by its IP address',
+    `this node is not secured: call it as localhost, or by its IP address, or add ${quoted(host)} to its setting httpHostNames (SERIATIM_HTTP_HOST_NAMES)`,
   );
 }

@@ -30,6 +30,8 @@ import { UnsentBytes } from '../../src/server/unsent-bytes.ts';
 import { noSecurity } from '../api/open-access.ts';
 
 const STORED = encodeOrderedProduceResponse({ statuses: [0], sequences: [7], routeEpochs: [2] });
+const SEND = '/v1/topics/t/messages?group=g';
+const JSON_TYPE = { 'content-type': 'application/json' };
 const EVENTS = '/v1/topics/t/events?group=g';
 const refusal = (code: ErrorCode, outcome: Outcome = 'not-applied') =>
   new RefusalError(code, 'no', { outcome });
@@ -45,6 +47,7 @@ async function serve(script: object, { messageBytesMax = 100, connectionsMax = 8
     metrics: async () => ({ contentType: '', body: '' }),
     api: () => api,
     onFailure: () => {},
+    hostNames: 'seriatim-1, Broker.internal',
     connections: { connectionsMax, descriptorMax: Number.POSITIVE_INFINITY },
   });
   const url = `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
@@ -78,7 +81,16 @@ async function serve(script: object, { messageBytesMax = 100, connectionsMax = 8
   }
 
   const send = (headers = {}) => post('/v1/topics/t/messages?group=g', headers);
-  return { api, clock, open, post, send, unsent, url };
+
+  /** Posts the parts as chunks, with only these headers. */
+  async function upload(path: string, parts: readonly string[], headers: Record<string, string> = JSON_TYPE) {
+    const posted = request(url + path, { method: 'POST', headers });
+    for (const part of parts) posted.write(part);
+    const [response] = (await once(posted.end(), 'response')) as [IncomingMessage];
+    return { status: response.statusCode, text: (await response.toArray()).join('') };
+  }
+
+  return { api, clock, upload, open, post, send, unsent, url };
 }
 
 /** Fails with these refusals, and then answers. */
@@ -120,7 +132,91 @@ test('the description of Idempotency-Key allows exactly the keys that a node tak
   }
 });
 
+describe('a body in chunks', () => {
+  const MEBIBYTE = 1024 * 1024;
+
+  test('gives the same message as one piece', async () => {
+    const produce = failing([]);
+    const { post, upload } = await serve({ produce }, { messageBytesMax: MEBIBYTE });
+    const parts = Array.from({ length: 300 }, (_, at) => `${at}ü`.repeat(at + 1));
+    expect((await upload(SEND, parts)).status).toBe(200);
+    await post(SEND, {}, parts.join(''));
+    const [chunked, whole] = produce.mock.calls.map((given) => (given[2] as Buffer).toString('hex'));
+    expect(chunked).toBe(whole);
+  });
+
+  test.each([
+    [SEND, 100, 'MESSAGE_TOO_LARGE'],
+    ['/api/OrderedProduce', 2 * MEBIBYTE, 'BATCH_TOO_LARGE'],
+  ])('to %s has at most %i bytes', async (path, bytesMax, code) => {
+    const produce = failing([]);
+    const { upload } = await serve({ produce });
+    const largest = '{}'.padEnd(bytesMax);
+    expect((await upload(path, [largest, ' '])).text).toContain(code);
+    const expecting = { ...JSON_TYPE, expect: '100-continue' };
+    expect((await upload(path, [largest, ' '.repeat(8 * MEBIBYTE)], expecting)).text).toContain(code);
+    expect((await upload(path, [largest])).status).toBe(200);
+    expect(produce).toHaveBeenCalledOnce();
+  });
+
+  test('counts for the bytes of the port while it arrives, and small ones still pass', async () => {
+    const { upload, url } = await serve({ produce: failing([]) }, { messageBytesMax: 32 * MEBIBYTE });
+    const statusOf = async (bytes: number) => (await upload(SEND, ['x'.repeat(bytes)])).status;
+    const stalled = request(url + SEND, { method: 'POST' }).on('error', () => {});
+    await new Promise((resolve) => stalled.write(Buffer.alloc(32 * MEBIBYTE), resolve));
+    await expect.poll(() => statusOf(8_193)).toBe(429);
+    expect(await statusOf(8_192)).toBe(200);
+    stalled.destroy();
+    await expect.poll(() => statusOf(8_193)).toBe(200);
+  });
+});
+
+test.each<Record<string, string>>([
+  {},
+  { 'content-type': 'text/plain;charset=UTF-8' },
+  { 'content-type': 'application/x-www-form-urlencoded' },
+])('a send with %j is accepted from a program, and refused from a browser', async (type) => {
+  const { upload } = await serve({ produce: failing([]) });
+  expect((await upload(SEND, ['x'], type)).status).toBe(200);
+  const signs = { origin: 'null', 'sec-fetch-site': 'cross-site', 'user-agent': 'Mozilla/5.0' };
+  for (const [name, value] of Object.entries(signs))
+    expect((await upload(SEND, ['x'], { ...type, [name]: value })).status, name).toBe(415);
+});
+
+test('a node without credentials answers only to its names, and names the setting', async () => {
+  const { upload } = await serve({ produce: failing([]) });
+  const sendAs = (host: string) => upload(SEND, ['x'], { ...JSON_TYPE, host });
+  for (const host of ['seriatim-1:7301', 'broker.INTERNAL', 'localhost:1', '[::1]:1'])
+    expect((await sendAs(host)).status, host).toBe(200);
+  for (const host of ['seriatim-2', 'seriatim-1.example', 'a.broker.internal'])
+    expect(await sendAs(host)).toEqual({ status: 403, text: expect.stringContaining('httpHostNames') });
+});
+
+test('an idle connection stays for longer than the 60 s of a balancer', async () => {
+  const { send } = await serve({ produce: failing([]) });
+  expect((await send()).headers.get('keep-alive')).toBe('timeout=75');
+});
+
+test.each([
+  [{ code: 'GROUP_BLOCKED', reason: 'the bank is down' }],
+  [{ code: 'NO_REPLY', stepOutcome: 'not-committed' }],
+])('a call without a reply has only the fields of %j', async (fields) => {
+  const answer = { message: 'no', reason: '', stepOutcome: '', ...(fields as object) };
+  const { post } = await serve({ answer: async () => ({ receipt: {}, answer }) });
+  const { text } = await post('/v1/topics/t/subscriptions/s/call?group=g');
+  expect(JSON.parse(text).error).toEqual({ ...fields, message: 'no', outcome: 'stored' });
+});
+
 describe('a send', () => {
+  test('with a reused key gets the first receipt, also after a retry', async () => {
+    const firstReceipt = { partition: 1, offset: 9, sequence: 7, routeEpoch: 2 };
+    const partitionErrors = [{ code: 'ID_REUSED', notApplied: true, firstReceipt }];
+    const reused = encodeOrderedProduceResponse({ partitionErrors });
+    const { send } = await serve({ produce: failing([refusal('NOT_COMMITTED', 'unknown')], reused) });
+    const { text } = await send({ 'idempotency-key': 'k' });
+    expect(JSON.parse(text).error.firstReceipt).toEqual({ ...firstReceipt, group: 'g', position: '2:7' });
+  });
+
   test('without a key is repeated only while it is certainly not stored', async () => {
     const { send } = await serve({ produce: failing([refusal('NO_LEADER'), refusal('STALE_ROUTE')]) });
     expect(await send()).toMatchObject({ status: 200, text: expect.stringContaining('"position":"2:7"') });
@@ -473,5 +569,43 @@ describe('an event stream', () => {
     await expect
       .poll(() => stream.text)
       .toMatch(/^retry: 1000\n\nevent: error\ndata: .*SHUTTING_DOWN.*\n\n$/);
+  });
+});
+
+describe('an event stream with notices', () => {
+  test('has data in each block, and continues at its last position', async () => {
+    const requests: FetchRequest[] = [];
+    const { clock, open } = await serve({
+      async *stream(...given: Parameters<typeof quiet>) {
+        if (requests.push(given[2] as FetchRequest) > 1) return yield* quiet(...given);
+        yield encodeFetchResponse({ position: '2:1:1:a' }, []);
+        yield encodeFetchResponse({ position: '0:0:0:a', resetReason: 'deleted' }, []);
+        yield encodeFetchResponse({ position: '2:2:0:a', removedMessages: 2 }, []);
+        yield fetched(3, 'v');
+        throw refusal('NO_LEADER');
+      },
+    });
+    const stream = await open({}, '&last=0&notices=true');
+    await clock.pass(31_000);
+    await expect
+      .poll(() => stream.text.split('\n\n'))
+      .toEqual([
+        'retry: 1000\nevent: position\nid: 2:1:1:a\ndata: {}',
+        'event: reset\nid: 0:0:0:a\ndata: {"reason":"deleted"}',
+        'event: gap\nid: 2:2:0:a\ndata: {"removedMessages":2}',
+        'id: 2:3:1\ndata: {"sequence":3,"routeEpoch":2,"timestamp":1,"value":"v"}',
+        ':\n:\n',
+      ]);
+    expect(requests).toMatchObject([
+      { notices: true, position: '' },
+      { notices: true, position: '2:3:1' },
+    ]);
+  });
+
+  test('has only one block if it is refused at its start', async () => {
+    const { api, open } = await serve({ stream: quiet });
+    await api.finishCalls(0);
+    const stream = await open({ accept: 'text/event-stream' }, '&notices=true');
+    await expect.poll(() => stream.text).toMatch(/^retry: 1000\nevent: error\ndata: .*\n\n$/);
   });
 });

@@ -42,6 +42,8 @@ export interface Settings {
   readonly clientCertificateNetworks?: string | undefined;
   /** Allows listening beyond loopback without TLS. */
   readonly insecure: boolean;
+  /** Names by which HTTP clients may call a node that asks for no credentials: `broker,node-1`. */
+  readonly httpHostNames?: string | undefined;
   /** Lets the node start while most other nodes are gone, for a recovery. */
   readonly withoutMajority: boolean;
   /** Counts jumps of the clock, and the time that the node was stopped, as age of messages. */
@@ -104,6 +106,7 @@ const whole = (min: number, max: number) => {
 };
 const file = z.string('must name a file').min(1, 'must name a file');
 const label = z.string().regex(/^[\w.-]{1,253}$/, 'must be 1 to 253 of the characters A-Z a-z 0-9 . _ -');
+const HOST_NAMES = 'must be one text with names such as broker,broker.internal, without ports or wildcards';
 const nodeId = whole(1, NODE_ID_MAX);
 
 /** Checks settings and fills in the defaults. */
@@ -138,6 +141,10 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     )
     .optional(),
   insecure: z.boolean().default(false),
+  httpHostNames: z
+    .string(HOST_NAMES)
+    .regex(/^[\w.,\s-]*$/, HOST_NAMES)
+    .optional(),
   withoutMajority: z.boolean().default(false),
   trustClock: z.boolean().default(false),
   spreadLeaders: z.boolean().default(false),

@@ -42,6 +42,7 @@ export async function openPage(
       connectionsMax: config.limits.httpConnectionsMax,
       descriptorMax: descriptorLimits(openFilesMax()).http,
     },
+    hostNames: config.httpHostNames,
     guard,
     tls,
     onFailure: page.onFailure,
