@@ -31,7 +31,8 @@ export const NEAR = {
   failover: /^packages\/(multi)?raft\/|\/(peer|fitness|connection|producer|append)\//,
   chaos: /^packages\/(multi)?raft\/|\/(moves|routes|expiry|meta)\/|partition\/state\//,
   conformance: /^(clients|proto|packages\/work|test\/conformance|examples\/ruby)\//,
-  programs: /^(examples|packages\/cli|clients\/(go|python))\/|\/node\/(program|config)\/|^scripts\/start/,
+  programs:
+    /^(examples|packages\/cli|clients\/(go|python))\/|\/node\/(program|config)\/|^scripts\/start|\/server\/http/,
   integration: /\/(api|control|partition-calls|read|reader|retention|sleep|admin)\//,
 };
 
