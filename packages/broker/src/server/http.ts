@@ -31,12 +31,16 @@ export interface HttpOptions {
 }
 
 /**
- * How long a connection may wait for the headers of its first or next request. A balancer commonly
- * uses an idle connection for 60 s, and answers 502 if the node closes it just then. A full port
- * closes idle connections sooner.
+ * How long a connection stays between two requests. A balancer commonly uses an idle connection
+ * for 60 s, and answers 502 if the node closes it just then.
  */
 const IDLE_MILLISECONDS = 75_000;
-/** A whole request must arrive within this time. The largest one takes 66 s at 256 kbit/s. */
+/**
+ * The headers must have arrived within this time. A full port closes idle connections sooner; a
+ * shorter time would only make many clients connect again and again.
+ */
+const HEADERS_MILLISECONDS = 60_000;
+/** The same for the whole request. The largest one takes 66 s at 256 kbit/s. */
 const REQUEST_MILLISECONDS = 90_000;
 const API_PREFIX = '/api/';
 /**
@@ -74,7 +78,7 @@ export class HttpServer {
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
     const timeouts = {
       requestTimeout: REQUEST_MILLISECONDS,
-      headersTimeout: IDLE_MILLISECONDS,
+      headersTimeout: HEADERS_MILLISECONDS,
       keepAliveTimeout: IDLE_MILLISECONDS,
     };
     this.#server = createServer(

@@ -1,6 +1,6 @@
 /** The plain routes over a scripted API, in virtual time. test/always/http has them on real nodes. */
 import { once } from 'node:events';
-import { get, type IncomingMessage, request } from 'node:http';
+import { get, type IncomingMessage, request, Server } from 'node:http';
 import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_UNKNOWN,
@@ -195,6 +195,13 @@ test('a node without credentials answers only to its names, and names the settin
 test('an idle connection stays for longer than the 60 s of a balancer', async () => {
   const { send } = await serve({ produce: failing([]) });
   expect((await send()).headers.get('keep-alive')).toBe('timeout=75');
+});
+
+test('a slow request gets 60 s for its headers, and 90 s in all', async () => {
+  const listen = vi.spyOn(Server.prototype, 'listen');
+  onTestFinished(() => listen.mockRestore());
+  await serve({});
+  expect(listen.mock.contexts[0]).toMatchObject({ headersTimeout: 60_000, requestTimeout: 90_000 });
 });
 
 test.each([
