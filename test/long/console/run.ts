@@ -23,13 +23,18 @@ const LOOKS = [
   ['dark', 1_140],
   ['light', 375],
 ] as const;
+/** The nodes take a sample every 20 s, and a chart is three minutes wide. */
+const SAMPLING_MILLISECONDS = 130_000;
 
 const [directory] = process.argv.slice(2);
 const browser = await openBrowser();
 const nodes = await ProcessCluster.start();
+/** A consumer that outlives its cluster throws, and would hide the error that ended the script. */
+const consumers: { close(): Promise<void> }[] = [];
 try {
-  const outage = await startPartnerOutage(nodes.cluster, 10_000);
+  consumers.push((await startPartnerOutage(nodes.cluster, 10_000)).consumer);
   const incident = await Incident.start(nodes, 'orders', 2_000);
+  consumers.push(incident);
   incident.isFixed = () => true;
   const page = await browser.newPage({ viewport: { width: 1_140, height: 860 } });
   const address = `http://127.0.0.1:${nodes.ports[0]?.http}/`;
@@ -41,24 +46,29 @@ try {
       await page.screenshot({ path: join(directory ?? '', `${name}-${colorScheme}-${width}.png`) });
     }
   };
-  await page.goto(`${address}#parked`);
-  await page.locator('summary', { hasText: 'payment' }).click();
-  await page.getByRole('button', { name: 'Retry 600' }).click();
+  const resolve = async (cause: string, button: string): Promise<void> => {
+    await page.goto(`${address}#parked`);
+    const row = page.getByRole('article', { name: cause }).locator('details').first();
+    // While there are only a few causes, their rows are open from the start.
+    if ((await row.getAttribute('open')) === null) await row.locator('summary').first().click();
+    await row.getByRole('button', { name: button }).click();
+  };
+  await resolve('payment', 'Retry 600');
   await page.getByLabel('Why').fill('the payment service is back');
   await page.getByLabel('Your name').fill('Ann');
-  await page.getByLabel('per second').fill('5');
+  await page.getByLabel('per second').fill('3');
   await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click();
   await page.goto(`${address}#/`);
-  // The charts need a few samples.
-  await pause(60_000);
-  await page.screenshot({ path: 'docs/console.png' });
+  console.log(`Waiting ${SAMPLING_MILLISECONDS / 1_000} s for the samples of the charts ...`);
+  await pause(SAMPLING_MILLISECONDS);
+  await page.getByRole('img', { name: 'Unsettled messages: peak' }).waitFor();
+  await page.screenshot({ path: 'docs/console.png', fullPage: true });
+  console.log('Wrote docs/console.png');
   for (const screen of SCREENS) {
     await page.goto(`${address}#${screen}`);
     await shoot(screen.replaceAll('/', '-'));
   }
-  await page.goto(`${address}#parked`);
-  await page.locator('summary').first().click();
-  await page.getByRole('button', { name: 'Discard' }).first().click();
+  await resolve('customer', 'Discard');
   await shoot('dialog');
   await page.goto(`${address}runbooks#16`);
   await shoot('runbooks');
@@ -66,9 +76,8 @@ try {
   await page.route('**/api/*', (route) => route.fulfill({ status: 401, json: { error } }));
   await page.goto(address);
   await shoot('sign-in');
-  await incident.close();
-  await outage.consumer.close();
 } finally {
+  await Promise.allSettled(consumers.map((consumer) => consumer.close()));
   await browser.close();
   await nodes.destroy();
 }
