@@ -17,7 +17,8 @@ export const NEAR = {
   release: /^scripts\/(lib\/)?(release|artefacts|(set-)?version)|pom\.xml|pyproject/,
   site: /^scripts\/(docs|(lib\/)?site)/,
   java: /java/,
-  console: /console|overview|metrics|prometheus|grafana|opentelemetry|^examples\/checkout/,
+  console:
+    /console|overview|metrics|prometheus|grafana|opentelemetry|^examples\/checkout|src\/web\/|build\/read\.md/,
   security: /\/(access|net|proxies)\/|security|certificates|credentials|handshake/,
   subscriptions: /\/(dispatch|operator)\/|subscription/,
   consumers: /\/consumer?\/|^packages\/work\/|relay|hand-over/,

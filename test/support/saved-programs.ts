@@ -23,5 +23,5 @@ export function save(programs: readonly (readonly [string, string])[], endpoints
     expect(await program.ended, program.stdout + program.stderr).toBe(0);
     return program.stdout;
   };
-  return { start, run };
+  return { project, start, run };
 }

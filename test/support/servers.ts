@@ -1,6 +1,15 @@
-/** Real Postgres and Redis servers, each on a free port and in a temporary directory. */
+/** Real Postgres, Redis and nginx servers, each on a free port and in a temporary directory. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePorts } from './free-ports.ts';
@@ -49,6 +58,24 @@ export function startRedis(): Promise<Server> {
     const path = findProgram('redis-server');
     const args = ['--bind', '127.0.0.1', '--port', port, '--save', ''];
     return { program: new Program(path, args, { cwd: directory }), url: `redis://127.0.0.1:${port}` };
+  });
+}
+
+/** A proxy for a port of this machine, with a plain `proxy_pass` and nginx's defaults. */
+export function startNginx(targetPort: number): Promise<Server> {
+  // nginx logs this line after it has begun to listen.
+  return start('getrlimit', 'SIGKILL', (directory, port) => {
+    const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      (one) => `${one}_temp_path ${one};`,
+    );
+    writeFileSync(
+      join(directory, 'nginx.conf'),
+      `daemon off; master_process off; pid nginx.pid; error_log stderr notice; events {}
+       http { access_log off; ${folders.join(' ')}
+         server { listen 127.0.0.1:${port}; location / { proxy_pass http://127.0.0.1:${targetPort}; } } }`,
+    );
+    const args = ['-e', 'stderr', '-p', directory, '-c', 'nginx.conf'];
+    return { program: new Program(findProgram('nginx'), args, {}), url: `http://127.0.0.1:${port}` };
   });
 }
 

@@ -23,8 +23,8 @@ const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) 
  * example after a restore from a backup. To prevent a switch to somebody else's cluster, use TLS
  * and tokens.
  *
- * After a switch, producers go on, and consumers start again. Running reads fail with
- * WRONG_CLUSTER. So do requests that the old cluster might have applied.
+ * After a switch, producers go on, and consumers start again. Running reads without `onReset` fail
+ * with WRONG_CLUSTER. So do requests that the old cluster might have applied.
  *
  * @example
  * ```ts

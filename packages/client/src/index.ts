@@ -5,6 +5,7 @@
  * - {@link Consumer} handles messages. With steps, its handler also gets a {@link Step}.
  * - {@link Reader} reads and follows stored messages.
  * - {@link TypedTopic} does all this with JSON values that fit a schema.
+ * - {@link serveEvents} sends a group's messages to a browser.
  * - {@link ClusterAdmin} manages topics, subscriptions, groups and nodes.
  *
  * Options for times take a {@link Duration}. Errors are of the class {@link SeriatimError}. In
@@ -161,7 +162,7 @@ export type { ProducerCloseOptions } from './producer/producer-core.ts';
 export type { ProducerEvents, RetryEvent } from './producer/producer-events.ts';
 export type { SendFailure, SendResult } from './producer/send-call.ts';
 export type { MessagePosition, ReadFrom, StartOptions } from './reader/read-start.ts';
-export { Reader, type ReadOptions } from './reader/reader.ts';
+export { Reader, type ReadOptions, type ReadReset } from './reader/reader.ts';
 export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';
 export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typed-consumer.ts';
@@ -170,6 +171,7 @@ export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts
 export type { TypedStateListOptions } from './typed/typed-states.ts';
 export type { TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
+export { type ServeEventsOptions, serveEvents } from './web/serve-events.ts';
 
 // For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.
 

@@ -102,7 +102,10 @@ test('the shop does not blame a stored request for a wrong or missing reply', as
 
   const shop = await Shop.start();
   expect(await shop.post('joe/orders', 'mug', { item: 'mug' })).toMatchObject({ status: 500 });
-  expect(await shop.post('joe/orders', 'coffee', { item: 'coffee' })).toMatchObject({ status: 424 });
+  expect(await shop.post('joe/orders', 'coffee', { item: 'coffee' })).toMatchObject({
+    status: 424,
+    body: { why: expect.stringContaining('We have handled') },
+  });
   expect(await storedTypes('joe')).toEqual(['place', 'place']);
 });
 
@@ -136,7 +139,30 @@ test('the shop refuses bad requests, stores none of them, and serves the next go
   // The group has not reached this route epoch.
   const headers = { 'Last-Event-ID': '999999:1' };
   const ahead = await fetch(`${shop.url}/customers/eve/events`, { headers });
-  expect(await ahead.text()).toContain('event: reset\n');
+  let events = '';
+  for await (const part of ahead.body) {
+    events += Buffer.from(part);
+    if (events.includes('"placed"')) break;
+  }
+  expect(events).toMatch(/event: reset\n.*"placed"/s);
+});
+
+test('the shop takes chunked orders while bad ones of the same customer fail', async () => {
+  const shop = await Shop.start();
+  const items = Array.from({ length: 16 }, (_, at) => (at % 4 === 0 ? 'yacht' : 'mug'));
+  const answers = await Promise.all(
+    items.map((item, at) =>
+      fetch(`${shop.url}/customers/kim/orders`, {
+        method: 'POST',
+        headers: { 'Idempotency-Key': `${at}` },
+        body: new Blob([JSON.stringify({ item })]).stream(),
+        duplex: 'half',
+      }),
+    ),
+  );
+  expect(answers.map(({ status }) => status)).toEqual(items.map((item) => (item === 'mug' ? 200 : 400)));
+  expect(await answers[0].json()).toEqual({ why: 'The request is not valid.' });
+  expect(answers[0].headers.get('keep-alive')).toBe('timeout=75');
 });
 
 test('the button Pay keeps its key until an answer is final, and then takes a new one', async () => {

@@ -36,7 +36,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'contracts',
     'runtime',
   ],
-  client: ['.', 'typed', 'admin consumer producer reader', 'calls', 'connection', 'runtime', 'contracts'],
+  client: ['.', 'typed web', 'admin consumer producer reader', 'calls', 'connection', 'runtime', 'contracts'],
   storage: [
     'conformance',
     '.',

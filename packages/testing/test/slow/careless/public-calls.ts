@@ -1,4 +1,6 @@
 /** A correct call of each public method, with every argument and option that it has. */
+import { IncomingMessage, ServerResponse } from 'node:http';
+import { Socket } from 'node:net';
 import * as client from '@seriatim/client';
 import { content, SCHEMA, type Scene } from './scene.ts';
 
@@ -124,6 +126,15 @@ export const EXPORTS: Subject['calls'] = {
   fakeMessage: now(() => ({
     message: { ...message(), topic, partition: 1, offset: 2, sequence: 3, attempt: 4, timestamp: 5 },
   })),
+  // A wrong choice of messages does not reject. serve-events.test.ts covers those options.
+  serveEvents: ({ cluster }) => {
+    const request = Object.assign(new IncomingMessage(new Socket()), { method: 'HEAD' });
+    return {
+      request,
+      response: new ServerResponse(request),
+      options: { cluster, data: String, onError: String },
+    };
+  },
 };
 
 export const SUBJECTS: Readonly<Record<string, Subject>> = {

@@ -1,0 +1,90 @@
+import { parsePosition } from '@seriatim/protocol';
+import { eventBlock, valueField } from '@seriatim/protocol/event-stream';
+import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
+import type { Identified, StoredMessage } from '../contracts/record.ts';
+import type { Reader, ReadOptions } from '../reader/reader.ts';
+import type { EventResponse } from './event-response.ts';
+
+type EventData = (message: Identified<StoredMessage>) => unknown;
+type GroupRead = Pick<ReadOptions, 'topic' | 'group' | 'last'> & { readonly after?: string | undefined };
+
+const BEGINNING = '0:0';
+/** A position is void, but no node says so: the topic is gone, or the node knows no resets. */
+const VOID_POSITION: readonly SeriatimErrorCode[] = ['UNKNOWN_TOPIC', 'OFFSET_OUT_OF_RANGE', 'WRONG_CLUSTER'];
+
+const storedData: EventData = ({ sequence, routeEpoch, timestamp, value }) => ({
+  sequence,
+  routeEpoch,
+  timestamp,
+  ...valueField(value),
+});
+
+/** Turns the read of a group into the events of one visitor. */
+export class GroupEvents {
+  readonly #reader: Reader;
+  readonly #response: EventResponse;
+  readonly #dataOf: EventData;
+  /** The last id that this response has sent. */
+  #sentId: string | undefined;
+  /** Removed messages whose event waits for the position after them. */
+  #removedMessages = 0;
+
+  constructor(reader: Reader, response: EventResponse, dataOf: EventData = storedData) {
+    this.#reader = reader;
+    this.#response = response;
+    this.#dataOf = dataOf;
+  }
+
+  /** Runs until the response is over or the read fails. `after` may be any text. */
+  async serve({ topic, group, after, last }: GroupRead): Promise<void> {
+    if (after === undefined || isGroupPosition(after)) {
+      try {
+        return await this.#follow({ topic, group, ...(after === undefined ? { last } : { after }) });
+      } catch (error) {
+        const hasHistory = (this.#sentId ?? after ?? BEGINNING) !== BEGINNING;
+        if (!(hasHistory && error instanceof SeriatimError && VOID_POSITION.includes(error.code)))
+          throw error;
+      }
+    }
+    await this.#send('reset', BEGINNING, { reason: 'replaced' });
+    await this.#follow({ topic, group });
+  }
+
+  async #follow(read: GroupRead): Promise<void> {
+    const messages = this.#reader.read({
+      ...read,
+      signal: this.#response.signal,
+      onReset: ({ reason, position }) => this.#send('reset', position, { reason }),
+      onRemoved: (count) => {
+        this.#removedMessages += count;
+      },
+      onPosition: async (position) => {
+        await this.#sendGap(position);
+        if (position !== this.#sentId) await this.#send('position', position, {});
+      },
+    });
+    for await (const message of messages) {
+      if (!this.#response.isOpen) return;
+      // A node of an earlier release gives no position after a gap.
+      await this.#sendGap(null);
+      const data = await this.#dataOf(message);
+      if (data !== undefined && data !== null) await this.#send('message', message.position ?? null, data);
+    }
+  }
+
+  async #sendGap(id: string | null): Promise<void> {
+    const removedMessages = this.#removedMessages;
+    this.#removedMessages = 0;
+    if (removedMessages > 0) await this.#send('gap', id, { removedMessages });
+  }
+
+  #send(...[type, id, data]: Parameters<typeof eventBlock>): Promise<void> {
+    this.#sentId = id ?? this.#sentId;
+    return this.#response.write(eventBlock(type, id, data));
+  }
+}
+
+function isGroupPosition(text: string): boolean {
+  const position = parsePosition(text.includes(':') ? text : `0:${text}`);
+  return position !== null && position.partition === undefined;
+}
