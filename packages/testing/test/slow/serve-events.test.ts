@@ -125,9 +125,9 @@ it('reports once what retention has removed', async () => {
   await broker.advance('20m');
   await send('c');
   const page = await visit({}, resuming('1'));
-  await page.gets('gap', 'c');
-  expect(page.events()[0].data).toEqual({ removedMessages: 1 });
-  await (await visit({}, resuming(page.events()[0].id))).gets('position', 'c');
+  await page.gets('position', 'gap', 'c');
+  expect(page.events()[1].data).toEqual({ removedMessages: 1 });
+  await (await visit({}, resuming(page.events()[1].id))).gets('position', 'c');
 });
 
 it('lets `data` choose what a visitor sees, and keeps its error from the visitor', async () => {
