@@ -39,7 +39,7 @@ export interface ServeEventsOptions {
   readonly last?: number | undefined;
   /**
    * Gives the data of a message's event, or a promise of it. The visitor gets it as JSON. With
-   * `undefined` or `null`, the message is left out. If it throws, the stream ends before the message.
+   * `undefined` or `null`, the message is left out. If it throws, the stream ends there.
    * @defaultValue `sequence`, `routeEpoch`, `timestamp`, and `value` or `valueBase64`
    */
   readonly data?: ((message: Identified<StoredMessage>) => unknown) | undefined;
@@ -81,9 +81,9 @@ const warnedAt = new Map<string, number>();
  * If that position is malformed or stops being valid, the visitor gets the event `reset`, and then
  * all stored messages. A visitor who takes no data for a minute is disconnected.
  *
- * Resolves when the visitor has left, or you have ended the response. A failure, or a wrong `topic`,
- * `group`, `after` or `last`, ends the stream and goes to `onError`. Only a wrong type of another
- * argument rejects, with INVALID_ARGUMENT.
+ * Resolves when the visitor has left, or you have ended the response. A failure, or a wrong
+ * `topic`, `group`, `after` or `last`, ends the stream and goes to `onError`. Only a wrong type of
+ * another argument rejects, with INVALID_ARGUMENT.
  *
  * @example
  * ```ts
