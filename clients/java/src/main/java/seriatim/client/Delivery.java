@@ -158,7 +158,12 @@ final class Delivery {
   }
 
   private void handle(Task task) throws Exception {
-    settings.handler().handle(task);
+    // Each node that knows calls sets this field, exactly for steps.
+    if (wire.getCanPark()) {
+      RunningStep.handle(settings, task);
+    } else {
+      settings.handler().handle(task);
+    }
     returnedFrom = task;
   }
 

@@ -1,8 +1,10 @@
 package seriatim.client;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The sends of one group: a queue behind at most one run. The lock of the queues guards it. */
@@ -23,6 +25,18 @@ final class GroupQueue {
   /** Returns the sends of the run whose callers still wait. */
   List<PendingSend> unansweredInRun() {
     return run == null || run.abandoned ? List.of() : run.sends;
+  }
+
+  /** Returns the waiting sends that must not pass a failure, in order. */
+  Stream<PendingSend> waitingInOrder() {
+    return waiting.stream().filter(send -> !send.isIndependent);
+  }
+
+  /** Takes these sends out of the queue, and returns them in order. */
+  List<PendingSend> removeWaiting(Predicate<PendingSend> which) {
+    var removed = new ArrayList<PendingSend>();
+    waiting.removeIf(send -> which.test(send) && removed.add(send));
+    return removed;
   }
 
   /** Returns the sends whose callers still wait, in order. */

@@ -9,6 +9,7 @@ final class Headers {
   static final Metadata.Key<String> ATTEMPT = key("seriatim-attempt");
   static final Metadata.Key<String> CLUSTER = key("seriatim-cluster");
   static final Metadata.Key<String> CODE = key("seriatim-code");
+  static final Metadata.Key<String> FIRST_RECEIPT = key("seriatim-first-receipt");
   static final Metadata.Key<String> OUTCOME = key("seriatim-outcome");
   static final Metadata.Key<String> RETRY = key("seriatim-retry");
   static final Metadata.Key<String> RETRY_AFTER_MS = key("seriatim-retry-after-ms");

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -41,6 +42,17 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
     return streams.awaitMessage(TimeUnit.NANOSECONDS.convert(timeout))
         ? Optional.of(streams.next())
         : Optional.empty();
+  }
+
+  /**
+   * Returns the position after the last message that you have taken, or a later one that {@link
+   * Builder#onPosition} has reported. It is empty before both. Keep it for {@link
+   * ReadFrom#position}. If you read a whole topic, it covers only one partition.
+   *
+   * @throws IllegalStateException if the reader has no {@link Builder#onReset}
+   */
+  public Optional<String> position() {
+    return streams.position();
   }
 
   /** Tells whether the reader is closed, or has given all messages up to its end. */
@@ -87,6 +99,10 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
     private boolean hasPartition;
     private ReadFrom from = ReadFrom.earliest();
     private LongConsumer onRemoved = count -> {};
+    private Consumer<ReadReset> onReset = reset -> {};
+
+    /** Null for none. */
+    private Consumer<String> onPosition;
 
     Builder(SeriatimClient client, String topic) {
       this.client = client;
@@ -130,6 +146,27 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
       return this;
     }
 
+    /**
+     * Reports that the reader's position no longer continues the stored history: after a deletion,
+     * an end of the group, or a restore. The listener runs on the reading thread, in order with the
+     * messages. If it throws, the read ends with that exception. A node of an earlier release
+     * reports no resets.
+     */
+    public Builder onReset(Consumer<ReadReset> listener) {
+      onReset = Objects.requireNonNull(listener);
+      scope.setNotices(true);
+      return this;
+    }
+
+    /**
+     * Reports each {@link MessageReader#position} that comes without a message: at the start of
+     * each connection, after a reset, and after removed messages. It needs {@link #onReset}.
+     */
+    public Builder onPosition(Consumer<String> listener) {
+      onPosition = Objects.requireNonNull(listener);
+      return this;
+    }
+
     /** Opens the reader. It misses no message that is sent after this method has returned. */
     public MessageReader open() {
       boolean followsGroup = !scope.getGroup().isEmpty() && !hasPartition;
@@ -138,7 +175,12 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
           "\"after\" and \"last\" need a group, and no partition");
       Checks.requireArgument(
           hasPartition || !from.is(FetchFrom.FETCH_FROM_OFFSET), "an offset needs a partition");
-      var streams = new ReadStreams(client, scope.setFollowGroup(followsGroup).build(), onRemoved);
+      Checks.requireArgument(
+          from.fitsPartition(scope.getPartition()), "the position is of another partition");
+      Checks.requireArgument(onPosition == null || scope.getNotices(), "onPosition needs onReset");
+      var listeners =
+          new ReadListeners(onReset, onRemoved, onPosition == null ? position -> {} : onPosition);
+      var streams = new ReadStreams(client, scope.setFollowGroup(followsGroup).build(), listeners);
       streams.open(from, !followsGroup && !hasPartition);
       return new MessageReader(streams);
     }

@@ -15,6 +15,9 @@ final class PendingSend {
 
   final String id;
 
+  /** Its failure concerns no other send, and the failure of another does not concern it. */
+  final boolean isIndependent;
+
   /** False if the only message is a placeholder that the caller did not give. */
   final boolean hasReceipts;
 
@@ -47,6 +50,7 @@ final class PendingSend {
     this.key = new GroupKey(request.topic(), request.group());
     this.firstSequence = request.firstSequence;
     this.id = request.id;
+    this.isIndependent = request.isIndependent;
     this.hasReceipts = !request.messages().isEmpty();
     this.messages = messages;
     this.timers = timers;
@@ -55,9 +59,9 @@ final class PendingSend {
     this.observation = observation;
   }
 
-  /** Conditions, ids and timer changes belong to a whole run. */
+  /** Conditions, ids, timer changes and failures belong to a whole run. */
   boolean needsOwnRun() {
-    return firstSequence > 0 || !timers.isEmpty() || !id.isEmpty();
+    return firstSequence > 0 || !timers.isEmpty() || !id.isEmpty() || isIndependent;
   }
 
   boolean isCall() {

@@ -16,11 +16,12 @@ import seriatim.proto.v1.TimerChange;
  *
  * <p>A method throws if the producer itself refuses a send. The group is unchanged then, unless the
  * producer has a {@linkplain Builder#name name}. All later failures come through the future, and
- * make the sends behind them fail with {@link ErrorCode#EARLIER_FAILED}.
+ * make the sends behind them fail with {@link ErrorCode#EARLIER_FAILED}. An {@linkplain
+ * SendRequest#independent independent} send is exempt from the order, and fails alone.
  *
- * <p>The futures of a group complete in order, on one thread for all groups. Use the {@code Async}
- * methods of the future for slow work. Cancelling a future, also with {@code orTimeout}, does not
- * take its send back, and lets later sends pass its failure.
+ * <p>The futures of a group's ordered sends complete in order, on one thread for all groups. Use
+ * the {@code Async} methods of the future for slow work. Cancelling a future, also with {@code
+ * orTimeout}, does not take its send back, and lets later sends pass its failure.
  *
  * <p>A callback may send, flush, and wait for a later send.
  */
@@ -156,12 +157,16 @@ public final class Producer implements AutoCloseable {
    * <p>The future fails with a {@link CallException} if the message is stored, but has no reply.
    * After another error with an unknown outcome, repeat the call with its {@link
    * SeriatimException#sendId}. The timeout covers the send: a call that has not left by then is
-   * withdrawn. The sends behind a call that is not stored fail. The call itself never halts its
-   * group.
+   * withdrawn. The sends behind a call that is not stored fail, so make a server's calls
+   * {@linkplain SendRequest#independent independent}. The call itself never halts its group.
+   *
+   * <p>Inside a step, use {@code Task.emit} instead. A call is not part of the step, so each retry
+   * of the step would call again.
    */
   public <R> CompletableFuture<R> callAsync(
       SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
     Checks.requireArgument(request.messages().size() == 1, "a call has exactly one message");
+    RunningStep.warnOfCall();
     String id = request.id().orElseGet(() -> UUID.randomUUID().toString());
     var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout), id);
     return client.telemetry.call(
@@ -279,7 +284,9 @@ public final class Producer implements AutoCloseable {
     try {
       return enqueue(request, caller);
     } catch (SeriatimException refusal) {
-      queues.refusedAtCall(new GroupKey(request.topic(), request.group()), caller, refusal);
+      if (!request.isIndependent) {
+        queues.refusedAtCall(new GroupKey(request.topic(), request.group()), caller, refusal);
+      }
       throw refusal;
     }
   }
@@ -338,8 +345,8 @@ public final class Producer implements AutoCloseable {
     /**
      * Lets the producer continue where an earlier one of this name stopped; see {@link
      * Producer#lastSequence}. With its first use of a topic, it takes over: earlier producers then
-     * get {@link ErrorCode#PRODUCER_FENCED}. Any failed or refused send halts its group. A cluster
-     * never forgets a name, so use few.
+     * get {@link ErrorCode#PRODUCER_FENCED}. Any failed or refused send halts its group, unless it
+     * is independent. A cluster never forgets a name, so use few.
      */
     public Builder name(String value) {
       Checks.require(

@@ -1,16 +1,29 @@
 package seriatim.client;
 
 import java.time.Instant;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import seriatim.proto.v1.FetchFrom;
 import seriatim.proto.v1.FetchRequest;
 
 /** Where a {@link MessageReader} begins. */
 public final class ReadFrom {
+  private static final Pattern POSITION =
+      Pattern.compile("(p?)(\\d{1,16}):(\\d{1,16})(?::(\\d{1,16})(?::[0-9a-f]{1,32})?)?");
+
   /** The fields of a request that say where it begins. */
   final FetchRequest fields;
 
+  /** Empty for none. A node that gives notices takes it in place of the fields. */
+  final String position;
+
   private ReadFrom(FetchRequest.Builder fields) {
-    this.fields = fields.build();
+    this(fields.build(), "");
+  }
+
+  private ReadFrom(FetchRequest fields, String position) {
+    this.fields = fields;
+    this.position = position;
   }
 
   /** Begins at the first stored message. */
@@ -38,7 +51,32 @@ public final class ReadFrom {
     return new ReadFrom(from(FetchFrom.FETCH_FROM_OFFSET).setOffset(checked(offset)));
   }
 
-  /** Begins after a message. The reader needs a group, and no partition. */
+  /**
+   * Continues at a {@link MessageReader#position}, or after the text of a {@link GroupPosition}.
+   * The reader needs the group or the partition that the position is from.
+   *
+   * @throws SeriatimException with {@link ErrorCode#INVALID_ARGUMENT} if the text is no position
+   */
+  public static ReadFrom position(String text) {
+    Matcher parts = POSITION.matcher(text);
+    Checks.requireArgument(parts.matches(), "\"%.100s\" is no position of a reader", text);
+    long place = checked(Long.parseLong(parts.group(2)));
+    long passed = checked(Long.parseLong(parts.group(3)));
+    if (parts.group(4) != null) {
+      checked(Long.parseLong(parts.group(4)));
+    }
+    if (!parts.group(1).isEmpty()) {
+      return new ReadFrom(offset(passed).fields, text);
+    }
+    ReadFrom start =
+        place == 0 && passed == 0 ? earliest() : after(new GroupPosition(place, passed));
+    return new ReadFrom(start.fields, text);
+  }
+
+  /**
+   * Begins after a message. The reader needs a group, and no partition. Only {@link #position} lets
+   * a reader notice every restore.
+   */
   public static ReadFrom after(GroupPosition position) {
     return new ReadFrom(
         from(FetchFrom.FETCH_FROM_AFTER_SEQUENCE)
@@ -55,6 +93,10 @@ public final class ReadFrom {
 
   boolean is(FetchFrom kind) {
     return fields.getFrom() == kind;
+  }
+
+  boolean fitsPartition(int partition) {
+    return !position.startsWith("p") || position.startsWith("p" + partition + ":");
   }
 
   boolean needsGroup() {

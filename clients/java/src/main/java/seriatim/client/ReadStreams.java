@@ -2,12 +2,12 @@ package seriatim.client;
 
 import java.util.ArrayDeque;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 import seriatim.proto.v1.BrokerGrpc;
 import seriatim.proto.v1.FetchRequest;
 import seriatim.proto.v1.FetchResponse;
@@ -21,7 +21,7 @@ final class ReadStreams {
 
   private final SeriatimClient client;
   private final FetchRequest scope;
-  private final LongConsumer onRemoved;
+  private final ReadListeners listeners;
   private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
   private final Queue<StoredMessage> messages = new ArrayDeque<>();
 
@@ -31,14 +31,20 @@ final class ReadStreams {
   /** The newest stream of each cursor that has not reached its end. */
   private final Map<ReadCursor, ResponseStream<FetchResponse>> streams = new ConcurrentHashMap<>();
 
+  /** The history of the queued messages, which are all of one response. */
+  private String history = "";
+
+  /** The position after the last message or notice that the program has got. Null for none. */
+  private String position;
+
   private int partitions;
-  private SeriatimException failure;
+  private RuntimeException failure;
   private volatile boolean closed;
 
-  ReadStreams(SeriatimClient client, FetchRequest scope, LongConsumer onRemoved) {
+  ReadStreams(SeriatimClient client, FetchRequest scope, ReadListeners listeners) {
     this.client = client;
     this.scope = scope;
-    this.onRemoved = onRemoved;
+    this.listeners = listeners;
   }
 
   /** Returns when a stream that follows new messages knows its place, so that it can't miss any. */
@@ -81,7 +87,18 @@ final class ReadStreams {
   }
 
   StoredMessage next() {
-    return messages.remove();
+    StoredMessage message = messages.remove();
+    if (scope.getNotices()) {
+      position = ReadCursor.positionAfter(scope, message, history);
+    }
+    return message;
+  }
+
+  Optional<String> position() {
+    if (!scope.getNotices()) {
+      throw new IllegalStateException("only a reader with onReset has a position");
+    }
+    return Optional.ofNullable(position);
   }
 
   boolean hasEnded() {
@@ -110,7 +127,7 @@ final class ReadStreams {
     }
   }
 
-  private SeriatimException fail(SeriatimException error) {
+  private RuntimeException fail(RuntimeException error) {
     failure = error;
     close();
     return error;
@@ -144,11 +161,28 @@ final class ReadStreams {
     held.add(
         () -> {
           stream.requestNext();
-          messages.addAll(batch.messages());
-          if (batch.removed() > 0) {
-            onRemoved.accept(batch.removed());
-          }
+          give(batch);
         });
+  }
+
+  private void give(ReadCursor.Batch batch) {
+    messages.addAll(batch.messages());
+    history = batch.history();
+    if (batch.reset() != null) {
+      try {
+        listeners.onReset().accept(batch.reset());
+      } catch (RuntimeException error) {
+        // The program may still have the old history, so it must not get the new one.
+        throw fail(error);
+      }
+    }
+    if (batch.removed() > 0) {
+      listeners.onRemoved().accept(batch.removed());
+    }
+    if (!batch.position().isEmpty()) {
+      position = batch.position();
+      listeners.onPosition().accept(position);
+    }
   }
 
   private void ended(ReadCursor cursor, SeriatimException error) {

@@ -186,6 +186,8 @@ final class ReplyLine {
       }
       var error = new SeriatimException(answer.getCode(), answer.getMessage(), true, null);
       error.fromNode = true;
+      error.reason = answer.getReason().isEmpty() ? null : answer.getReason();
+      error.stepOutcome = StepOutcome.fromWire(answer.getStepOutcome());
       if (error.isRetryable() && !error.is(ErrorCode.DEADLINE)) {
         failed = true;
         stream.leaveAfter(error);

@@ -50,13 +50,19 @@ final class ReplyWait<R> {
           try {
             future.complete(Values.decode(deserializer, reply.toByteArray()));
           } catch (SeriatimException error) {
-            fail(error);
+            failUnreadable(error);
           } catch (Throwable thrown) {
-            fail(
+            failUnreadable(
                 new SeriatimException(
                     ErrorCode.INVALID_MESSAGE, "the deserializer has failed: " + thrown, thrown));
           }
         });
+  }
+
+  private void failUnreadable(SeriatimException problem) {
+    SeriatimException own = problem.withUnknown(true);
+    own.stepOutcome = StepOutcome.COMMITTED;
+    fail(own);
   }
 
   void fail(SeriatimException problem) {
@@ -73,6 +79,8 @@ final class ReplyWait<R> {
   void expire() {
     SeriatimException last = obstacle;
     String why = last == null ? "no node has answered" : last.detail;
-    fail(new SeriatimException(ErrorCode.DEADLINE, "no reply in time: " + why, true, last));
+    var timeout = new SeriatimException(ErrorCode.DEADLINE, "no reply in time: " + why, true, last);
+    timeout.reason = last == null ? null : last.reason;
+    fail(timeout);
   }
 }

@@ -46,7 +46,7 @@ final class Run {
     bytes += send.bytes;
   }
 
-  /** A send with a condition, an id or timer changes is the only one of its run. */
+  /** A send that {@linkplain PendingSend#needsOwnRun needs its own run} is the only one. */
   PendingSend first() {
     return sends.get(0);
   }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** The state of a producer: what each group has to send, and what follows from each answer. */
@@ -86,7 +87,7 @@ final class SendQueues {
   synchronized PendingSend add(PendingSend send) {
     Checks.require(!closed, ErrorCode.CLOSED, "the producer is closed");
     buffer.requireSpace(send);
-    if (halted.containsKey(send.key) || hasUnreportedFailure(send.key)) {
+    if (!send.isIndependent && (halted.containsKey(send.key) || hasUnreportedFailure(send.key))) {
       SeriatimException refusal = notTaken(send.key);
       refusedAtCall(send.key, send.caller, refusal);
       markIfHalted(send.key, refusal);
@@ -349,11 +350,15 @@ final class SendQueues {
       sendAgainLater(run, error);
       return;
     }
+    if (run.first().isIndependent) {
+      group.unansweredInRun().forEach(send -> failAlone(send, error.withUnknown(run.unknown)));
+      endRun(group);
+      return;
+    }
     if (verdict == Verdict.HALT) {
       halt(group.key, error);
     }
-    boolean hasFollowers =
-        !group.waiting.isEmpty() && group.waiting.element().number <= run.lastFollower;
+    boolean hasFollowers = group.waitingInOrder().anyMatch(send -> send.number <= run.lastFollower);
     if (verdict != Verdict.FORGET || hasFollowers) {
       failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
     }
@@ -428,7 +433,9 @@ final class SendQueues {
   private void expireRun(GroupQueue group) {
     Run run = group.run;
     boolean unknown = run.mayBeStored();
-    if (unknown && run.first().isCall()) {
+    if (run.first().isIndependent) {
+      failAlone(run.first(), timedOut(group).withUnknown(unknown));
+    } else if (unknown && run.first().isCall()) {
       run.lastFollower = group.waiting.isEmpty() ? 0 : group.waiting.getLast().number;
       failInOrder(group.key, run.sends, timedOut(group), 1);
     } else {
@@ -439,13 +446,19 @@ final class SendQueues {
 
   /** Calls have timeouts of their own, so the sends before the first expired one go on. */
   private void expireWaiting(GroupQueue group, long now) {
-    List<PendingSend> tail =
-        group.waiting.stream().dropWhile(send -> now < send.caller.deadlineMs()).toList();
-    if (tail.isEmpty()) {
+    Predicate<PendingSend> isDue = send -> now >= send.caller.deadlineMs();
+    if (group.waiting.stream().noneMatch(isDue)) {
       return;
     }
-    tail.forEach(send -> group.waiting.removeLast());
-    failInOrder(group.key, tail, timedOut(group), 0);
+    for (PendingSend send : group.removeWaiting(isDue.and(one -> one.isIndependent))) {
+      failAlone(send, timedOut(group));
+    }
+    PendingSend first = group.waitingInOrder().filter(isDue).findFirst().orElse(null);
+    if (first != null) {
+      List<PendingSend> tail =
+          group.removeWaiting(send -> !send.isIndependent && send.number >= first.number);
+      failInOrder(group.key, tail, timedOut(group), 0);
+    }
     if (group.run == null) {
       endRun(group);
     }
@@ -468,12 +481,11 @@ final class SendQueues {
     }
   }
 
-  /** Fails the group's sends in order. If the run's outcome is unknown, so is that of its sends. */
+  /** Fails the group's ordered sends. If the run's outcome is unknown, so is that of its sends. */
   private void failAll(GroupQueue group, SeriatimException error, boolean unknown) {
     var sends = new ArrayList<>(group.unansweredInRun());
     int doubtful = unknown ? sends.size() : 0;
-    sends.addAll(group.waiting);
-    group.waiting.clear();
+    sends.addAll(group.removeWaiting(send -> !send.isIndependent));
     failInOrder(group.key, sends, error, doubtful);
   }
 
@@ -492,6 +504,15 @@ final class SendQueues {
     if (!sends.isEmpty()) {
       failed.computeIfAbsent(key, absent -> new ArrayList<>()).addAll(sends);
     }
+    warnOfFailure(key, error);
+  }
+
+  private void failAlone(PendingSend send, SeriatimException error) {
+    fail(send, error);
+    warnOfFailure(send.key, error);
+  }
+
+  private void warnOfFailure(GroupKey key, SeriatimException error) {
     completions.add(
         () ->
             log.warn(
@@ -509,6 +530,7 @@ final class SendQueues {
 
   private void fail(PendingSend send, SeriatimException error) {
     markIfHalted(send.key, error);
+    error.sendKey = send.key;
     send.error = error;
     settle(send, () -> send.fail(error));
   }

@@ -29,6 +29,8 @@ public final class SendRequest {
   /** Empty for none. */
   final String id;
 
+  final boolean isIndependent;
+
   private final String topic;
   private final String group;
   private final List<Message> messages;
@@ -39,13 +41,15 @@ public final class SendRequest {
       List<Message> messages,
       List<TimerChange> timers,
       long firstSequence,
-      String id) {
+      String id,
+      boolean isIndependent) {
     this.topic = Objects.requireNonNull(topic, "topic");
     this.group = Objects.requireNonNull(group, "group");
     this.messages = messages;
     this.timers = timers;
     this.firstSequence = firstSequence;
     this.id = id;
+    this.isIndependent = isIndependent;
   }
 
   /** Creates a request. One without messages must change a timer. */
@@ -55,7 +59,7 @@ public final class SendRequest {
 
   /** Creates a request with a list of messages. */
   public static SendRequest of(String topic, String group, List<Message> messages) {
-    return new SendRequest(topic, group, List.copyOf(messages), List.of(), 0, "");
+    return new SendRequest(topic, group, List.copyOf(messages), List.of(), 0, "", false);
   }
 
   /** Creates a request with one value, which it serializes at once. */
@@ -70,7 +74,7 @@ public final class SendRequest {
    */
   public SendRequest withId(String newId) {
     Checks.requireArgument(Checks.isName(newId, ID_BYTES_MAX), "an id is 1 to 256 bytes of UTF-8");
-    return new SendRequest(topic, group, messages, timers, firstSequence, newId);
+    return new SendRequest(topic, group, messages, timers, firstSequence, newId, isIndependent);
   }
 
   /**
@@ -82,7 +86,16 @@ public final class SendRequest {
         sequence >= 0 && sequence < Checks.NUMBER_MAX - 1,
         "the expected sequence %d is out of range",
         sequence);
-    return new SendRequest(topic, group, messages, timers, sequence + 1, id);
+    return new SendRequest(topic, group, messages, timers, sequence + 1, id, isIndependent);
+  }
+
+  /**
+   * Gives up the order with the group's other pending sends. Use it in a server, where they come
+   * from different visitors. An independent send or call fails alone, halts nothing, and is sent
+   * even while its group is halted. It shares no batch with other sends of its group.
+   */
+  public SendRequest independent() {
+    return new SendRequest(topic, group, messages, timers, firstSequence, id, true);
   }
 
   /** Adds a header to each message of the request. The messages of timers stay as they are. */
@@ -132,13 +145,13 @@ public final class SendRequest {
   }
 
   SendRequest withMessages(List<Message> newMessages) {
-    return new SendRequest(topic, group, newMessages, timers, firstSequence, id);
+    return new SendRequest(topic, group, newMessages, timers, firstSequence, id, isIndependent);
   }
 
   SendRequest withChange(TimerChange change) {
     var all = new ArrayList<>(timers);
     all.add(change);
-    return new SendRequest(topic, group, messages, all, firstSequence, id);
+    return new SendRequest(topic, group, messages, all, firstSequence, id, isIndependent);
   }
 
   /** Tells whether the request has no message to store, or only placeholders. */

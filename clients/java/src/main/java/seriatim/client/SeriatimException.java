@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import java.util.Optional;
+import seriatim.proto.v1.FirstReceipt;
 
 /** A failure of a call. Switch on {@link #errorCode()}, never on the text. */
 public class SeriatimException extends RuntimeException {
@@ -24,6 +25,18 @@ public class SeriatimException extends RuntimeException {
   long currentSequence;
   long retryAfterMs;
   String sendId = "";
+
+  /** The group of the failed send, or null. */
+  GroupKey sendKey;
+
+  /** Null unless the node has named the first send with a reused id. */
+  FirstReceipt firstPlace;
+
+  /** Null for none. It can be a stranger's data, so it is in no text and no serialized form. */
+  transient String reason;
+
+  /** Null unless a node has answered a wait for a reply. */
+  StepOutcome stepOutcome;
 
   /** The index of the run for which the node has refused a request, or -1. */
   int refusedRun = -1;
@@ -92,6 +105,26 @@ public class SeriatimException extends RuntimeException {
     return sendId.isEmpty() ? Optional.empty() : Optional.of(sendId);
   }
 
+  /**
+   * With {@link ErrorCode#ID_REUSED}, returns where the first send with that id has stored its last
+   * message. If both sends mean the same request, pass it to {@link Producer#awaitReply}: another
+   * id would store the request twice. It is empty if that send only changed timers, or if the node
+   * is of an earlier release.
+   */
+  public Optional<CallReceipt> firstReceipt() {
+    if (firstPlace == null || sendKey == null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new CallReceipt(
+            sendKey.topic(),
+            sendKey.group(),
+            firstPlace.getPartition(),
+            firstPlace.getOffset(),
+            firstPlace.getSequence(),
+            firstPlace.getRouteEpoch()));
+  }
+
   /** Tells whether the same call may succeed later. Check {@link #outcome()} before a repeat. */
   public boolean isRetryable() {
     return retryable;
@@ -131,6 +164,8 @@ public class SeriatimException extends RuntimeException {
     copy.retryAfterMs = retryAfterMs;
     copy.refusedRun = refusedRun;
     copy.sendId = sendId;
+    copy.sendKey = sendKey;
+    copy.firstPlace = firstPlace;
     return copy;
   }
 }

@@ -3,6 +3,7 @@ package seriatim.client;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
@@ -23,6 +24,11 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
   /** See {@link MessageReader#poll}. */
   public Optional<Entry<T>> poll(Duration timeout) {
     return reader.poll(timeout).map(this::entry);
+  }
+
+  /** See {@link MessageReader#position}. */
+  public Optional<String> position() {
+    return reader.position();
   }
 
   /** See {@link MessageReader#hasEnded}. */
@@ -133,6 +139,18 @@ public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, Aut
     /** See {@link MessageReader.Builder#onRemoved}. */
     public Builder<T> onRemoved(LongConsumer value) {
       settings.onRemoved(value);
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#onReset}. */
+    public Builder<T> onReset(Consumer<ReadReset> value) {
+      settings.onReset(value);
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#onPosition}. */
+    public Builder<T> onPosition(Consumer<String> value) {
+      settings.onPosition(value);
       return this;
     }
 

@@ -6,10 +6,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import seriatim.proto.v1.FirstReceipt;
 import seriatim.proto.v1.PartitionError;
 
 /** Translates the errors of gRPC and of nodes. */
 final class WireErrors {
+  private static final Pattern FIRST_RECEIPT =
+      Pattern.compile("(\\d{1,9}):(\\d{1,16}):(\\d{1,16}):(\\d{1,16})");
+
   private WireErrors() {}
 
   static SeriatimException ofCall(Throwable thrown) {
@@ -29,6 +35,7 @@ final class WireErrors {
     error.retryable |= "yes".equals(trailers.get(Headers.RETRY));
     error.retryAfterMs = number(trailers.get(Headers.RETRY_AFTER_MS), 0);
     error.refusedRun = number(trailers.get(Headers.RUN), -1);
+    error.firstPlace = firstReceipt(trailers);
     return error;
   }
 
@@ -38,6 +45,7 @@ final class WireErrors {
     error.fromNode = true;
     error.retryable |= wire.getRetryable();
     error.currentSequence = wire.getCurrentSequence();
+    error.firstPlace = wire.hasFirstReceipt() ? wire.getFirstReceipt() : null;
     return error;
   }
 
@@ -75,6 +83,21 @@ final class WireErrors {
 
   private static boolean isGrpc(Metadata trailers) {
     return Objects.toString(trailers.get(Headers.CONTENT_TYPE), "").startsWith("application/grpc");
+  }
+
+  /** Returns null for none. */
+  private static FirstReceipt firstReceipt(Metadata trailers) {
+    Matcher parts =
+        FIRST_RECEIPT.matcher(Objects.toString(trailers.get(Headers.FIRST_RECEIPT), ""));
+    if (!parts.matches()) {
+      return null;
+    }
+    return FirstReceipt.newBuilder()
+        .setPartition(Integer.parseInt(parts.group(1)))
+        .setOffset(Long.parseLong(parts.group(2)))
+        .setSequence(Long.parseLong(parts.group(3)))
+        .setRouteEpoch(Long.parseLong(parts.group(4)))
+        .build();
   }
 
   private static int number(String text, int otherwise) {

@@ -170,6 +170,7 @@ public final class Worker implements AutoCloseable {
               executor,
               client.telemetry,
               stuckAfterMs,
+              new AtomicBoolean(),
               new AtomicBoolean());
       return new Worker(client.connections, settings, listener);
     }

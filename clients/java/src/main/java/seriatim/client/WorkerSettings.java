@@ -11,6 +11,7 @@ import seriatim.proto.v1.WorkOpen;
  * @param executor runs the handlers; null for the worker's own threads
  * @param stuckAfterMs how long a cancelled handler may run without a warning
  * @param warnedOfFailures whether the worker has logged that a node can't keep failures
+ * @param warnedOfCall whether the worker has logged a call from inside a step
  */
 record WorkerSettings(
     WorkOpen open,
@@ -18,7 +19,8 @@ record WorkerSettings(
     Executor executor,
     Telemetry telemetry,
     long stuckAfterMs,
-    AtomicBoolean warnedOfFailures) {
+    AtomicBoolean warnedOfFailures,
+    AtomicBoolean warnedOfCall) {
   private static final long START_WAIT_MS_MAX = 1_000;
 
   /** Names the subscription in a log line. */

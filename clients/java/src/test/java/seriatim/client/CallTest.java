@@ -16,6 +16,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.JsonSerde;
@@ -23,6 +26,8 @@ import seriatim.client.serde.Serde;
 import seriatim.proto.v1.AwaitRepliesRequest;
 import seriatim.proto.v1.AwaitRepliesResponse;
 import seriatim.proto.v1.CallAnswer;
+import seriatim.proto.v1.FirstReceipt;
+import seriatim.proto.v1.PartitionError;
 import seriatim.proto.v1.SubscriptionsGrpc;
 
 class CallTest extends WithFakeNode {
@@ -89,6 +94,7 @@ class CallTest extends WithFakeNode {
         producer.awaitReplyAsync(RECEIPT, "s", JsonSerde.of(Integer.class), Duration.ofSeconds(30));
     answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("{")));
     assertEquals("INVALID_MESSAGE UNKNOWN", failure(reply));
+assertEquals(StepOutcome.COMMITTED, ((CallException) errorOf(reply)).stepOutcome());
   }
 
   @Test
@@ -187,6 +193,107 @@ class CallTest extends WithFakeNode {
     assertTrue(Thread.interrupted());
     assertEquals("CANCELLED UNKNOWN", error.code() + " " + error.outcome());
     assertTrue(error.sendId().isPresent());
+  }
+
+  @Test
+  void givesTheReasonOnlyInItsOwnField() throws Exception {
+    var error = errorAfter(CallAnswer.newBuilder().setCode("GROUP_BLOCKED").setReason("card 17"));
+    assertEquals(Optional.of("card 17"), error.reason());
+    assertFalse(error.toString().contains("card"));
+    assertEquals(
+        Optional.empty(), errorAfter(CallAnswer.newBuilder().setCode("GROUP_BLOCKED")).reason());
+  }
+
+  @Test
+  void keepsTheReasonAtATimeout() throws Exception {
+    var wait = new ReplyWait<>("s", Serde.string(), 30_000, "");
+    client.replyWaits.add(wait, RECEIPT);
+    answer(CallAnswer.newBuilder().setCode("DEADLINE").setReason("card 17"));
+    nextWait();
+    wait.expire();
+    var error = (CallException) errorOf(wait.future);
+    assertEquals(Optional.of("card 17"), error.reason());
+    assertFalse((error + " " + error.getCause()).contains("card"));
+  }
+
+  @Test
+  void saysWhetherAStepWithoutAReplyWasCommitted() throws Exception {
+    var none = CallAnswer.newBuilder().setCode("NO_REPLY");
+    assertEquals(StepOutcome.UNKNOWN, errorAfter(none).stepOutcome());
+    assertEquals(StepOutcome.COMMITTED, errorAfter(none.setStepOutcome("committed")).stepOutcome());
+    assertEquals(
+        StepOutcome.NOT_COMMITTED, errorAfter(none.setStepOutcome("not-committed")).stepOutcome());
+  }
+
+  @Test
+  void givesTheFirstReceiptOfAReusedIdButNotToTheSendBehind() throws Exception {
+    var first = Optional.of(new CallReceipt("t", "g", 1, 2, 3, 4));
+    var reply = call(Duration.ofSeconds(30));
+    var behind = producer.trySend(request("behind"));
+    node.nextProduce().refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2:3:4");
+    assertEquals(first, errorOf(reply).firstReceipt());
+    assertEquals(Optional.empty(), errorOf(behind).firstReceipt());
+
+    var sent = producer.trySend(request("").withId("a"));
+    var place =
+        FirstReceipt.newBuilder().setPartition(1).setOffset(2).setSequence(3).setRouteEpoch(4);
+    var reused =
+        PartitionError.newBuilder()
+            .setCode("ID_REUSED")
+            .addMessageIndexes(0)
+            .setFirstReceipt(place);
+    node.nextProduce().store(response -> response.addPartitionErrors(reused));
+    assertEquals(first, errorOf(sent).firstReceipt());
+
+    var malformed = producer.trySend(request("").withId("a"));
+    node.nextProduce().refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2");
+    assertEquals(Optional.empty(), errorOf(malformed).firstReceipt());
+  }
+
+  @Test
+  void reportsAReusedIdOfACallOrATriedSendToNoFlush() throws Exception {
+    var reply = call(Duration.ofSeconds(30));
+    var tried = producer.trySend(request("").withId("a").independent());
+    var flush = new FutureTask<Void>(producer::flush, null);
+    FakeNode.startUntilBlocked(flush);
+    node.nextProduce().refuse("ID_REUSED");
+    node.nextProduce().refuse("ID_REUSED");
+    assertEquals("ID_REUSED NOT_APPLIED", failure(reply));
+    assertEquals("ID_REUSED NOT_APPLIED", failure(tried));
+    assertNull(flush.get());
+    producer.flush();
+    producer.close();
+  }
+
+  @Test
+  void warnsOnceOfACallFromInsideAStep() throws Exception {
+    call(Duration.ofSeconds(30));
+    var lines = new LinkedBlockingQueue<String>();
+    var logger = Logger.getLogger("seriatim.client");
+    logger.setFilter(
+        entry -> entry.getMessage().contains("task.emit") && lines.add(entry.getMessage()));
+    try {
+      client.worker("t", "s").start(task -> producer.callAsync(request(""), "s", Serde.string()));
+      var work = node.nextStream();
+      for (int id = 1; id <= 3; id++) {
+        boolean isStep = id > 1;
+        work.give(FakeNode.task(id, "a", 1).setCanPark(isStep));
+        work.next();
+        assertEquals(isStep ? 1 : 0, lines.size());
+      }
+    } finally {
+      logger.setFilter(null);
+    }
+  }
+
+  private CallException errorAfter(CallAnswer.Builder answer) throws InterruptedException {
+    var reply = producer.awaitReplyAsync(RECEIPT, "s", Serde.string(), Duration.ofSeconds(30));
+    answer(answer);
+    return (CallException) errorOf(reply);
+  }
+
+  private static SeriatimException errorOf(CompletableFuture<?> future) {
+    return (SeriatimException) assertThrows(ExecutionException.class, future::get).getCause();
   }
 
   private CompletableFuture<String> call(Duration timeout) throws Exception {

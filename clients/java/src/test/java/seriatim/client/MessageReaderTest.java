@@ -1,14 +1,18 @@
 package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.async;
 import static seriatim.client.FakeNode.failure;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
@@ -114,6 +118,96 @@ class MessageReaderTest extends WithFakeNode {
       assertEquals(List.of(7), reader.stream().map(TypedReader.Entry::value).toList());
       assertTrue(reader.hasEnded());
     }
+  }
+
+  @Test
+  void reportsNoticesInOrderWithTheMessagesAndContinuesAtTheLastPosition() throws Exception {
+    var seen = new ArrayList<String>();
+    var reader =
+        client
+            .reader(new Topic<>("t", JsonSerde.of(Integer.class)))
+            .group("g")
+            .from(ReadFrom.position("2:4:4:ab"))
+            .onReset(reset -> seen.add(reset.reason()))
+            .onRemoved(count -> seen.add("-" + count))
+            .onPosition(seen::add)
+            .untilEnd()
+            .open();
+    var read =
+        CompletableFuture.runAsync(
+            () -> reader.forEach(entry -> seen.add("message " + reader.position().orElseThrow())),
+            Threads.POOL);
+    var first = nextFetch();
+    assertTrue(first.request().getNotices());
+    assertEquals("2:4:4:ab", first.request().getPosition());
+    first.answer().onNext(response(10, 5).toBuilder().setHistory("ab").build());
+    first.loseAnswer();
+    var second = nextFetch();
+    assertEquals("2:5:5:ab", second.request().getPosition());
+    second.answer().onNext(notice("0:0").setResetReason("replaced").build());
+    second.loseAnswer();
+    var third = nextFetch();
+    assertEquals("0:0", third.request().getPosition());
+    third.answer().onNext(notice("2:8").setRemovedMessages(8).build());
+    third.reply(response(3, 9).toBuilder().setHistory("cd").build());
+    read.get();
+    assertEquals(
+        List.of("message 2:5:5:ab", "replaced", "0:0", "-8", "2:8", "message 2:9:9:cd"), seen);
+  }
+
+  @Test
+  void readsOnWithoutNoticesAtAnOlderNodeAndAsksTheNextNodeAgain() throws Exception {
+    var read = readAll(client.reader("t").group("g").onReset(reset -> {}));
+    var first = nextFetch();
+    first.answer().onNext(response(10, 1));
+    first.loseAnswer();
+    nextFetch().refuse("INVALID_REQUEST");
+    var old = nextFetch();
+    assertFalse(old.request().getNotices());
+    assertEquals("", old.request().getPosition());
+    assertEquals(FetchFrom.FETCH_FROM_AFTER_SEQUENCE, old.request().getFrom());
+    assertEquals(1, old.request().getAfterSequence());
+    old.answer().onNext(response(11, 2));
+    old.loseAnswer();
+    var next = nextFetch();
+    assertEquals("2:2:2", next.request().getPosition());
+    next.reply(response(12, 3));
+    assertEquals("[2:1, 2:2, 2:3]", read.get().toString());
+  }
+
+  @Test
+  void givesNothingOfTheNewHistoryIfTheListenerOfAResetThrows() throws Exception {
+    var settings = client.reader("t").partition(3).untilEnd();
+    settings.onReset(
+        reset -> {
+          assertEquals(OptionalInt.of(3), reset.partition());
+          throw new ArithmeticException();
+        });
+    try (var reader = settings.open()) {
+      var fetch = nextFetch();
+      fetch.answer().onNext(response(10, 5));
+      fetch.answer().onNext(notice("0:0").setResetReason("replaced").build());
+      fetch.reply(response(0, 1));
+      reader.iterator().next();
+      assertThrows(ArithmeticException.class, reader.iterator()::next);
+      assertThrows(ArithmeticException.class, reader.iterator()::next);
+      assertEquals(Optional.of("p3:11:5"), reader.position());
+    }
+  }
+
+  @Test
+  void refusesAPositionThatDoesNotFit() {
+    for (String text : List.of("", "17", "1:2:3:x", "1:2:9999999999999999")) {
+      assertEquals("INVALID_ARGUMENT", refusal(() -> ReadFrom.position(text)));
+    }
+    ReadFrom start = ReadFrom.position("p12:5");
+    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").partition(1).from(start)::open));
+    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").group("g").from(start)::open));
+    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").onPosition(text -> {})::open));
+  }
+
+  private static FetchResponse.Builder notice(String position) {
+    return FetchResponse.newBuilder().setPosition(position);
   }
 
   private static CompletableFuture<List<GroupPosition>> readAll(MessageReader.Builder settings) {
