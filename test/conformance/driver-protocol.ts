@@ -33,6 +33,7 @@ export interface Send {
   /** Each name comes once. A send without values has exactly one change. */
   readonly timers?: readonly TimerChange[];
   readonly sendId?: string;
+  readonly independent?: true;
   /** Use the form that waits for space in the buffer, and read no further line until it returns. */
   readonly wait?: true;
   /** Each value is the text `{"n":INTEGER}`, and goes through the client's JSON codec. */
@@ -92,6 +93,11 @@ export interface Finish {
    * separate channel without TLS. It ignores the result.
    */
   readonly callAddress?: string;
+  /**
+   * The step first calls this group of its own topic and subscription, with the value `inner`, and
+   * waits for the reply.
+   */
+  readonly callGroup?: string;
 }
 
 /** A subscription. */
@@ -109,12 +115,13 @@ export interface Call extends GroupPlace {
   readonly op: 'call';
   readonly value: string;
   readonly sendId?: string;
+  readonly independent?: true;
   readonly timeoutMs: number;
 }
 
 /**
  * Write the event `message` for each message, and then the answer. It has at most one of `from`,
- * `fromMs`, `after` and `last`; without one, begin at the earliest message.
+ * `fromMs`, `after`, `position` and `last`; without one, begin at the earliest message.
  */
 export interface Read {
   readonly op: 'read';
@@ -123,7 +130,11 @@ export interface Read {
   readonly from?: 'latest';
   readonly fromMs?: number;
   readonly after?: { readonly routeEpoch: number; readonly sequence: number };
+  /** Begin after the message that had this `position`. It comes only with `resets`. */
+  readonly position?: string;
   readonly last?: number;
+  /** Write the event `reset` for each reset, and give each message its `position`. */
+  readonly resets?: true;
   /** Follow, and end after this many messages. Without it, the read ends at the present end. */
   readonly follow?: number;
 }
@@ -220,12 +231,19 @@ export const ANSWER = z.discriminatedUnion('ok', [
     message: z.string(),
     /** `call` and `reply`, if the message is stored. */
     receipt: CALL_RECEIPT.nullish(),
+    /** `call` and `reply`: why the group waits. */
+    reason: z.string().nullish(),
+    /** `NO_REPLY`. */
+    stepOutcome: z.enum(['committed', 'not-committed', 'unknown']).nullish(),
+    /** `ID_REUSED`. */
+    firstReceipt: CALL_RECEIPT.nullish(),
   }),
 ]);
 
 export const EVENT = z.discriminatedUnion('event', [
   z.object({ event: z.literal('queued'), id: count }),
   z.object({ event: z.literal('cancelled'), task: count }),
+  z.object({ event: z.literal('reset'), id: count, reason: z.string() }),
   z.object({
     event: z.literal('message'),
     id: count,
@@ -234,6 +252,7 @@ export const EVENT = z.discriminatedUnion('event', [
     sequence: count,
     routeEpoch: count,
     messageId: z.string().nullish(),
+    position: z.string().nullish(),
   }),
   z.object({
     event: z.literal('task'),

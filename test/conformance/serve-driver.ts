@@ -1,5 +1,6 @@
 /** The part of a driver that is the same for all clients in TypeScript: its input and output. */
 import { createInterface } from 'node:readline';
+import type { SeriatimError } from 'seriatim';
 import type { Connect, Finish, Order, Question, Success, Task } from './driver-protocol.ts';
 
 /** What the answer to a command has, besides `id` and `ok`. */
@@ -77,8 +78,9 @@ export async function serveDriver(connect: (settings: Connect) => DrivenClient):
       }
       write({ id, ok: true, ...(question.op === 'connect' ? {} : await client?.run(question, id)) });
     } catch (error) {
-      const { code, outcome, message, receipt } = error as Record<string, unknown>;
-      write({ id, ok: false, code, outcome, message, receipt });
+      const { code, outcome, message, receipt, reason, stepOutcome } = error as Record<string, unknown>;
+      const firstReceipt = code === 'ID_REUSED' ? (error as SeriatimError).details.receipt : undefined;
+      write({ id, ok: false, code, outcome, message, receipt, reason, stepOutcome, firstReceipt });
     }
   };
   for await (const line of createInterface({ input: process.stdin })) {

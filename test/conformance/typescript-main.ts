@@ -8,11 +8,14 @@ import { send, sendJson } from './typescript-driver/sends.ts';
 import { startWorker, type Worker } from './typescript-driver/worker.ts';
 
 async function read(cluster: Cluster, command: Read, id: number): Promise<undefined> {
-  const { topic, group, fromMs, after, last, follow } = command;
+  const { topic, group, fromMs, after = command.position, last, follow } = command;
   const from = fromMs === undefined ? command.from : { time: fromMs };
+  const onReset =
+    command.resets && (({ reason }: { reason: string }): void => write({ event: 'reset', id, reason }));
+  const options = { topic, group, from, after, last, untilEnd: !follow, onReset };
   let count = 0;
-  for await (const message of cluster.reader().read({ topic, group, from, after, last, untilEnd: !follow })) {
-    const { sequence, routeEpoch, messageId } = message;
+  for await (const message of cluster.reader().read(options)) {
+    const { sequence, routeEpoch, messageId, position } = message;
     write({
       event: 'message',
       id,
@@ -21,6 +24,7 @@ async function read(cluster: Cluster, command: Read, id: number): Promise<undefi
       sequence,
       routeEpoch,
       messageId,
+      position,
     });
     if (++count === follow) break;
   }
@@ -63,8 +67,9 @@ await serveDriver(
             };
           case 'call': {
             const { topic, subscription, group, value, sendId, timeoutMs: timeout } = command;
+            const options = { id: sendId, timeout, independent: command.independent };
             return {
-              reply: `${await producer.call(topic, subscription, { group, value }, { id: sendId, timeout })}`,
+              reply: `${await producer.call(topic, subscription, { group, value }, options)}`,
             };
           }
           case 'reply': {

@@ -25,6 +25,8 @@ export interface Call {
   queued: boolean;
   /** What a `read` has given. */
   readonly messages: ReadMessage[];
+  /** The resets of a `read`, each with the number of messages before it. */
+  readonly resets: { readonly reason: string; readonly after: number }[];
   answer?: Answer;
   onAnswer?: (answer: Answer) => void;
 }
@@ -63,7 +65,7 @@ export class Driver {
   }
 
   ask(question: Question): Call {
-    const call = { queued: false, messages: [] };
+    const call = { queued: false, messages: [], resets: [] };
     this.#write({ id: this.#calls.push(call), ...question });
     return call;
   }
@@ -108,6 +110,8 @@ export class Driver {
     const call = this.#calls[line.id - 1];
     if (call === undefined) throw new Error('no command has this id');
     if ('event' in line && line.event === 'message') call.messages.push(line);
+    else if ('event' in line && line.event === 'reset')
+      call.resets.push({ reason: line.reason, after: call.messages.length });
     else if ('event' in line) call.queued = true;
     else if (call.answer !== undefined) throw new Error('the command has an answer already');
     else {

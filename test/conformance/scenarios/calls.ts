@@ -14,9 +14,12 @@ export const CALL_SCENARIOS: readonly PlainScenario[] = [
   { name: 'calls/replying-step', play: replyingStep },
 ];
 
-const begin = (trial: Trial) => Promise.all([Handlers.create(trial, { steps: true }), trial.driver()]);
+export const REJECTION = 'the bank refused card 17';
 
-const callOf = (trial: Trial, group: string, value: string): Call => ({
+export const beginCalls = (trial: Trial) =>
+  Promise.all([Handlers.create(trial, { steps: true }), trial.driver()]);
+
+export const callOf = (trial: Trial, group: string, value: string): Call => ({
   op: 'call',
   topic: trial.topic,
   subscription: SUBSCRIPTION,
@@ -26,20 +29,20 @@ const callOf = (trial: Trial, group: string, value: string): Call => ({
 });
 
 /** Replies with the value and the sequence, except to `silent`. It rejects if `rejects` says so. */
-function serve(trial: Trial, rejects: () => boolean = () => false): void {
+export function serve(trial: Trial, rejects: () => boolean = () => false): void {
   runSteps(trial, ({ value, sequence }, step) => {
-    if (rejects()) throw new RejectMessage('not yet');
+    if (rejects()) throw new RejectMessage(REJECTION);
     if (value.toString() !== 'silent') step.reply(`${value} #${sequence}`);
   });
 }
 
-function receiptOf(answer: Answer): CallReceipt {
+export function receiptOf(answer: Answer): CallReceipt {
   if (answer.ok || !answer.receipt) throw new Error('the error of a stored call has no receipt');
   return answer.receipt;
 }
 
 async function reply(trial: Trial): Promise<void> {
-  const [, driver] = await begin(trial);
+  const [, driver] = await beginCalls(trial);
   serve(trial);
   // The second send waits in the producer, and the call must not overtake it.
   const { value, wire } = heldValue(trial);
@@ -61,7 +64,7 @@ async function reply(trial: Trial): Promise<void> {
 }
 
 async function blockedGroup(trial: Trial): Promise<void> {
-  const [handlers, driver] = await begin(trial);
+  const [handlers, driver] = await beginCalls(trial);
   let rejects = true;
   serve(trial, () => rejects);
   const call = callOf(trial, 'a', 'order');
@@ -84,7 +87,7 @@ async function blockedGroup(trial: Trial): Promise<void> {
 }
 
 async function lostReply(trial: Trial): Promise<void> {
-  const [, driver] = await begin(trial);
+  const [, driver] = await beginCalls(trial);
   serve(trial);
   let tries = 0;
   // A first attempt can store nothing, and a client may wait for its answer to try again.
@@ -109,7 +112,7 @@ async function lostReply(trial: Trial): Promise<void> {
 }
 
 async function replyingStep(trial: Trial): Promise<void> {
-  const [handlers, driver] = await begin(trial);
+  const [handlers, driver] = await beginCalls(trial);
   handlers.rule = ({ attempt, messages }) =>
     attempt === 1
       ? { outcome: 'fail', reason: 'no luck', reply: 'wrong' }

@@ -12,6 +12,7 @@ import { PRODUCER_SCENARIOS } from './producer.ts';
 import { READING_SCENARIOS } from './reading.ts';
 import { SENDING_SCENARIOS } from './sending.ts';
 import { STEP_SCENARIOS } from './steps.ts';
+import { STRANGER_SCENARIOS } from './strangers.ts';
 import { TIMER_SCENARIOS } from './timers.ts';
 import { WORKER_SCENARIOS } from './worker.ts';
 
@@ -27,9 +28,13 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CODEC_SCENARIOS,
   ...ADMIN_SCENARIOS,
   ...OUTAGE_SCENARIOS,
+  ...STRANGER_SCENARIOS,
   ...ENCODING_SCENARIOS,
   ...STEP_SCENARIOS,
   ...PRODUCER_SCENARIOS,
   ...TIMER_SCENARIOS,
   ...FAULT_SCENARIOS,
 ];
+
+/** A run plays these only on request, so that a driver for an earlier release still passes. */
+export const OPTIONAL_SCENARIOS: readonly Scenario[] = [...OUTAGE_SCENARIOS, ...STRANGER_SCENARIOS];

@@ -15,7 +15,11 @@ export async function send(producer: OrderedProducer, command: Send): Promise<Fi
     ...(at === 0 && { timers }),
   }));
   return {
-    receipts: await producer.sendMessageGroupBatch(topic, group, messages, { expectedSequence, id: sendId }),
+    receipts: await producer.sendMessageGroupBatch(topic, group, messages, {
+      expectedSequence,
+      id: sendId,
+      independent: command.independent,
+    }),
   };
 }
 

@@ -39,6 +39,10 @@ export function startWorker(cluster: Cluster, work: Work, signal: AbortSignal): 
     const consumer = cluster.consumer({ topic, subscription, steps: true });
     const running = consumer.run(async (messages, step) => {
       const finish = await report(work, messages, step.state?.toString());
+      if (finish.callGroup !== undefined) {
+        await using producer = cluster.producer();
+        await producer.call(topic, subscription, { group: finish.callGroup, value: 'inner' });
+      }
       fill(step, finish);
       await end(finish, messages);
     }, options);

@@ -141,7 +141,7 @@ public final class Driver {
     if (command.taskTimeoutMs() != null) {
       settings.taskTimeout(Duration.ofMillis(command.taskTimeoutMs()));
     }
-    var handlers = new Handlers(command, finishes);
+    var handlers = new Handlers(command, finishes, producer);
     worker = settings.start(handlers);
     return worker.ended().thenApply(none -> Map.of("handled", List.copyOf(handlers.handled)));
   }

@@ -24,7 +24,9 @@ import java.util.stream.IntStream;
 import seriatim.client.LeaseToken;
 import seriatim.client.Message;
 import seriatim.client.PostponeException;
+import seriatim.client.Producer;
 import seriatim.client.RejectException;
+import seriatim.client.SendRequest;
 import seriatim.client.StoredMessage;
 import seriatim.client.Task;
 import seriatim.client.Worker;
@@ -37,9 +39,11 @@ final class Handlers implements Worker.Handler {
   final Queue<Map<String, ?>> handled = new ConcurrentLinkedQueue<>();
   private final Map<Long, CompletableFuture<Command>> finishes;
   private final Command work;
+  private final Producer producer;
   private final Serde<String> serde;
 
-  Handlers(Command work, Map<Long, CompletableFuture<Command>> finishes) {
+  Handlers(Command work, Map<Long, CompletableFuture<Command>> finishes, Producer producer) {
+    this.producer = producer;
     this.work = work;
     this.finishes = finishes;
     this.serde = work.serde();
@@ -94,6 +98,10 @@ final class Handlers implements Worker.Handler {
   }
 
   private void finish(Task task, Command command) {
+    if (command.callGroup() != null) {
+      var request = SendRequest.of(task.topic(), command.callGroup(), Message.of("inner"));
+      producer.call(request, task.subscription(), Serde.string());
+    }
     if (command.callAddress() != null) {
       checkHealth(command.callAddress());
     }

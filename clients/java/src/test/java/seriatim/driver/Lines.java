@@ -6,6 +6,7 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import seriatim.client.CallException;
 import seriatim.client.SeriatimException;
@@ -34,8 +35,12 @@ final class Lines {
           "outcome",
           error.outcome() == SeriatimException.Outcome.UNKNOWN ? "unknown" : "not-applied");
       line.put("message", error.getMessage());
+      error.firstReceipt().ifPresent(first -> line.put("firstReceipt", first));
       if (error instanceof CallException stored) {
         line.put("receipt", stored.receipt());
+        stored.reason().ifPresent(reason -> line.put("reason", reason));
+        line.put(
+            "stepOutcome", stored.stepOutcome().name().toLowerCase(Locale.ROOT).replace('_', '-'));
       }
     }
     write(line);

@@ -87,6 +87,11 @@ final class Queries {
     if (command.follow() == null) {
       settings.untilEnd();
     }
+    if (command.resets()) {
+      settings.onReset(
+          reset ->
+              Lines.write(Map.of("event", "reset", "id", command.id(), "reason", reset.reason())));
+    }
     try (MessageReader reader = settings.open()) {
       reader.stream()
           .limit(Objects.requireNonNullElse(command.follow(), Long.MAX_VALUE))
@@ -106,6 +111,8 @@ final class Queries {
                           message.sequence(),
                           "routeEpoch",
                           message.routeEpoch(),
+                          "position",
+                          command.resets() ? reader.position().orElseThrow() : "",
                           "messageId",
                           message.messageId(command.topic()))));
     }
@@ -113,6 +120,9 @@ final class Queries {
   }
 
   private static ReadFrom start(Command command) {
+    if (command.position() != null) {
+      return ReadFrom.position(command.position());
+    }
     if (command.from() != null) {
       return ReadFrom.latest();
     }

@@ -67,7 +67,7 @@ final class Sends {
     for (Command.Change change : command.timers()) {
       request = withChange(request, change);
     }
-    return request;
+    return command.independent() ? request.independent() : request;
   }
 
   private static SendRequest withChange(SendRequest request, Command.Change change) {
