@@ -9,7 +9,7 @@ import { INSTALL_MILLISECONDS_MAX } from '../../support/user-project.ts';
 
 const EXAMPLE = 'clients/java/examples/checkout';
 
-it('passes its four tests', { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
+it('passes its five tests', { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
   await installJavaClient();
   const project = mkdtempSync(join(tmpdir(), 'seriatim-java-'));
   onTestFinished(() => rmSync(project, { recursive: true, force: true }));
@@ -19,7 +19,7 @@ it('passes its four tests', { timeout: INSTALL_MILLISECONDS_MAX }, async () => {
   await maven(['test', `-DargLine=${JVM_FLAGS.join(' ')}`], project, TEST_BROKER_VARIABLES);
 
   const report = readFileSync(join(project, 'target/surefire-reports/shop.ShopTest.txt'), 'utf8');
-  expect(report).toContain('Tests run: 4, Failures: 0, Errors: 0, Skipped: 0');
+  expect(report).toContain('Tests run: 5, Failures: 0, Errors: 0, Skipped: 0');
 });
 
 it('names no type of protobuf or gRPC', () => {

@@ -9,21 +9,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import seriatim.client.CallException;
-import seriatim.client.ErrorCode;
-import seriatim.client.GroupPosition;
-import seriatim.client.ReadFrom;
 import seriatim.client.SeriatimClient;
 import seriatim.client.SeriatimException;
-import seriatim.client.StoredMessage;
-import seriatim.client.TypedReader;
 import seriatim.client.Worker;
 import seriatim.client.admin.DeleteGroupOptions;
 
@@ -33,14 +26,12 @@ public final class ShopServer {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern PATH = Pattern.compile("/customers/([\\w-]{1,64})(.*)");
   private static final int BODY_BYTES_MAX = 4096;
-
-  /** Only a write shows that a visitor has left. */
-  private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
+private static final String INVALID = "The request is not valid.";
 
   private final SeriatimClient client;
   private final Shop shop;
 
-  private ShopServer(SeriatimClient client, Shop shop) {
+  ShopServer(SeriatimClient client, Shop shop) {
     this.client = client;
     this.shop = shop;
   }
@@ -48,6 +39,8 @@ public final class ShopServer {
   /** Reads the variables PORT, SERIATIM_ENDPOINTS and PAYMENT_SECONDS. */
   public static void main(String[] arguments) throws IOException {
     Map<String, String> variables = System.getenv();
+    // A load balancer reuses an idle connection for 60 s, so the server must keep it longer.
+    System.setProperty("sun.net.httpserver.idleInterval", "75");
     // A taken port must end the program before the worker's thread keeps it alive.
     int port = Integer.parseInt(variables.getOrDefault("PORT", "8080"));
     HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
@@ -81,12 +74,12 @@ public final class ShopServer {
     }
   }
 
-  private void serve(HttpExchange exchange) throws IOException {
+  void serve(HttpExchange exchange) throws IOException {
     try (exchange) {
       try {
         route(exchange);
       } catch (JacksonException error) {
-        refuse(exchange, 400, error.getOriginalMessage());
+        refuse(exchange, 400, INVALID);
       } catch (SeriatimException error) {
         fail(exchange, error);
       }
@@ -106,7 +99,7 @@ public final class ShopServer {
     switch (parts.matches() ? exchange.getRequestMethod() + " " + parts.group(2) : "") {
       case "POST /orders" -> request(exchange, parts.group(1), "place");
       case "POST /payments" -> request(exchange, parts.group(1), "pay");
-      case "GET /events" -> follow(exchange, parts.group(1));
+      case "GET /events" -> new EventStream(exchange).serve(client, parts.group(1));
       case "DELETE " -> delete(exchange, parts.group(1));
       default -> refuse(exchange, 404, "There is no such page.");
     }
@@ -118,44 +111,13 @@ public final class ShopServer {
     if (key == null) {
       refuse(exchange, 400, "The header Idempotency-Key is missing.");
     } else if (body.length > BODY_BYTES_MAX) {
-      refuse(exchange, 413, "Send at most " + BODY_BYTES_MAX + " bytes.");
+      refuse(exchange, 413, "The body has more than " + BODY_BYTES_MAX + " bytes.");
     } else if (JSON.readTree(body) instanceof ObjectNode fields) {
       Answer answer =
           shop.request(customer, key, JSON.treeToValue(fields.put("type", type), Event.class));
       respond(exchange, answer.ok() ? 200 : 409, answer);
     } else {
-      refuse(exchange, 400, "Send a JSON object.");
-    }
-  }
-
-  /**
-   * Passes on a customer's updates as server-sent events, after the last one that the browser has.
-   */
-  private void follow(HttpExchange exchange, String customer) throws IOException {
-    String lastId = exchange.getRequestHeaders().getFirst("Last-Event-ID");
-    ReadFrom start =
-        lastId == null ? ReadFrom.earliest() : ReadFrom.after(GroupPosition.parse(lastId));
-    exchange.getResponseHeaders().set("Content-Type", "text/event-stream");
-    exchange.getResponseHeaders().set("Cache-Control", "no-store");
-    exchange.sendResponseHeaders(200, 0);
-    write(exchange, "retry: 1000");
-    try (TypedReader<Event> reader =
-        client.reader(Shop.CUSTOMERS).group(customer).from(start).open()) {
-      while (!reader.hasEnded()) {
-        Optional<TypedReader.Entry<Event>> next = reader.poll(KEEP_ALIVE);
-        if (next.isEmpty()) {
-          write(exchange, ": still here");
-        } else if (next.get().value() instanceof Event.Update) {
-          StoredMessage message = next.get().message();
-          write(exchange, "id: " + message.position() + "\ndata: " + message.text());
-        }
-      }
-    } catch (SeriatimException error) {
-      LOG.log(Level.WARNING, "The events of " + customer + " have ended", error);
-      // The page is ahead of the broker, for example after a restore. It has to start afresh.
-      if (error.errorCode() == ErrorCode.OFFSET_OUT_OF_RANGE) {
-        write(exchange, "event: reset\ndata:");
-      }
+      refuse(exchange, 400, INVALID);
     }
   }
 
@@ -169,29 +131,33 @@ public final class ShopServer {
             client.admin().deleteGroup(Shop.CUSTOMERS.name(), customer, options).existed()));
   }
 
+  /** An error's text is for the log. The customer gets one of ours. */
   private static void fail(HttpExchange exchange, SeriatimException error) throws IOException {
     LOG.log(Level.WARNING, "A request has failed: {0}", error.getMessage());
-    if (error instanceof CallException) {
+    if (error instanceof CallException stored) {
       // The request is stored, so the code says nothing against it.
       switch (error.errorCode()) {
         case INVALID_MESSAGE ->
-            refuse(exchange, 500, "We have handled your request, but cannot show the answer.");
+            refuse(exchange, 500, withoutReply(stored));
         case NO_REPLY, UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC ->
-            refuse(exchange, 424, "Your request will get no answer. Please check your orders.");
+            refuse(exchange, 424, withoutReply(stored));
         default -> refuse(exchange, 202, "We have your request, but no answer yet.");
       }
       return;
     }
     switch (error.errorCode()) {
-      case ID_REUSED -> refuse(exchange, 422, "This key belongs to another request.");
-      case INVALID_ARGUMENT -> refuse(exchange, 400, error.getMessage());
+      case ID_REUSED -> refuse(exchange, 422, "We already have another request with this key, and did not take this one." + " Please check your orders.");
+      case INVALID_ARGUMENT -> refuse(exchange, 400, INVALID);
       default -> refuse(exchange, 503, "The shop is not available.");
     }
   }
 
-  private static void write(HttpExchange exchange, String event) throws IOException {
-    exchange.getResponseBody().write((event + "\n\n").getBytes(StandardCharsets.UTF_8));
-    exchange.getResponseBody().flush();
+  private static String withoutReply(CallException error) {
+    return switch (error.stepOutcome()) {
+      case COMMITTED -> "We have handled your request, but cannot show the answer.";
+      case NOT_COMMITTED -> "We did not carry out your request.";
+      case UNKNOWN -> "Your request will get no answer. Please check your orders.";
+    };
   }
 
   private static void refuse(HttpExchange exchange, int status, String why) throws IOException {

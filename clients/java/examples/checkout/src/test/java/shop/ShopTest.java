@@ -1,13 +1,23 @@
 package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import seriatim.client.TypedReader;
 import seriatim.client.testing.SeriatimExtension;
@@ -69,6 +79,45 @@ class ShopTest {
     broker.advance(Duration.ofHours(1));
     assertEquals(List.of(), broker.messages("customers"));
     assertEquals(Optional.empty(), state());
+  }
+
+  @Test
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aPageStartsAfreshAfterAnInvalidPositionAndAfterADeletion() throws Exception {
+    var server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server.setExecutor(Executors.newCachedThreadPool());
+    server.createContext("/", new ShopServer(broker.client(), shop)::serve);
+    server.start();
+    try {
+      request("key-1", new Event.Place(Item.MUG, "for Bob"));
+      Iterator<String> page = follow(server, "nonsense");
+      assertEquals("reset", next(page, "event: "));
+      assertEquals("message", next(page, "event: "));
+      String position = next(page, "id: ");
+      assertTrue(next(page, "data: ").contains("for Bob"));
+
+      broker.client().admin().deleteGroup("customers", "ann");
+      assertEquals("{\"reason\":\"deleted\"}", next(page, "data: "));
+      assertEquals("{\"reason\":\"deleted\"}", next(follow(server, position), "data: "));
+      request("key-2", new Event.Place(Item.MUG, "for Eve"));
+      assertTrue(next(page, "data: ").contains("for Eve"));
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  private static Iterator<String> follow(HttpServer server, String position) throws Exception {
+    String base = "http://127.0.0.1:" + server.getAddress().getPort();
+    var request = HttpRequest.newBuilder(URI.create(base + "/customers/ann/events?lastEventId=" + position));
+    var response = HttpClient.newHttpClient().send(request.build(), BodyHandlers.ofLines());
+    assertEquals(Optional.of("no"), response.headers().firstValue("X-Accel-Buffering"));
+    return response.body().iterator();
+  }
+
+  /** Returns the rest of the next line with this beginning. */
+  private static String next(Iterator<String> lines, String field) {
+    String line = lines.next();
+    return line.startsWith(field) ? line.substring(field.length()) : next(lines, field);
   }
 
   private Answer request(String key, Event event) {
