@@ -47,7 +47,10 @@ public final class CallException extends SeriatimException {
     return Optional.ofNullable(reason);
   }
 
-  /** Tells whether the step was committed. Only {@code NO_REPLY} and {@code INVALID_MESSAGE} can say so. */
+  /**
+   * Tells whether the step was committed. Only {@code NO_REPLY} and {@code INVALID_MESSAGE} can say
+   * so.
+   */
   public StepOutcome stepOutcome() {
     return Objects.requireNonNullElse(stepOutcome, StepOutcome.UNKNOWN);
   }

@@ -94,7 +94,7 @@ class CallTest extends WithFakeNode {
         producer.awaitReplyAsync(RECEIPT, "s", JsonSerde.of(Integer.class), Duration.ofSeconds(30));
     answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("{")));
     assertEquals("INVALID_MESSAGE UNKNOWN", failure(reply));
-assertEquals(StepOutcome.COMMITTED, ((CallException) errorOf(reply)).stepOutcome());
+    assertEquals(StepOutcome.COMMITTED, ((CallException) errorOf(reply)).stepOutcome());
   }
 
   @Test

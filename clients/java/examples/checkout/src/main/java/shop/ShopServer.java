@@ -26,7 +26,7 @@ public final class ShopServer {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern PATH = Pattern.compile("/customers/([\\w-]{1,64})(.*)");
   private static final int BODY_BYTES_MAX = 4096;
-private static final String INVALID = "The request is not valid.";
+  private static final String INVALID = "The request is not valid.";
 
   private final SeriatimClient client;
   private final Shop shop;
@@ -137,8 +137,7 @@ private static final String INVALID = "The request is not valid.";
     if (error instanceof CallException stored) {
       // The request is stored, so the code says nothing against it.
       switch (error.errorCode()) {
-        case INVALID_MESSAGE ->
-            refuse(exchange, 500, withoutReply(stored));
+        case INVALID_MESSAGE -> refuse(exchange, 500, withoutReply(stored));
         case NO_REPLY, UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC ->
             refuse(exchange, 424, withoutReply(stored));
         default -> refuse(exchange, 202, "We have your request, but no answer yet.");
@@ -146,7 +145,12 @@ private static final String INVALID = "The request is not valid.";
       return;
     }
     switch (error.errorCode()) {
-      case ID_REUSED -> refuse(exchange, 422, "We already have another request with this key, and did not take this one." + " Please check your orders.");
+      case ID_REUSED ->
+          refuse(
+              exchange,
+              422,
+              "We already have another request with this key, and did not take this one."
+                  + " Please check your orders.");
       case INVALID_ARGUMENT -> refuse(exchange, 400, INVALID);
       default -> refuse(exchange, 503, "The shop is not available.");
     }

@@ -108,7 +108,8 @@ class ShopTest {
 
   private static Iterator<String> follow(HttpServer server, String position) throws Exception {
     String base = "http://127.0.0.1:" + server.getAddress().getPort();
-    var request = HttpRequest.newBuilder(URI.create(base + "/customers/ann/events?lastEventId=" + position));
+    var request =
+        HttpRequest.newBuilder(URI.create(base + "/customers/ann/events?lastEventId=" + position));
     var response = HttpClient.newHttpClient().send(request.build(), BodyHandlers.ofLines());
     assertEquals(Optional.of("no"), response.headers().firstValue("X-Accel-Buffering"));
     return response.body().iterator();
