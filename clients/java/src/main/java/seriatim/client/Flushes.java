@@ -11,6 +11,9 @@ final class Flushes {
   /** What the next flush or the close reports. */
   final LostSends unreported = new LostSends();
 
+  /** The independent sends that the close reports. No other thread's flush hears of them. */
+  final LostSends independent = new LostSends();
+
   /** A thread's flush reports these, even if another thread's flush has reported them. */
   private final ThreadLocal<LostSends> lossesOfThread = ThreadLocal.withInitial(LostSends::new);
 
@@ -39,8 +42,8 @@ final class Flushes {
       if (send.number > flush.lastNumber) {
         continue;
       }
-      isFlushed = true;
-      if (send.error != null) {
+      if (send.error != null && !send.isIndependent) {
+        isFlushed = true;
         flush.lost.add(send);
       }
       flush.unsettled--;
@@ -54,7 +57,8 @@ final class Flushes {
       send.lossesOfThread.add(send);
     }
     if (concernsClose || mayBeUnseen && !isFlushed) {
-      unreported.add(send);
+      LostSends losses = send.isIndependent ? independent : unreported;
+      losses.add(send);
     }
   }
 

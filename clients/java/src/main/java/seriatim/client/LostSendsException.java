@@ -14,8 +14,6 @@ public final class LostSendsException extends SeriatimException {
     super(first.code, count + " sends have failed; the first: " + first.detail, true, first);
     this.count = count;
     retryable = false;
-    sendKey = first.sendKey;
-    firstPlace = first.firstPlace;
   }
 
   /** Returns the number of sends that have failed. */

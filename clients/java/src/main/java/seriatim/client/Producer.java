@@ -244,6 +244,9 @@ public final class Producer implements AutoCloseable {
   /**
    * Waits until all earlier sends are stored or have failed. Their timeouts limit the wait.
    *
+   * <p>It reports an independent send only if this thread has made it with {@code send}. The close
+   * reports that failure too.
+   *
    * @throws LostSendsException if a pending send fails, or if a {@link #send(SendRequest)} has
    *     failed since the last flush
    */

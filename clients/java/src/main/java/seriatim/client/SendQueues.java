@@ -175,6 +175,7 @@ final class SendQueues {
 
   /** Returns what the close must report. */
   LostSends lost() {
+    flushes.independent.moveTo(flushes.unreported);
     return flushes.unreported;
   }
 
@@ -188,7 +189,7 @@ final class SendQueues {
       sends.stream()
           .filter(send -> !send.isDone() && send.caller.kind() != Caller.Kind.WAITING)
           .filter(send -> !send.isWatched())
-          .forEach(lost()::add);
+          .forEach(flushes.unreported::add);
     }
   }
 

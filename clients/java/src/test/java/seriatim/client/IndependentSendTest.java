@@ -7,6 +7,7 @@ import static seriatim.client.FakeNode.failure;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import seriatim.proto.v1.BrokerGrpc;
@@ -117,6 +118,26 @@ class IndependentSendTest extends WithFakeNode {
     assertEquals("INVALID_MESSAGE NOT_APPLIED", failure(bad));
     producer.send(request("next"));
     expect("next");
+  }
+
+  @Test
+  void failsNoFlushOfAnotherThread() throws Exception {
+    var bad = producer.send(request("bad").independent());
+    var flush = new FutureTask<Void>(producer::flush, null);
+    FakeNode.startUntilBlocked(flush);
+    expect("bad").refuse("INVALID_MESSAGE");
+    flush.get();
+    assertTrue(bad.isCompletedExceptionally());
+    CompletableFuture.runAsync(producer::flush, Threads.POOL).get();
+    assertEquals(1, assertThrows(LostSendsException.class, producer::flush).count());
+    assertEquals(1, assertThrows(LostSendsException.class, producer::close).count());
+  }
+
+  @Test
+  void keepsItsFirstReceiptOutOfTheReportOfLostSends() throws Exception {
+    producer.send(request("bad").withId("a").independent());
+    expect("bad").refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2:3:4");
+    assertTrue(assertThrows(LostSendsException.class, producer::close).firstReceipt().isEmpty());
   }
 
   @Test
