@@ -12,20 +12,44 @@ import (
 //
 // Its code says what becomes of the message:
 //   - [ErrDeadline], [ErrGroupBlocked], [ErrCanceled], [ErrClosed]: it can still be handled.
-//   - [ErrNoReply]: it is settled, and has no reply.
+//   - [ErrNoReply]: it is settled, and has no reply. See [ReplyError.StepOutcome].
 //   - [ErrDecode]: it was handled, but its reply can't be decoded.
 type ReplyError struct {
 	Stored SendResult
 	Err    *Error
 }
 
-// Error names the message and the reason.
+// Error names the message, and gives the text of Err.
 func (e *ReplyError) Error() string {
 	return fmt.Sprintf("message %d of group %q is stored: %v", e.Stored.Sequence, e.Stored.Group, e.Err)
 }
 
-// Unwrap gives the reason.
+// Unwrap gives Err.
 func (e *ReplyError) Unwrap() error { return e.Err }
+
+// Reason says why the group has failed, was postponed or is paused. It can be the handler's error
+// about another caller's message, so never show it to a visitor. It is empty if there is none, or
+// if the client has no right to explain the group.
+func (e *ReplyError) Reason() string { return e.Err.answer.GetReason() }
+
+// StepOutcome says whether the step of a message has taken effect.
+type StepOutcome string
+
+// The outcomes of a step.
+const (
+	StepCommitted    StepOutcome = "committed"     // It gave no reply, or the reply has expired.
+	StepNotCommitted StepOutcome = "not-committed" // For example, the message was skipped.
+	StepUnknown      StepOutcome = "unknown"
+)
+
+// StepOutcome is for [ErrNoReply]. With any other code, it gives [StepUnknown].
+func (e *ReplyError) StepOutcome() StepOutcome {
+	outcome := StepOutcome(e.Err.answer.GetStepOutcome())
+	if outcome == StepCommitted || outcome == StepNotCommitted {
+		return outcome
+	}
+	return StepUnknown
+}
 
 // Call sends a message, and waits for the reply of its step. It takes at most 30 s if the context
 // has no deadline. The message keeps its order with the topic's other sends.
@@ -34,6 +58,9 @@ func (e *ReplyError) Unwrap() error { return e.Err }
 // outcome is unknown, give it [WithID]: your own id, or the error's CallID. A repeat stores
 // nothing, and gets the first reply. If the message is stored, the error is a [*ReplyError]. A call
 // never halts its group. If it is not applied, the sends behind it fail with [ErrEarlierFailed].
+// In a server, pass [Independent], so that one visitor's call can't fail those of the others.
+//
+// Inside a step, use [Topic.Emit]. A call with the context of a running step logs a warning.
 func (s *Steps[T, S, R]) Call(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (reply R, err error) {
@@ -63,6 +90,12 @@ func (s *Steps[T, S, R]) Call(
 func (s *Steps[T, S, R]) EnqueueCall(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (*Future, error) {
+	if client := s.topic.client; isInStep(ctx) && !client.warnedOfCallInStep.Swap(true) {
+		client.log.Warn("seriatim: a call from inside a step is not part of the step: "+
+			"each retry of the step calls again, and groups that call each other wait until they time out; "+
+			"use Topic.Emit to send the message with the step",
+			"topic", s.topic.name, "subscription", s.name)
+	}
 	if err := s.replyWaits().check(ctx); err != nil {
 		return nil, err
 	}

@@ -2,11 +2,16 @@ package seriatim
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -136,4 +141,101 @@ func TestSendsKeepWaitingBehindACallThatMayBeStored(t *testing.T) {
 			failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
 		}
 	}
+}
+
+func TestTheReasonIsInNoTextOfTheError(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := newCounter(n)
+	for _, code := range []string{"GROUP_BLOCKED", "DEADLINE"} {
+		ctx, cancel := context.WithCancel(t.Context())
+		waited := inBackground(func() (float64, error) { return steps.AwaitReply(ctx, SendResult{Group: "a"}) })
+		_, call := next[*pb.AwaitRepliesRequest](n)
+		answerFirst(call, &pb.CallAnswer{Code: code, Reason: "Ann's card"})
+		if code == "DEADLINE" {
+			next[*pb.AwaitRepliesRequest](n)
+			cancel()
+		}
+		failure := receive(t, waited).err.(*ReplyError)
+		cancel()
+		equal(t, failure.Reason(), "Ann's card")
+		data, err := json.Marshal(failure)
+		must(t, err)
+		equal(t, strings.Contains(fmt.Sprintf("%v %#v %s", failure, failure.Err, data), "card"), false)
+	}
+}
+
+func TestNoReplySaysWhetherTheStepWasCommitted(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := newCounter(n)
+	for text, want := range map[string]StepOutcome{
+		"committed": StepCommitted, "not-committed": StepNotCommitted, "": StepUnknown, "new": StepUnknown,
+	} {
+		waited := inBackground(func() (float64, error) {
+			return steps.AwaitReply(t.Context(), SendResult{Group: "a"})
+		})
+		_, call := next[*pb.AwaitRepliesRequest](n)
+		answerFirst(call, &pb.CallAnswer{Code: "NO_REPLY", StepOutcome: text})
+		equal(t, receive(t, waited).err.(*ReplyError).StepOutcome(), want)
+	}
+}
+
+func TestOnlyTheSendWithAReusedIDGetsTheFirstReceipt(t *testing.T) {
+	n := startNode(t, atLevel9)
+	p := n.producer(ProducerConfig{})
+	for _, isStatus := range []bool{true, false} {
+		reused, err := p.Send("t", messages("a1"), WithID("key"))
+		must(t, err)
+		request := n.expect("a1")
+		behind := send(t, p, "a2")
+		if isStatus {
+			must(t, grpc.SetTrailer(request.ctx, metadata.Pairs("seriatim-first-receipt", "1:2:3:4")))
+			request.refuse(codes.AlreadyExists, ErrIDReused)
+		} else {
+			request.store(&pb.PartitionError{
+				Code: "ID_REUSED", NotApplied: true, MessageIndexes: []uint32{0},
+				FirstReceipt: &pb.FirstReceipt{Partition: 1, Offset: 2, Sequence: 3, RouteEpoch: 4},
+			})
+		}
+		failure := failsWith(t, errorOf(t, reused), ErrIDReused, NotApplied)
+		equal(t, failure.FirstReceipt, &SendResult{"a", 1, 2, 3, 4, false})
+		equal(t, failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied).FirstReceipt, nil)
+	}
+	for _, malformed := range []string{"", "1:2:3", "1:2:3:4:5", "1:2:3:-4"} {
+		equal(t, parseFirstReceipt(malformed), nil)
+	}
+}
+
+func TestOnlyACallFromARunningStepWarnsAndOnlyOnce(t *testing.T) {
+	n := startNode(t, atLevel9)
+	n.serve(func(request *produceCall) { request.store() })
+	steps := checkedCounter(n)
+	call := func(ctx context.Context) {
+		f, err := steps.EnqueueCall(context.WithoutCancel(ctx), "b", 1)
+		must(t, err)
+		must(t, errorOf(t, f))
+	}
+	contexts, release := make(chan context.Context), make(chan error)
+	handle := func(ctx context.Context, _ *Task) error {
+		contexts <- ctx
+		return <-release
+	}
+	go steps.topic.client.Work(t.Context(), WorkerConfig{Topic: "t", Subscription: "s"}, handle)
+	s := receive(t, n.streams)
+	during := func(isStep bool, act func(context.Context)) context.Context {
+		task := &pb.Task{Group: "a", Messages: []*pb.Message{{}}, CanPark: isStep}
+		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))
+		ctx := receive(t, contexts)
+		act(ctx)
+		release <- nil
+		s.ends("DONE 0")
+		return ctx
+	}
+	during(false, call)
+	ended := during(true, func(context.Context) { call(t.Context()) })
+	call(ended)
+	equal(t, len(n.log), 0)
+	during(true, call)
+	n.logged("inside a step", "Topic.Emit")
+	during(true, call)
+	equal(t, len(n.log), 0)
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -22,7 +23,8 @@ type Client struct {
 	admin  *seriatimadmin.Client
 	tracer Tracer // Nil: none.
 
-	losses *unseenLosses
+	losses             *unseenLosses
+	warnedOfCallInStep atomic.Bool
 
 	sharedMu contextLock // Held while a goroutine creates the shared producer.
 

@@ -38,10 +38,12 @@ func TestAProgramInTheStyleOfTheFirstReleaseRuns(t *testing.T) {
 	equal(t, string(s.result().Effects.State), "new")
 }
 
-// The same holds for the settings of a subscription, a resolution, and a delivery.
+// The same holds for the settings of a subscription, a resolution, a delivery, a read and a call.
 var (
 	_ = SubscriptionConfig{FromStart(), 5, "", 0, 0, 0, false, nil, false}
 	_ = Resolution[string]{ResolveRetry, "", 0, false, Audit{}}
 	_ = Record[string]{"g", "v", nil, nil, 0, 0, 1, 1, time.Time{}, &FiredTimer{"n", time.Time{}}, 0}
 	_ = Delivery[string]{Record[string]{}, 1, FencingToken{}}
+	_ = ReadOptions{"g", false, nil, FromStart()}
+	_ = ReplyError{SendResult{}, nil}
 )

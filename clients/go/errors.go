@@ -50,9 +50,15 @@ type Error struct {
 	Halted          bool          // The send's group is halted: see [Producer.ResumeGroup].
 	CallID          string        // Of a call that was queued, also if the client chose it. See [WithID].
 
+	// FirstReceipt comes with ErrIDReused, and describes the last message of the first send with that
+	// id. [Steps.AwaitReply] takes it. It is nil if that send had only timers, or the node is old.
+	FirstReceipt *SendResult
+
 	// Last is the error of the last attempt before the time was over, or nil. With
 	// ErrEarlierFailed, it is the error of the earlier send.
 	Last *Error
+
+	answer *pb.CallAnswer // Why a wait has no reply, or nil. No text of the error may show its reason.
 
 	cause      error // Of gRPC, the context, a codec or a token source.
 	transient  bool  // The error is retryable, whatever its code is.
@@ -153,7 +159,18 @@ func statusError(err error, trailers metadata.MD) *Error {
 	if run, err := strconv.Atoi(trailer("seriatim-run")); err == nil && run >= 0 {
 		failure.refusedRun = run + 1
 	}
+	failure.FirstReceipt = parseFirstReceipt(trailer("seriatim-first-receipt"))
 	return failure
+}
+
+// parseFirstReceipt gives nil for a trailer that is missing or malformed.
+func parseFirstReceipt(text string) *SendResult {
+	var r SendResult
+	_, err := fmt.Sscanf(text, "%d:%d:%d:%d\n", &r.Partition, &r.Offset, &r.Sequence, &r.RouteEpoch)
+	if err != nil {
+		return nil
+	}
+	return &r
 }
 
 func codeOfStatus(code codes.Code, fromGRPCServer bool) Code {
@@ -194,6 +211,11 @@ func partitionError(e *pb.PartitionError) *Error {
 		Message:         e.Message,
 		CurrentSequence: e.CurrentSequence,
 		transient:       e.Retryable,
+	}
+	if r := e.FirstReceipt; r != nil {
+		failure.FirstReceipt = &SendResult{
+			Partition: r.Partition, Offset: r.Offset, Sequence: r.Sequence, RouteEpoch: r.RouteEpoch,
+		}
 	}
 	if e.NotApplied {
 		failure.Outcome = NotApplied

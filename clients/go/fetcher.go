@@ -1,7 +1,9 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,17 +15,24 @@ const (
 	// A new leader may refuse a valid offset until its first commit.
 	leaderBehindMax = 5 * time.Second
 
+	// Only one endpoint might be of another cluster, so the others get this time to answer.
+	otherClusterMax = 5 * time.Second
+
 	// A proxy can pass the pings to another node than the stream. So a stream is opened again when
 	// it has been quiet for this long. The time doubles while nothing comes, for a slow link.
 	quietTime, quietTimeMax = 30 * time.Second, 4 * time.Minute
 )
 
-// fetched is a message with its place.
+// fetched is a message with its place, or a notice, which has no message.
 type fetched struct {
 	*pb.Message
 	partition                            uint32
 	offset, sequence, routeEpoch, missed uint64
 	timestampMs                          int64
+
+	// Only in a read of events.
+	position string
+	reset    ResetReason
 }
 
 // fetcher reads one partition, or follows one group over the partitions. After each break it
@@ -42,6 +51,10 @@ type fetcher struct {
 	hasYielded   bool
 	missed       uint64 // Removed messages that no record has reported yet.
 	filtersTime  bool   // The node does not know a start at a time.
+
+	// With notices, the position replaces the place. A node of an earlier release refuses them.
+	givesEvents, asksNotices bool
+	position                 string // After the last response that had one.
 }
 
 // run gives nil at the end of the read, or when yield returns false.
@@ -81,11 +94,19 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 			return nil
 		case hasEnded(ctx):
 			return contextError(ctx, NotApplied, "the context has ended")
+		case f.hasLostCluster(err, retry.failingSince):
+			return err.with(NotApplied)
 		}
 		if err := retry.pause(ctx, f.interpret(err, retry.failingSince)); err != nil {
 			return err
 		}
 	}
+}
+
+// hasLostCluster keeps a read of events from waiting for a cluster that a restore has replaced.
+func (f *fetcher) hasLostCluster(err *Error, failingSince time.Time) bool {
+	isOther := err.Code == ErrNewCluster || err.Code == ErrWrongCluster
+	return f.givesEvents && isOther && !failingSince.IsZero() && time.Since(failingSince) >= otherClusterMax
 }
 
 func (f *fetcher) request() *pb.FetchRequest {
@@ -96,9 +117,15 @@ func (f *fetcher) request() *pb.FetchRequest {
 		FollowGroup: f.group != "",
 		UntilEnd:    !f.follows,
 	}
+	if f.asksNotices {
+		request.Notices, request.Position = true, cmp.Or(f.position, f.from.text)
+	}
 	switch {
+	case request.Position != "":
 	case f.hasPlace:
 		request.Offset, request.RouteEpoch = f.nextOffset, f.routeEpoch
+	case f.position != "":
+		FromPosition(f.position).applyToFetch(request)
 	case f.filtersTime:
 		FromStart().applyToFetch(request)
 	default:
@@ -111,11 +138,16 @@ func (f *fetcher) request() *pb.FetchRequest {
 func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 	err = err.with(NotApplied)
 	kind := f.from.kind
+	if err.Code != ErrInvalidRequest { // The next node might know notices, but takes no place with them.
+		f.asksNotices = f.givesEvents && (f.position != "" || !f.hasPlace)
+	}
 	switch {
+	case err.Code == ErrInvalidRequest && f.asksNotices:
+		f.asksNotices, err.transient = false, true
 	case err.Code == ErrOffsetOutOfRange:
 		if !f.hasYielded && f.missed == 0 && (kind == startEarliest || kind == startTime) {
-			f.hasPlace = false // Retention has moved the start.
-		} else if !f.hasPlace {
+			f.hasPlace, f.position = false, "" // Retention has moved the start.
+		} else if !f.hasPlace && f.position == "" {
 			return err
 		}
 		err.transient = failingSince.IsZero() || time.Since(failingSince) < leaderBehindMax
@@ -131,6 +163,41 @@ func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 // advance notes the place after a response, and gives the messages for the application.
 func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 	batch := messagesOfResponse(response)
+	if f.asksNotices {
+		f.hasPlace, f.lastSequence, f.missed = false, 0, 0
+	} else {
+		f.notePlace(response, batch)
+	}
+	if response.Position != "" {
+		f.position = response.Position
+		return []fetched{{
+			partition: response.Partition,
+			missed:    response.RemovedMessages,
+			position:  response.Position,
+			reset:     ResetReason(response.ResetReason),
+		}}
+	}
+	if f.givesEvents {
+		for i := range batch {
+			f.position = f.positionOf(batch[i], response.History)
+			batch[i].position = f.position
+		}
+	}
+	return f.dropEarly(batch)
+}
+
+func (f *fetcher) positionOf(m fetched, history string) string {
+	if history != "" {
+		history = ":" + history
+	}
+	if f.group == "" {
+		return fmt.Sprintf("p%d:%d:%d%s", m.partition, m.offset+1, m.timestampMs, history)
+	}
+	return fmt.Sprintf("%d:%d:%d%s", m.routeEpoch, m.sequence, m.timestampMs, history)
+}
+
+// notePlace also tells the first message how many before it are removed.
+func (f *fetcher) notePlace(response *pb.FetchResponse, batch []fetched) {
 	f.hasPlace, f.partition, f.routeEpoch = true, response.Partition, response.RouteEpoch
 	if len(batch) == 0 {
 		f.missed += response.RemovedMessages
@@ -138,7 +205,7 @@ func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 			f.lastSequence = response.PassedSequence
 		}
 		f.nextOffset = response.BaseOffset
-		return nil
+		return
 	}
 	first, last := &batch[0], batch[len(batch)-1]
 	first.missed = f.missed + response.RemovedMessages
@@ -147,7 +214,11 @@ func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 		first.missed = max(first.missed, f.missed+first.sequence-f.lastSequence-1)
 	}
 	f.nextOffset, f.lastSequence, f.missed = last.offset+1, last.sequence, 0
-	// A node gives earlier messages too if the time is in the future, or if the node is old.
+}
+
+// dropEarly drops the messages before the start's time. A node gives them if the time is in the
+// future, or if the node is old.
+func (f *fetcher) dropEarly(batch []fetched) []fetched {
 	if f.from.kind == startTime && !f.hasYielded {
 		at := slices.IndexFunc(batch, func(m fetched) bool {
 			return m.timestampMs >= f.from.time.UnixMilli()
@@ -157,7 +228,7 @@ func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 		}
 		batch = batch[at:]
 	}
-	f.hasYielded = true
+	f.hasYielded = f.hasYielded || len(batch) > 0
 	return batch
 }
 

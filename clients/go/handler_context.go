@@ -23,10 +23,22 @@ func (c *handlerContext) Done() <-chan struct{}       { return c.get().Done() }
 func (c *handlerContext) Err() error                  { return c.get().Err() }
 
 func (c *handlerContext) Value(key any) any {
-	if key == (handledKey{}) {
+	switch key.(type) {
+	case handledKey:
 		return &c.handled
+	case handlerKey:
+		return c
 	}
 	return c.get().Value(key)
+}
+
+// handlerKey finds the handlerContext from which a context derives.
+type handlerKey struct{}
+
+// isInStep tells whether the context derives from that of a step that still runs.
+func isInStep(ctx context.Context) bool {
+	c, ok := ctx.Value(handlerKey{}).(*handlerContext)
+	return ok && c.handled.task.CanPark && c.Err() == nil // Only a step can park.
 }
 
 // String keeps a format from reading the fields without the lock.

@@ -68,7 +68,7 @@ func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Produ
 // producer fails with [ErrProducerFenced]. A cluster never forgets a name, so use few of them.
 //
 // Each failure of a send halts its group, so that no gap falsifies the count. That includes a
-// timeout, and a send that is refused at the call.
+// timeout, and a send that is refused at the call, but not an [Independent] one.
 func (c *Client) NewNamedProducer(
 	ctx context.Context, name string, config ProducerConfig,
 ) (*Producer, error) {

@@ -56,15 +56,18 @@ type entry struct {
 	size   int     // For the first message, it includes the timers of its send.
 }
 
+func (e entry) isIndependent() bool { return e.future != nil && e.future.independent }
+
 // formRun takes one send with an id, timers or an expected sequence, or as many other messages as
-// fit.
+// fit. An independent send shares its run with no other send, because a run fails as a whole.
 func (g *group) formRun(messagesMax, bytesMax int) {
 	for at, e := range g.queue {
 		head := g.queue[0].future
 		bytes := g.bytes + e.size + framingBytes
 		inseparable := at == 0 || head.ownRun() && e.future == head
 		fits := !head.ownRun() && !e.future.ownRun() && at < messagesMax && bytes <= bytesMax
-		if !inseparable && !fits {
+		mayJoin := e.future == head || !head.independent && !e.future.independent
+		if !inseparable && !(fits && mayJoin) {
 			return
 		}
 		g.length, g.bytes, g.head = at+1, bytes, head
@@ -95,7 +98,13 @@ func (p *Producer) remove(g *group, from, to int) {
 	for _, e := range g.queue[from:to] {
 		p.bufferBytes -= e.size + overheadBytes
 	}
-	g.queue = slices.Delete(g.queue, from, to)
+	if to < len(g.queue)/8 { // Independent sends leave one by one, so don't shift a long rest.
+		copy(g.queue[to-from:], g.queue[:from])
+		clear(g.queue[:to-from])
+		g.queue = g.queue[to-from:]
+	} else {
+		g.queue = slices.Delete(g.queue, from, to)
+	}
 	if from == 0 {
 		g.run = run{}
 	}
@@ -103,6 +112,18 @@ func (p *Producer) remove(g *group, from, to int) {
 		close(p.emptied)
 		p.emptied = nil
 	}
+}
+
+// removeOrdered removes the messages from a place on, apart from those of independent sends.
+func (p *Producer) removeOrdered(g *group, from int) {
+	end := len(g.queue)
+	for at := end - 1; at >= from; at-- {
+		if g.queue[at].isIndependent() { // They gather at the end, in their order.
+			end--
+			g.queue[at], g.queue[end] = g.queue[end], g.queue[at]
+		}
+	}
+	p.remove(g, from, end)
 }
 
 // resolve gives a queued message its result. The last result of a send ends its future.
@@ -115,7 +136,9 @@ func (p *Producer) resolve(g *group, at int, receipt Receipt) {
 	e.future = nil
 	f.receipts[e.index] = receipt
 	if receipt.Err != nil {
-		p.unreported[g.groupKey]++
+		if !f.independent {
+			p.unreported[g.groupKey]++
+		}
 		f.failed = append(f.failed, g)
 		if len(f.failed) == 1 && f.waiters.Load() == 0 {
 			p.logFailure(g.groupKey, receipt.Err)
@@ -128,10 +151,12 @@ func (p *Producer) resolve(g *group, at int, receipt Receipt) {
 }
 
 func (p *Producer) finish(f *Future) {
-	for _, g := range f.failed {
-		p.unreported[g.groupKey]--
-		if p.unreported[g.groupKey] == 0 {
-			delete(p.unreported, g.groupKey)
+	if !f.independent {
+		for _, g := range f.failed {
+			p.unreported[g.groupKey]--
+			if p.unreported[g.groupKey] == 0 {
+				delete(p.unreported, g.groupKey)
+			}
 		}
 	}
 	if len(f.failed) > 0 {
@@ -179,25 +204,29 @@ func (p *Producer) logUnlogged(count int) {
 }
 
 // fail gives the error to the first send that waits, and EARLIER_FAILED to the sends behind it. A
-// run that might be stored stays in the queue, so that no later send overtakes it.
+// run that might be stored stays in the queue, so that no later send overtakes it. Independent
+// sends go on.
 func (p *Producer) fail(g *group, err *Error) { p.failFrom(g, 0, err) }
 
 // failFrom is fail for the messages from a place in the queue on.
 func (p *Producer) failFrom(g *group, from int, err *Error) {
 	kept := max(from, g.mayBeStored())
 	// The count of a named producer must equal its place in its input.
-	leavesGap := func(e entry) bool { return e.future != nil && e.future.form != formCall }
+	leavesGap := func(e entry) bool {
+		return e.future != nil && e.future.form != formCall && !e.future.independent
+	}
 	if p.name != nil && p.halted[g.groupKey] == nil && slices.ContainsFunc(g.queue[from:], leavesGap) {
 		p.halted[g.groupKey] = err
 	}
 	var first *Future
 	for at := from; at < len(g.queue); at++ {
 		f := g.queue[at].future
+		if f == nil || f.independent {
+			continue
+		}
 		first = cmp.Or(first, f)
 		var failure *Error
 		switch {
-		case f == nil:
-			continue
 		case at < kept:
 			failure = err.with(Unknown)
 		case f == first:
@@ -211,10 +240,28 @@ func (p *Producer) failFrom(g *group, from int, err *Error) {
 		}
 		p.resolve(g, at, Receipt{Err: failure})
 	}
-	p.remove(g, kept, len(g.queue))
+	p.removeOrdered(g, kept)
 	if p.line.groups[g.groupKey] > 0 {
 		p.dismissFollowers(0, map[groupKey]bool{g.groupKey: true}, err)
 	}
+}
+
+// failAlone fails the send that begins at a place in the queue, and no other. Its run stays in the
+// queue if it might be stored.
+func (p *Producer) failAlone(g *group, from int, err *Error) {
+	f, kept := g.queue[from].future, max(from, g.mayBeStored())
+	end := from
+	for ; end < len(g.queue) && g.queue[end].future == f; end++ {
+		failure := err.with(NotApplied)
+		if end < kept {
+			failure.Outcome = Unknown
+		}
+		if f.form == formCall {
+			failure.CallID = f.id
+		}
+		p.resolve(g, end, Receipt{Err: failure})
+	}
+	p.remove(g, kept, end)
 }
 
 // withdraw fails the send of a call whose context has ended.
@@ -234,13 +281,11 @@ func (p *Producer) withdraw(f *Future) {
 // they can't overtake it, and fail if it is refused.
 func (p *Producer) giveUp(g *group, at int, err *Error) {
 	f := g.queue[at].future
-	if f.form != formCall || at >= g.mayBeStored() {
+	if f.independent || f.form == formCall && at < g.mayBeStored() {
+		p.failAlone(g, at, err)
+	} else {
 		p.failFrom(g, at, err)
-		return
 	}
-	failure := err.with(Unknown)
-	failure.CallID = f.id
-	p.resolve(g, at, Receipt{Err: failure})
 }
 
 // failAll fails every send that waits for space or for its result.
@@ -248,6 +293,11 @@ func (p *Producer) failAll(err *Error) {
 	p.dismissAll(err.with(NotApplied))
 	for _, g := range p.groups {
 		p.fail(g, err)
+		for at := len(g.queue) - 1; at >= 0; at-- { // From the end, so that no removal shifts the queue.
+			if e := g.queue[at]; e.future != nil && (at == 0 || g.queue[at-1].future != e.future) {
+				p.failAlone(g, at, err)
+			}
+		}
 	}
 }
 

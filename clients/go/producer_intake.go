@@ -47,7 +47,7 @@ func (p *Producer) submit(
 ) (*Future, error) {
 	if ctx.Err() != nil {
 		err := contextError(ctx, NotApplied, "the context ended before the send")
-		return nil, p.refused(form, topic, messages, err)
+		return nil, p.refused(form, topic, messages, options, err)
 	}
 	s := &submission{Future: &Future{producer: p, topic: topic, form: form, done: make(chan struct{})}}
 	switch form {
@@ -77,13 +77,15 @@ func (p *Producer) submit(
 	if s.endTrace != nil {
 		s.endTrace(slices.Repeat([]Receipt{{Err: err}}, len(messages)))
 	}
-	return nil, p.refused(form, topic, messages, err)
+	return nil, p.refused(form, topic, messages, options, err)
 }
 
 // refused gives the error of a send that was not queued. A named producer halts the send's groups,
 // because its count must equal its place in its input. The sends that are queued go on.
-func (p *Producer) refused(form sendForm, topic string, messages []Message, err error) error {
-	if p == nil || p.name == nil || form == formCall {
+func (p *Producer) refused(
+	form sendForm, topic string, messages []Message, options []SendOption, err error,
+) error {
+	if p == nil || p.name == nil || form == formCall || hasIndependent(options) {
 		return err
 	}
 	p.mu.Lock()
@@ -236,6 +238,23 @@ func (p *Producer) reasonToRefuse(s *submission) *Error {
 	if p.closedWith != nil {
 		return p.closedWith
 	}
+	if err := p.earlierFailure(s); err != nil {
+		return err
+	}
+	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) &&
+		s.bytes <= int(p.limits.RequestBytesMax)
+	if s.bufferBytes() > p.config.BufferBytesMax || s.ownRun() && !fitsRequest {
+		return refusal(ErrBatchTooLarge, "split this send of %d messages and %d bytes", len(s.entries),
+			s.bytes)
+	}
+	return nil
+}
+
+// earlierFailure gives an error if the send would overtake one that has failed.
+func (p *Producer) earlierFailure(s *submission) *Error {
+	if s.independent {
+		return nil
+	}
 	for i := range s.details {
 		key := s.groupKey(i)
 		if reason := p.halted[key]; reason != nil {
@@ -252,12 +271,6 @@ func (p *Producer) reasonToRefuse(s *submission) *Error {
 		if p.unreported[key] > 0 {
 			return refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
 		}
-	}
-	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) &&
-		s.bytes <= int(p.limits.RequestBytesMax)
-	if s.bufferBytes() > p.config.BufferBytesMax || s.ownRun() && !fitsRequest {
-		return refusal(ErrBatchTooLarge, "split this send of %d messages and %d bytes", len(s.entries),
-			s.bytes)
 	}
 	return nil
 }

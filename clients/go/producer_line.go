@@ -83,7 +83,7 @@ func (p *Producer) dismiss(at int, err *Error) {
 			failed[key] = true
 		}
 	}
-	if len(failed) > 0 {
+	if len(failed) > 0 && !s.independent {
 		p.dismissFollowers(at, failed, err)
 	}
 }
@@ -96,7 +96,7 @@ func (p *Producer) dismissFollowers(from int, failed map[groupKey]bool, cause *E
 		follows := slices.ContainsFunc(s.details, func(d receiptDetail) bool {
 			return failed[groupKey{s.topic, d.group}]
 		})
-		if !follows {
+		if !follows || s.independent {
 			kept = append(kept, s)
 			continue
 		}

@@ -30,6 +30,8 @@ func (p *Producer) settle(r *request, callErr *Error) {
 			r.beginGroup(i)
 		case err == nil:
 			p.confirm(r, run)
+		case !g.unknown && g.length > 0 && g.head.independent && g.queue[0].future == nil:
+			p.remove(g, 0, g.length) // Its time is over, so its retries must not delay the others.
 		case err.Retryable():
 			again = append(again, g)
 			pause = max(pause, backoff(time.Since(g.began), err))
@@ -129,10 +131,11 @@ func (p *Producer) confirm(r *request, run sentRun) {
 	p.remove(g, 0, run.length)
 }
 
-// refuse fails the group's sends, unless a new identity can safely repeat its run.
+// refuse fails the run and the sends that must follow it, unless a new identity can safely repeat
+// the run.
 func (p *Producer) refuse(g *group, err *Error) {
 	head := cmp.Or(g.head, g.queue[0].future)
-	halts := head.form != formCall
+	halts := head.form != formCall && !head.independent
 	switch err.Code {
 	case ErrIDReused, ErrTooManyIDs:
 		// The group does not have the run. With the same identity and sequence, the broker stores
@@ -162,11 +165,19 @@ func (p *Producer) refuse(g *group, err *Error) {
 	if halts {
 		p.halted[g.groupKey] = err
 	}
-	if g.queue[0].future == nil { // The run's own send has timed out.
-		err = earlierFailed(err)
+	if err.FirstReceipt != nil { // Such an error is about one run.
+		err.FirstReceipt.Group = g.name
 	}
-	p.fail(g, err)
-	p.remove(g, 0, len(g.queue))
+	switch hasTimedOut := g.queue[0].future == nil; {
+	case head.independent && hasTimedOut:
+	case head.independent:
+		p.failAlone(g, 0, err)
+	case hasTimedOut:
+		p.fail(g, earlierFailed(err))
+	default:
+		p.fail(g, err)
+	}
+	p.remove(g, 0, g.length) // The run is still there if it might be stored.
 }
 
 func (p *Producer) dropIdentity(g *group) {

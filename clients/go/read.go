@@ -2,8 +2,10 @@ package seriatim
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -43,6 +45,8 @@ func (t *Topic[T]) Read(ctx context.Context, options ReadOptions) iter.Seq2[Reco
 
 // Follow is like [Topic.Read], but then waits for new messages. It waits for an unavailable cluster
 // too. Leave the loop to end it. If the context ends, the loop gets that error last.
+//
+// If you keep what you have read, use [Topic.FollowEvents], which says when to drop it.
 func (t *Topic[T]) Follow(ctx context.Context, options ReadOptions) iter.Seq2[Record[T], error] {
 	return t.read(ctx, options, true)
 }
@@ -52,16 +56,7 @@ func (t *Topic[T]) read(ctx context.Context, options ReadOptions, follows bool) 
 		read := topicRead{client: t.client, topic: t.name, ReadOptions: options, follows: follows}
 		err := read.run(ctx, func(batch []fetched) bool {
 			for _, m := range batch {
-				record := Record[T]{
-					Partition:  m.partition,
-					Offset:     m.offset,
-					Sequence:   m.sequence,
-					RouteEpoch: m.routeEpoch,
-					Timestamp:  time.UnixMilli(m.timestampMs),
-					Missed:     m.missed,
-				}
-				err := record.fill(t.codec, m.Message)
-				if !yield(record, err) {
+				if !yield(t.recordOf(m)) {
 					return false
 				}
 			}
@@ -73,12 +68,26 @@ func (t *Topic[T]) read(ctx context.Context, options ReadOptions, follows bool) 
 	}
 }
 
+func (t *Topic[T]) recordOf(m fetched) (Record[T], error) {
+	record := Record[T]{
+		Partition:  m.partition,
+		Offset:     m.offset,
+		Sequence:   m.sequence,
+		RouteEpoch: m.routeEpoch,
+		Timestamp:  time.UnixMilli(m.timestampMs),
+		Missed:     m.missed,
+	}
+	err := record.fill(t.codec, m.Message)
+	return record, err
+}
+
 // topicRead is one read, of a group or of several partitions.
 type topicRead struct {
 	ReadOptions
-	client  *Client
-	topic   string
-	follows bool
+	client      *Client
+	topic       string
+	follows     bool
+	givesEvents bool
 }
 
 // run gives nil at the end of the read, or when yield returns false.
@@ -94,20 +103,30 @@ func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
 		return refusal(ErrInvalidArgument, "FromAfter and FromLast need a group")
 	case kind == startOffset && len(r.Partitions) == 0:
 		return refusal(ErrInvalidArgument, "FromOffset needs partitions")
+	case kind == startMalformed:
+		return refusal(ErrInvalidArgument, "%.100q is not a position", r.From.text)
+	case kind == startOffset && r.From.text != "" && !r.readsPartitionOf(r.From.text):
+		return refusal(ErrInvalidArgument, "the position %s needs its partition, and no other", r.From.text)
 	case r.Group != "":
 		return r.fetcher(0, r.From).run(ctx, yield)
 	}
 	return r.mergePartitions(ctx, yield)
 }
 
+func (r topicRead) readsPartitionOf(position string) bool {
+	return len(r.Partitions) == 1 && strings.HasPrefix(position, fmt.Sprintf("p%d:", r.Partitions[0]))
+}
+
 func (r topicRead) fetcher(partition uint32, from StartPosition) *fetcher {
 	return &fetcher{
-		transport: r.client.transport,
-		topic:     r.topic,
-		group:     r.Group,
-		follows:   r.follows,
-		from:      from,
-		partition: partition,
+		transport:   r.client.transport,
+		topic:       r.topic,
+		group:       r.Group,
+		follows:     r.follows,
+		from:        from,
+		partition:   partition,
+		givesEvents: r.givesEvents,
+		asksNotices: r.givesEvents,
 	}
 }
 

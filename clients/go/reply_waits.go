@@ -141,7 +141,9 @@ func (r *replyWaits) wait(ctx context.Context, stored SendResult) ([]byte, error
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if w.lastProblem != nil {
-		return nil, contextError(ctx, Unknown, w.lastProblem.Message).after(w.lastProblem)
+		err := contextError(ctx, Unknown, w.lastProblem.Message).after(w.lastProblem)
+		err.answer = w.lastProblem.answer
+		return nil, err
 	}
 	return nil, contextError(ctx, Unknown, "no reply has come yet")
 }
@@ -239,7 +241,8 @@ func (r *replyWaits) answer(w *replyWait, answer *pb.CallAnswer) bool {
 		return false
 	}
 	if answer.Code != "" {
-		return r.refuse(w, &Error{Code: Code(answer.Code), Outcome: Unknown, Message: answer.Message})
+		err := &Error{Code: Code(answer.Code), Outcome: Unknown, Message: answer.Message, answer: answer}
+		return r.refuse(w, err)
 	}
 	w.answer <- replyAnswer{reply: answer.Reply}
 	return true

@@ -12,13 +12,14 @@ type SendOption func(*Future)
 
 // sendOptions is what the options of one send have chosen.
 type sendOptions struct {
-	expected   uint64 // The sequence that the first message must get. 0: any.
-	id         string
-	key        []byte
-	headers    map[string]string
-	timers     []*pb.TimerChange
-	timersOnly bool
-	invalid    error // Why an option can't be used.
+	expected    uint64 // The sequence that the first message must get. 0: any.
+	id          string
+	key         []byte
+	headers     map[string]string
+	timers      []*pb.TimerChange
+	timersOnly  bool
+	independent bool
+	invalid     error // Why an option can't be used.
 }
 
 // ownRun tells whether the send's messages must not share a run with other sends.
@@ -32,7 +33,7 @@ func ExpectSequence(n uint64) SendOption {
 
 // WithID names a send to one group, with 1 to 256 bytes of UTF-8. For the topic's IDWindow, a
 // repeat from any process stores nothing, and gets the first result with Duplicate set. Other
-// values under that id fail with [ErrIDReused].
+// values under that id fail with [ErrIDReused], and the error has the FirstReceipt.
 func WithID(id string) SendOption {
 	return func(f *Future) {
 		if !validName(id) {
@@ -40,6 +41,24 @@ func WithID(id string) SendOption {
 		}
 		f.id = id
 	}
+}
+
+// Independent gives a send or a call no order with the others that are pending. It fails alone,
+// halts nothing, and is sent even if its group is halted. Use it in a server, where the requests of
+// strangers share a group. The messages of the send itself keep their order.
+func Independent() SendOption {
+	return func(f *Future) { f.independent = true }
+}
+
+// hasIndependent is for a send that has failed before it got a future.
+func hasIndependent(options []SendOption) bool {
+	var f Future
+	for _, option := range options {
+		if option != nil {
+			option(&f)
+		}
+	}
+	return f.independent
 }
 
 // WithKey gives a key to each message of the send that has none. The key is for the application,

@@ -1,6 +1,8 @@
 package seriatim
 
 import (
+	"regexp"
+	"strconv"
 	"time"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
@@ -13,6 +15,7 @@ type StartPosition struct {
 	time     time.Time
 	position Position
 	number   uint64 // An offset, or a number of messages.
+	text     string // Of FromPosition.
 }
 
 type startKind int
@@ -24,6 +27,7 @@ const (
 	startOffset
 	startAfter
 	startLast
+	startMalformed
 )
 
 // FromStart begins at the first message that is still stored.
@@ -48,6 +52,36 @@ func FromOffset(offset uint64) StartPosition { return StartPosition{kind: startO
 // again since then, the read begins at its first message.
 func FromAfter(position Position) StartPosition {
 	return StartPosition{kind: startAfter, position: position}
+}
+
+var positionPattern = regexp.MustCompile(`^(p?)(\d{1,16}):(\d{1,16})(?::(\d{1,16})(?::[0-9a-f]{1,32})?)?$`)
+
+// FromPosition begins after the Position of a [ReadEvent], or the text of a [Position]. An empty
+// text means [FromStart]. A read without a Group must name the event's partition, and no other. A
+// read refuses a malformed text with [ErrInvalidArgument].
+func FromPosition(text string) StartPosition {
+	if text == "" {
+		return FromStart()
+	}
+	parts := positionPattern.FindStringSubmatch(text)
+	if parts == nil {
+		return StartPosition{kind: startMalformed, text: text}
+	}
+	var numbers [3]uint64
+	for i := range numbers {
+		numbers[i], _ = strconv.ParseUint(parts[2+i], 10, 64) // A missing time stamp gives 0.
+	}
+	start := FromStart()
+	switch {
+	case max(numbers[0], numbers[1], numbers[2]) > wireNumberMax:
+		start.kind = startMalformed
+	case parts[1] == "p":
+		start = FromOffset(numbers[1])
+	case numbers[0] > 0 || numbers[1] > 0:
+		start = FromAfter(Position{numbers[0], numbers[1]})
+	}
+	start.text = text
+	return start
 }
 
 // FromLast begins with the newest messages of the group that is read, at most count.
@@ -77,6 +111,9 @@ func (s StartPosition) applyToFetch(request *pb.FetchRequest) {
 }
 
 func (s StartPosition) applyToSubscription(request *seriatimadmin.CreateSubscriptionRequest) error {
+	if s.text != "" {
+		return refusal(ErrInvalidArgument, "only a read can begin at a position")
+	}
 	switch s.kind {
 	case startEarliest:
 		request.Start = seriatimadmin.SubscriptionStartEarliest

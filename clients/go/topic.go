@@ -86,7 +86,7 @@ func (t *Topic[T]) submitValues(
 	for i, value := range values {
 		data, err := encode(t.codec, "value", value)
 		if err != nil {
-			return nil, t.producer.refused(form, t.name, []Message{{Group: group}}, err)
+			return nil, t.producer.refused(form, t.name, []Message{{Group: group}}, options, err)
 		}
 		messages[i] = Message{Group: group, Value: data}
 	}

@@ -31,7 +31,7 @@ type command struct {
 	ExpectedSequence           *uint64
 	Headers                    map[string]string
 	Timers                     []timer
-	Wait                       bool
+	Wait, Independent          bool
 	Receipt                    receipt
 
 	// Working.
@@ -42,16 +42,18 @@ type command struct {
 	// Finishing a task.
 	Task, DoneMessages           int
 	Outcome, Reason, CallAddress string
+	CallGroup                    string
 	PostponeMs                   int64
 	State, Reply                 *string
 	Emits                        []struct{ Topic, Group, Value string }
 	Wrapped, KeepFailures        bool
 
 	// Reading.
-	From         string
-	FromMs       *int64
-	After        *struct{ RouteEpoch, Sequence uint64 }
-	Last, Follow *int
+	From, Position string
+	Resets         bool
+	FromMs         *int64
+	After          *struct{ RouteEpoch, Sequence uint64 }
+	Last, Follow   *int
 
 	// Administering.
 	Partitions         int

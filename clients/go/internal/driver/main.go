@@ -133,12 +133,16 @@ func (d *driver) inBackground(c command, run func(context.Context) (object, erro
 
 func (d *driver) answer(id int, fields object, err error) {
 	if failure, ok := errors.AsType[*seriatim.Error](err); ok {
-		fields = object{"code": failure.Code, "outcome": failure.Outcome, "message": failure.Message}
+		fields = object{"code": failure.Code, "outcome": failure.Outcome, "message": err.Error()}
+		if failure.FirstReceipt != nil {
+			fields["firstReceipt"] = receipt(*failure.FirstReceipt)
+		}
 	} else if fields == nil {
 		fields = object{}
 	}
 	if failure, ok := errors.AsType[*seriatim.ReplyError](err); ok {
 		fields["receipt"] = receipt(failure.Stored)
+		fields["reason"], fields["stepOutcome"] = failure.Reason(), failure.StepOutcome()
 	}
 	fields["id"], fields["ok"] = id, err == nil
 	d.write(fields)

@@ -20,6 +20,11 @@ func (d *driver) read(ctx context.Context, c command) error {
 		options.From = seriatim.FromAfter(seriatim.Position(*c.After))
 	case c.Last != nil:
 		options.From = seriatim.FromLast(*c.Last)
+	case c.Position != "":
+		options.From = seriatim.FromPosition(c.Position)
+	}
+	if c.Resets {
+		return d.readEvents(ctx, c, options)
 	}
 	read, count := d.topic(c).Read, 0
 	if c.Follow != nil {
@@ -29,15 +34,42 @@ func (d *driver) read(ctx context.Context, c command) error {
 		if err != nil {
 			return err
 		}
-		d.write(object{
-			"event": "message", "id": c.ID, "group": m.Group, "value": m.Value,
-			"sequence": m.Sequence, "routeEpoch": m.RouteEpoch, "messageId": d.topic(c).MessageID(m),
-		})
+		d.write(d.messageLine(c, m))
 		if count++; c.Follow != nil && count == *c.Follow {
 			break
 		}
 	}
 	return nil
+}
+
+func (d *driver) readEvents(ctx context.Context, c command, options seriatim.ReadOptions) error {
+	read, count := d.topic(c).ReadEvents, 0
+	if c.Follow != nil {
+		read = d.topic(c).FollowEvents
+	}
+	for event, err := range read(ctx, options) {
+		switch {
+		case err != nil:
+			return err
+		case event.Reset != "":
+			d.write(object{"event": "reset", "id": c.ID, "reason": event.Reset})
+		case event.Record != nil:
+			line := d.messageLine(c, *event.Record)
+			line["position"] = event.Position
+			d.write(line)
+			if count++; c.Follow != nil && count == *c.Follow {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+func (d *driver) messageLine(c command, m seriatim.Record[string]) object {
+	return object{
+		"event": "message", "id": c.ID, "group": m.Group, "value": m.Value,
+		"sequence": m.Sequence, "routeEpoch": m.RouteEpoch, "messageId": d.topic(c).MessageID(m),
+	}
 }
 
 func (d *driver) administer(ctx context.Context, c command) (object, error) {

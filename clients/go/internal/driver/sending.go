@@ -79,6 +79,9 @@ func (d *driver) sendOptions(c command) []seriatim.SendOption {
 	if c.ExpectedSequence != nil {
 		options = append(options, seriatim.ExpectSequence(*c.ExpectedSequence))
 	}
+	if c.Independent {
+		options = append(options, seriatim.Independent())
+	}
 	if c.SendID != "" {
 		options = append(options, seriatim.WithID(c.SendID))
 	}

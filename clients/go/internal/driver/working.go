@@ -84,6 +84,11 @@ func (d *driver) handle(ctx context.Context, work command, b *batch, s *step) er
 		}
 		c = <-finish
 	}
+	if c.CallGroup != "" {
+		if _, err := d.steps(work).Call(ctx, c.CallGroup, "inner"); err != nil {
+			return err
+		}
+	}
 	if c.CallAddress != "" {
 		callOtherService(ctx, c.CallAddress)
 	}
