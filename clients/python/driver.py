@@ -26,6 +26,7 @@ from seriatim import (
     Position,
     Postpone,
     Producer,
+    ReadEvent,
     Receipt,
     Record,
     Reject,
@@ -59,7 +60,13 @@ def answer(command: Command, result: Callable[[], Any], fields_of: Callable[[Any
     try:
         fields = fields_of(result())
     except SeriatimError as error:
-        fields = {"receipt": receipt_fields(error.receipt)} if isinstance(error, CallError) else {}
+        fields = {"firstReceipt": receipt_fields(error.first_receipt)} if error.first_receipt else {}
+        if isinstance(error, CallError):
+            fields = {
+                "receipt": receipt_fields(error.receipt),
+                "reason": error.reason,
+                "stepOutcome": error.step_outcome,
+            }
         write(id=command["id"], ok=False, code=error.code, outcome=error.outcome, message=error.text, **fields)
     else:
         write(id=command["id"], ok=True, **fields)
@@ -114,11 +121,12 @@ def retry_for_fields(limit: timedelta | None) -> Command:
 
 
 def collect(items: Iterable[Any] | AsyncIterator[Any], limit: int | None = None, each: Any = None) -> Any:
-    """Gives a list of the items. For an asynchronous iterator, it gives a coroutine for that."""
+    """Lists the items that `each` accepts. For an asynchronous iterator, it gives a coroutine."""
     found: list[Any] = []
 
     def is_enough(item: object) -> bool:
-        found.append(each(item) if each else item)
+        if each is None or each(item):
+            found.append(item)
         return len(found) == limit
 
     async def from_async(source: AsyncIterator[Any]) -> list[Any]:
@@ -140,7 +148,7 @@ class Handlers:
         self.finishes: dict[int, Future[Command]] = {}
         self._numbers = itertools.count(1)
 
-    def make(self, client: Any, work: Command) -> Callable[[AnyStep], object]:
+    def make(self, client: Any, subscription: Any, work: Command) -> Callable[[AnyStep], object]:
         def handle(step: AnyStep) -> None:
             with self._announce(client, work, step) as (number, finish):
                 finished = threading.Event()
@@ -149,6 +157,8 @@ class Handlers:
                     if step.cancelled.is_set():
                         self._cancelled(work, number)
                         finished.wait()
+                if group := finish.result().get("callGroup"):
+                    subscription.call(group, b"inner")
 
         async def handle_async(step: AnyStep) -> None:
             with self._announce(client, work, step) as (number, finish):
@@ -157,6 +167,8 @@ class Handlers:
                 except asyncio.CancelledError:
                     self._cancelled(work, number)
                     await asyncio.wrap_future(finish)
+                if group := finish.result().get("callGroup"):
+                    await subscription.call(group, b"inner")
 
         return handle_async if ASYNCIO else handle
 
@@ -313,7 +325,9 @@ class Driver:
             try:
                 if not command["values"] and timers[0].get("cancel") and "sendId" not in command:
                     fields_of = lambda cancelled: {"cancelled": cancelled}  # noqa: E731
-                    future = self.producer.submit_cancel(command["topic"], command["group"], timers[0]["name"])
+                    future = self.producer.submit_cancel(
+                        command["topic"], command["group"], timers[0]["name"], independent="independent" in command
+                    )
                 else:
                     future = self.call_send(self.producer.enqueue if command.get("wait") else form, command)
             except SeriatimError as error:
@@ -352,14 +366,20 @@ class Driver:
             *values,
             headers=headers,
             id=command.get("sendId"),
+            independent="independent" in command,
             expected_sequence=command.get("expectedSequence"),
             timers=list(map(timer_of, command.get("timers", []))),
         )
 
     def work(self, command: Command) -> None:
         handled: list[Command] = []
-        handler = Handlers.make_fast(handled) if command.get("fast") else self.handlers.make(self.client, command)
-        worker = self.worker = self.subscription(command).worker(
+        subscription = self.subscription(command)
+        handler = (
+            Handlers.make_fast(handled)
+            if command.get("fast")
+            else self.handlers.make(self.client, subscription, command)
+        )
+        worker = self.worker = subscription.worker(
             handler,
             concurrency=command["concurrency"],
             messages_per_task=command["messagesPerTask"],
@@ -375,18 +395,25 @@ class Driver:
         return topic.subscription(command["subscription"], state=state, reply=kind)
 
     def read(self, command: Command) -> Any:
-        def announce(record: Record[bytes]) -> None:
-            place = {"group": record.group, "sequence": record.sequence, "routeEpoch": record.route_epoch}
+        def announce(record: Record[bytes], **more: str) -> bool:
+            place = {"group": record.group, "sequence": record.sequence, "routeEpoch": record.route_epoch, **more}
             write(event="message", id=command["id"], value=record.value.decode(), messageId=record.message_id, **place)
+            return True
+
+        def announce_event(event: ReadEvent[bytes]) -> bool:
+            if event.reset:
+                write(event="reset", id=command["id"], reason=event.reset)
+            return event.record is not None and announce(event.record, position=event.position)
 
         topic, after = self.client.topic(command["topic"]), command.get("after")
-        reader = (topic.follow if "follow" in command else topic.read)(
+        read, follow = (topic.read_events, topic.follow_events) if "resets" in command else (topic.read, topic.follow)
+        reader = (follow if "follow" in command else read)(
             command.get("group"),
-            after=after and Position(after["routeEpoch"], after["sequence"]),
+            after=Position(after["routeEpoch"], after["sequence"]) if after else command.get("position"),
             since=EPOCH + command["fromMs"] * MILLISECOND if "fromMs" in command else None,
             last=0 if command.get("from") == "latest" else command.get("last"),
         )
-        return collect(reader, command.get("follow"), announce)
+        return collect(reader, command.get("follow"), announce_event if "resets" in command else announce)
 
     def question(self, command: Command) -> tuple[Callable[[], Any], Callable[[Any], Command]]:
         """Gives the call for a command, and what makes the answer's fields from its result."""
@@ -412,7 +439,13 @@ class Driver:
                 lambda found: {"count": found[0].last_producer_sequence},
             ),
             "call": (
-                lambda: subscription.call(group, command["value"].encode(), id=command.get("sendId"), timeout=timeout),
+                lambda: subscription.call(
+                    group,
+                    command["value"].encode(),
+                    id=command.get("sendId"),
+                    timeout=timeout,
+                    independent="independent" in command,
+                ),
                 lambda value: {"reply": text_of(value)},
             ),
             "reply": (reply, lambda value: {"reply": text_of(value)}),

@@ -145,6 +145,9 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
     def ListTopics(self, request, context):
         return api.ListTopicsResponse(topics=[self.topic])
 
+    def DescribeTopic(self, request, context):
+        return api.DescribeTopicResponse(topic={"name": request.name, "partitions": 1})
+
     def CreateTopic(self, request, context):
         self.before.pop(0)(context)
         return api.CreateTopicResponse(topic={"name": request.name, "partitions": request.partitions})
@@ -214,6 +217,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
             response.statuses.extend([api.MESSAGE_STATUS_REPEAT if repeated else api.MESSAGE_STATUS_STORED] * length)
             if isinstance(first, str):
                 error = response.partition_errors.add(code=first, not_applied=True, message_indexes=[start])
+                if first == "ID_REUSED":
+                    error.first_receipt.CopyFrom(api.FirstReceipt(partition=1, offset=2, sequence=3, route_epoch=4))
                 error.current_sequence, first = len(self.stored[run[0].message_group]), 0
             for column in (response.partitions, response.offsets, response.sequences):
                 column.extend(range(first, first + length))

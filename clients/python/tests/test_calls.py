@@ -1,4 +1,5 @@
 import asyncio
+import contextvars
 import gc
 import pickle
 import threading
@@ -6,7 +7,8 @@ import threading
 import pytest
 from conftest import WAIT, refuse
 
-from seriatim import AsyncClient, CallError, Client, Receipt, SeriatimError
+from seriatim import AsyncClient, CallError, Client, Receipt, SeriatimError, Worker
+from seriatim._replies import Wait, _take_answers
 from seriatim.v1.subscription_pb2 import AwaitRepliesResponse
 
 
@@ -121,3 +123,57 @@ def test_a_send_and_a_wait_ask_the_supplier_again(node):
         node.scripts.put(script)
     with Client(node.address, token=lambda: "token") as client:
         assert client.topic("t").subscription("s").call("g", b"a") == b"7"
+
+
+def test_an_independent_call_passes_a_halt(node, client, ledger):
+    with pytest.raises(SeriatimError, match="INVALID_MESSAGE"):
+        client.topic("t").send("g", b"bad")
+    node.scripts.put([answer(reply=b"7")])
+    assert ledger.call("g", 5, independent=True) == 7
+
+
+def test_the_reason_is_in_no_text_of_the_error(node, ledger):
+    node.scripts.put([answer(code="GROUP_BLOCKED", reason="Ann's card")])
+    with pytest.raises(CallError) as caught:
+        ledger.call("g", 5)
+    wait = Wait(caught.value.receipt, 0)
+    _take_answers([wait], [answer(code="DEADLINE", reason="Ann's card")])
+    for error in (caught.value, wait.timed_out()):
+        assert error.reason == "Ann's card"
+        assert "card" not in f"{error} {error!r} {error.args}"
+
+
+@pytest.mark.parametrize("given", ["committed", "not-committed", "", "new"])
+def test_no_reply_says_whether_the_step_was_committed(node, ledger, given):
+    node.scripts.put([answer(code="NO_REPLY", step_outcome=given)])
+    with pytest.raises(CallError) as caught:
+        ledger.call("g", 5)
+    assert caught.value.step_outcome == (given if "committed" in given else "unknown")
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_only_a_call_from_a_running_step_warns_and_only_once(node, client, ledger, start, caplog, is_async):
+    contexts = []
+
+    def call():
+        node.scripts.put([answer(reply=b"7")])
+        ledger.call("other", 5)
+
+    def handle(task):
+        contexts.append(contextvars.copy_context())
+        (contexts[-1] if task.group == "inside" else contextvars.Context()).run(call)
+
+    async def handle_async(task):
+        await asyncio.to_thread(handle, task)
+
+    def warnings_after(group, is_step):
+        stream.give(len(contexts) + 1, group, b"1", can_park=is_step)
+        assert not stream.result().reason
+        contexts[-1].run(call)
+        return caplog.text.count("use step.emit")
+
+    worker = Worker(client, "t", "s", handle_async if is_async else handle)
+    start(lambda: asyncio.run(worker.run_async()) if is_async else worker.run())
+    stream = node.stream()
+    assert (warnings_after("inside", False), warnings_after("elsewhere", True)) == (0, 0)
+    assert (warnings_after("inside", True), warnings_after("inside", True)) == (1, 1)

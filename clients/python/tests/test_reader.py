@@ -8,8 +8,9 @@ from seriatim import AsyncClient, Position, SeriatimError
 from seriatim.v1 import broker_pb2 as api
 
 
-def response(sequence, *values, partition=3, timestamp_ms=1000):
+def response(sequence, *values, partition=3, timestamp_ms=1000, history=""):
     return api.FetchResponse(
+        history=history,
         partition=partition,
         route_epoch=2,
         run_lengths=[len(values)],
@@ -102,3 +103,62 @@ def test_leaving_an_async_loop_ends_the_stream_and_keeps_the_connection(node):
 def test_refuses_a_start_that_makes_no_sense(client, group, start):
     with pytest.raises(SeriatimError, match="INVALID_"):
         client.topic("t").read(group, **start)
+
+
+def positions_asked(node):
+    return [request.position if request.notices else None for request in node.asked.queue]
+
+
+def test_events_have_resets_and_gaps_and_continue_at_the_last_position(node, client):
+    gap = api.FetchResponse(position="2:4:0:bb", removed_messages=4)
+    node.scripts.put([api.FetchResponse(position="0:0:0:bb", reset_reason="replaced"), "NOT_LEADER"])
+    node.scripts.put([gap, response(5, b"7", history="bb"), "NOT_LEADER"])
+    node.scripts.put([])
+    events = client.topic("t", int).read_events("g", after="1:6:9:aa")
+    assert [(one.position, one.reset, one.removed_before, one.record and one.record.value) for one in events] == [
+        ("0:0:0:bb", "replaced", 0, None),
+        ("2:4:0:bb", None, 4, None),
+        ("2:5:1000:bb", None, 0, 7),
+    ]
+    assert positions_asked(node) == ["1:6:9:aa", "0:0:0:bb", "2:5:1000:bb"]
+
+
+def test_events_continue_on_an_old_node_and_then_ask_for_notices_again(node, client):
+    start = api.FetchResponse(position="2:4:9:aa")
+    for script in ([start, "NOT_LEADER"], ["INVALID_REQUEST"], [response(5, b"e"), "NOT_LEADER"], []):
+        node.scripts.put(script)
+    assert [one.position for one in client.topic("t").read_events("g", last=0)] == ["2:4:9:aa", "2:5:1000"]
+    assert positions_asked(node) == ["", "2:4:9:aa", None, "2:5:1000"]
+    plain = node.asked.queue[2]
+    assert (plain.position, plain.route_epoch, plain.after_sequence) == ("", 2, 4)
+
+
+def test_events_keep_the_offset_from_an_old_node_until_they_have_a_position(node, client):
+    for script in (["INVALID_REQUEST"], [api.FetchResponse(base_offset=40), "NOT_LEADER"], []):
+        node.scripts.put(script)
+    assert list(client.topic("t").read_events("g", last=0)) == []
+    assert (positions_asked(node), node.asked.queue[2].offset) == (["", None, None], 40)
+
+
+def test_the_events_of_a_topic_have_positions_by_partition(node, client):
+    for script in (["INVALID_REQUEST"], [response(5, b"e", partition=0)]):
+        node.scripts.put(script)
+    assert [one.position for one in client.topic("t").read_events(after={0: "p0:50:9:aa"})] == ["p0:51:1000"]
+    assert (positions_asked(node), node.asked.queue[1].offset) == (["p0:50:9:aa", None], 50)
+
+
+def test_only_events_end_when_another_cluster_keeps_answering(node, client, monkeypatch):
+    monkeypatch.setattr("seriatim._reading.event_fetch.OTHER_CLUSTER_SECONDS", 0)
+    for script in (["NEW_CLUSTER"], ["NEW_CLUSTER"], []):
+        node.scripts.put(script)
+    with pytest.raises(SeriatimError, match="NEW_CLUSTER"):
+        client.topic("t").follow_events("g").get(WAIT)
+    assert list(client.topic("t").read("g")) == []
+
+
+@pytest.mark.parametrize(
+    ("group", "after"), [("g", "junk"), ("g", f"1:{2**53}"), ("g", "p0:1"), (None, {0: "p1:1"}), (None, {1: "1:1"})]
+)
+def test_a_position_must_fit_its_read(client, group, after):
+    with pytest.raises(ValueError, match="position"):
+        client.topic("t").read_events(group, after=after)

@@ -10,7 +10,7 @@ from typing import Any
 
 import pydantic
 import pytest
-from conftest import WAIT, Held, failure, refuse
+from conftest import WAIT, Held, failure, lose, refuse
 
 from seriatim import AsyncClient, Position, Producer, SeriatimError, Timer, Worker, _awaiting
 from seriatim._codecs import codec_for
@@ -21,8 +21,8 @@ from seriatim._working import dispatcher
 from seriatim.v1 import work_pb2 as api
 
 
-def add_call(producer):
-    call = producer._make("t", "g", ["call"], {"id": "1"}, ThreadFuture())
+def add_call(producer, **options):
+    call = producer._make("t", "g", ["call"], {"id": "1", **options}, ThreadFuture())
     call.subscription, call.halts = "s", False
     producer._add_awaited(call)
     return call
@@ -76,6 +76,80 @@ def test_a_refusal_at_the_call_halts_the_group_of_a_named_producer(node, client,
         topic.enqueue("g", "c")
     assert producer.positions("t", ["g"])[0].last_producer_sequence == 1
     assert topic.send("g", "b").sequence == 2
+
+
+def test_an_independent_send_has_its_own_run_and_fails_alone(node, producer):
+    with producer._pipeline._lock:
+        _, bad, _, last = [
+            producer.submit("t", "g", one, independent=one in ("bad", "b")) for one in ("a", "bad", "b", "c")
+        ]
+    assert (failure(bad), last.result(WAIT)[0].sequence) == (("INVALID_MESSAGE", "not-applied"), 3)
+    assert [len(request.messages) for request in node.requests] == [1, 1, 1, 1]
+    assert producer.send("t", "g", "d")[0].sequence == 4
+
+
+def test_independent_sends_pass_a_failure_and_a_halt(node, client, producer):
+    with producer._pipeline._lock:
+        bad, _, behind = [producer.submit("t", "g", one, independent=one == "a") for one in ("bad", "a", "b")]
+    assert (failure(bad)[0], failure(behind)[0]) == ("INVALID_MESSAGE", "EARLIER_FAILED")
+    topic = client.topic("t", producer=producer)
+    topic.send("g", b"c", independent=True)
+    assert node.stored["g"] == [b"a", b"c"]
+    topic.set_timer("g", Timer("x", b"", after=1), independent=True)
+    topic.cancel_timer("g", "x", independent=True)
+    with pytest.raises(SeriatimError, match="halted"):
+        topic.send("g", b"d")
+    assert producer._pipeline._groups.free_bytes == 64 << 20
+
+
+@pytest.mark.parametrize("independent", [True, False])
+@pytest.mark.parametrize("end", ["withdrawn", "expired", "withdrawn in flight", "expired in flight"])
+def test_the_end_of_a_call_fails_a_send_only_if_both_are_ordered(node, producer, independent, end):
+    pipeline, arrived, release = producer._pipeline, threading.Event(), threading.Event()
+    node.before.append(lambda context: (arrived.set(), release.wait(WAIT), refuse(context, "OVERLOADED")))
+    call = add_call(producer, independent=independent) if "flight" in end else None
+    assert not call or arrived.wait(WAIT)
+    with pipeline._lock:
+        call = call or add_call(producer, independent=independent)
+        alone, ordered = producer.submit("t", "g", "a", independent=True), producer.submit("t", "g", "b")
+        if "withdrawn" in end:
+            pipeline.withdraw(call)
+        else:
+            call.deadline = 0
+            pipeline._groups.expire()
+    release.set()
+    assert failure(call.future) == ("DEADLINE", "unknown" if "flight" in end else "not-applied")
+    assert alone.result(WAIT)[0].sequence == 1
+    error = ordered.exception(WAIT)
+    assert (error and error.code) == (None if independent else "EARLIER_FAILED")
+
+
+def test_no_send_reuses_the_sequence_of_an_independent_one_that_might_be_stored(node, producer):
+    node.after.append(lose)
+    node.before += [lambda _: None, lambda context: refuse(context, "PERMISSION_DENIED")]
+    first, second = producer.submit("t", "g", "a", independent=True), producer.submit("t", "g", "b")
+    assert (failure(first), second.result(WAIT)[0].sequence) == (("PERMISSION_DENIED", "unknown"), 2)
+
+
+@pytest.mark.parametrize(
+    ("value", "options"), [(5, {}), ("x" * (2 << 20), {}), ("b", {"id": ""}), ("bad", {})], ids=range(4)
+)
+def test_an_independent_send_halts_no_group_of_a_named_producer(client, value, options):
+    topic = client.topic("t", str, producer=Producer(client, name="importer"))
+    with pytest.raises(SeriatimError):
+        topic.send("g", value, independent=True, **options)
+    assert topic.send("g", "a").sequence == 1
+
+
+@pytest.mark.parametrize("is_status", [True, False])
+def test_only_the_send_with_a_reused_id_gets_the_first_receipt(node, producer, is_status):
+    node.refused["g"] = "ID_REUSED"
+    if is_status:
+        node.before.append(lambda context: refuse(context, "ID_REUSED", first_receipt="1:2:3:4"))
+    with producer._pipeline._lock:
+        reused, behind = producer.submit("t", "g", "a", id="key"), producer.submit("t", "g", "b")
+    assert reused.exception(WAIT).first_receipt.to_text() == "1:2:3:4:g"
+    assert behind.exception(WAIT).first_receipt is None
 
 
 @dataclass

@@ -11,6 +11,7 @@ from ._codecs import Codec, JsonCodec, PydanticCodec
 from ._error_codes import ErrorCode
 from ._errors import CallError, InvalidArgumentError, Postpone, Reject, SendsLostError, SeriatimError
 from ._producer import Producer
+from ._read_event import ReadEvent
 from ._reader import AsyncReader, Reader
 from ._receipt import GroupPosition, Receipt
 from ._record import Position, Record
@@ -44,6 +45,7 @@ __all__ = [
     "Postpone",
     "Producer",
     "PydanticCodec",
+    "ReadEvent",
     "Reader",
     "Receipt",
     "Record",

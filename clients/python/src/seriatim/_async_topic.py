@@ -7,6 +7,7 @@ from typing import Any, Generic, TypeVar, Unpack, overload
 from ._async_subscription import AsyncSubscription
 from ._awaiting import awaitable
 from ._codecs import Codec
+from ._read_event import ReadEvent
 from ._reader import AsyncReader
 from ._receipt import Receipt
 from ._record import Record
@@ -78,13 +79,13 @@ class AsyncTopic(Generic[V]):
         """Lets a group take sends again after a refusal has halted it."""
         self._blocking.resume_group(group)
 
-    async def set_timer(self, group: str, timer: Timer[V]) -> None:
+    async def set_timer(self, group: str, timer: Timer[V], *, independent: bool = False) -> None:
         """Sets or replaces a timer without a message, in order with the sends."""
-        await self.send_batch(group, [], timers=[timer])
+        await self.send_batch(group, [], timers=[timer], independent=independent)
 
-    async def cancel_timer(self, group: str, name: str) -> bool | None:
+    async def cancel_timer(self, group: str, name: str, *, independent: bool = False) -> bool | None:
         """Says whether the timer was pending. None: the node does not know."""
-        cancel = self._producer._make_cancel(self.name, group, name, _future())
+        cancel = self._producer._make_cancel(self.name, group, name, independent, _future())
         cancelled: bool | None = await self._producer._send_async(cancel)
         return cancelled
 
@@ -95,6 +96,14 @@ class AsyncTopic(Generic[V]):
     def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
         """Like `read`, but waits for new messages until you close it. It outlasts any outage."""
         return self._blocking.follow(group, **start)._for_asyncio()
+
+    def read_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[ReadEvent[V]]:
+        """Like `read`, and also reports positions, gaps and resets."""
+        return self._blocking.read_events(group, **start)._for_asyncio()
+
+    def follow_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[ReadEvent[V]]:
+        """Like `follow`, and also reports positions, gaps and resets. See `Topic.follow_events`."""
+        return self._blocking.follow_events(group, **start)._for_asyncio()
 
     @overload
     def subscription(

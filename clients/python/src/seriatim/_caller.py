@@ -10,7 +10,7 @@ from typing import Any, Literal, TypedDict
 
 from ._client import Client
 from ._codecs import encoded
-from ._errors import CallError, SeriatimError, require, unknown_option
+from ._errors import CallError, SeriatimError, log, require, unknown_option
 from ._producer import Producer
 from ._receipt import Receipt
 from ._replies import ReplyWaits, Wait
@@ -19,11 +19,16 @@ from ._sending.send import Options
 from ._step import Codecs
 from ._time import Duration, checked_seconds
 from ._wire import Value, is_name
+from ._working.job import is_in_step
 
 # The node explains a timeout, and its answer needs a moment.
 EXPLANATION_SECONDS = 0.25
 # The caller withdraws its send. The producer fails it this much later, with those behind it.
 WITHDRAWAL_SECONDS = 1
+CALL_IN_STEP = (
+    "a call from inside a step is not part of the step: each retry of the step calls again, and groups that call "
+    "each other wait until they time out; use step.emit to send the message with the step"
+)
 
 
 class CallOptions(TypedDict, total=False):
@@ -35,6 +40,8 @@ class CallOptions(TypedDict, total=False):
     """For the send and the reply together. The default is the producer's `send_timeout`."""
     key: Value | None
     headers: Mapping[str, str] | None
+    independent: bool
+    """No order with other pending sends: it fails alone, and ignores a halt. For servers."""
 
 
 class Caller:
@@ -84,9 +91,17 @@ class Caller:
         """Withdraws the send if the block ends before it, and puts the id on each error."""
         if not given.keys() <= CallOptions.__optional_keys__:
             raise unknown_option(given, CallOptions.__optional_keys__)
+        if is_in_step() and not self._client._has_warned_of_call_in_step:
+            self._client._has_warned_of_call_in_step = True
+            log.warning("%s/%s: %s", self._topic, self._subscription, CALL_IN_STEP)
         is_drawn = given.get("id") is None
         call_id = uuid.uuid4().hex if is_drawn else given["id"]
-        options: Options = {"id": call_id, "key": given.get("key"), "headers": given.get("headers")}
+        options: Options = {
+            "id": call_id,
+            "key": given.get("key"),
+            "headers": given.get("headers"),
+            "independent": given.get("independent", False),
+        }
         send = self._producer._make(
             self._topic, group, [encoded(self._codecs.message, value)], options, stored, is_call=True
         )

@@ -69,6 +69,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         self._tracing = tracing
         self._producers: weakref.WeakSet[Producer] = weakref.WeakSet()
         self._shared_producer: Producer | None = None
+        self._has_warned_of_call_in_step = False
         self._is_closing = False
         self._lock = threading.RLock()
         self._reply_waits: weakref.WeakValueDictionary[tuple[str, str], ReplyWaits] = weakref.WeakValueDictionary()

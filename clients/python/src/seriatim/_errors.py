@@ -27,6 +27,11 @@ class SeriatimError(Exception):
 
     id: str | None = field(default=None, init=False, repr=False)
     """The id with which to repeat the failed send or call, also if the client has drawn it."""
+    first_receipt: Receipt | None = field(default=None, init=False, repr=False)
+    """With ID_REUSED: the last message of the first send with that id, for `wait_for_reply`.
+
+    None if that send had only timers, or the node is of an earlier release.
+    """
 
     # A plain repeat of the call might store its message again.
     _may_store_twice = False
@@ -59,6 +64,14 @@ class CallError(SeriatimError):
     Don't send the message again under another id. Repeat the call with the same id, or give
     `receipt` to `wait_for_reply`.
     """
+
+    reason: str = ""
+    """Why the group has failed, was postponed or is paused, if the client may explain the group.
+
+    It can be the handler's error about another caller's message, so never show it to a visitor.
+    """
+    step_outcome: Literal["committed", "not-committed", "unknown"] = "unknown"
+    """With NO_REPLY: whether the step of the message has taken effect."""
 
     def __init__(self, code: str, text: str, receipt: Receipt):
         super().__init__(code, f"message {receipt.sequence} of group {receipt.group!r} is stored: {text}", True)
@@ -143,5 +156,6 @@ def copy_of(error: SeriatimError, *, unknown: bool) -> SeriatimError:
     """Each caller needs an error of its own, because raising one changes its traceback."""
     copy = SeriatimError(error.code, error.text, unknown, error.retry_after_seconds, error.current_sequence)
     copy.__cause__ = error.__cause__
+    copy.first_receipt = error.first_receipt
     copy._is_halted = error._is_halted
     return marked(copy, retryable=error.retryable)

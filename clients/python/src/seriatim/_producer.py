@@ -40,7 +40,8 @@ class Producer:
     Args:
         client: The client, whose `close` also closes this producer.
         name: With a name, the producer continues where the last one of that name has stopped, see
-            `positions`. That one then fails with PRODUCER_FENCED. Each failed send halts its group.
+            `positions`. That one then fails with PRODUCER_FENCED. Each failed send halts its group,
+            unless it is independent.
         send_timeout: The time until a send fails with DEADLINE.
         buffer_bytes_max: The memory for pending sends.
     """
@@ -86,13 +87,13 @@ class Producer:
         self._add(self._make(topic, group, values, options, future), waits=False)
         return future
 
-    def submit_cancel(self, topic: str, group: str, name: str) -> Future[bool | None]:
+    def submit_cancel(self, topic: str, group: str, name: str, *, independent: bool = False) -> Future[bool | None]:
         """Cancels a timer, in order with the sends.
 
         The future says whether the timer was pending. None: the node does not know.
         """
         future = ThreadFuture()
-        self._add(self._make_cancel(topic, group, name, future), waits=False)
+        self._add(self._make_cancel(topic, group, name, independent, future), waits=False)
         return future
 
     def send_async(
@@ -205,14 +206,14 @@ class Producer:
         except Exception as error:
             if end_span:
                 end_span(error)
-            if not is_call:
+            if not (is_call or options.get("independent")):
                 self._pipeline.note_refusal(topic, group, error)
             raise
         send.end_span = end_span
         return send
 
-    def _make_cancel(self, topic: str, group: str, name: str, future: SendFuture) -> Send:
-        send = self._make(topic, group, (), {"timers": [CancelTimer(name)]}, future)
+    def _make_cancel(self, topic: str, group: str, name: str, independent: bool, future: SendFuture) -> Send:
+        send = self._make(topic, group, (), {"timers": [CancelTimer(name)], "independent": independent}, future)
         send.gives = "cancel_result"
         return send
 
@@ -270,7 +271,7 @@ class Producer:
         except Exception as error:
             if send.end_span:
                 send.end_span(error)
-            if not send.subscription:
+            if not (send.subscription or send.independent):
                 self._pipeline.note_refusal(*send.key, error)
             raise
 

@@ -31,6 +31,7 @@ class Wait:
     deadline: float
     reply: Future[bytes] = field(default_factory=Future)
     obstacle: str = "no node has answered"
+    answer: api.CallAnswer | None = field(default=None, repr=False)  # Of the last refusal.
     was_denied: bool = False
 
     def end(self, result: bytes | SeriatimError) -> None:
@@ -40,10 +41,20 @@ class Wait:
             elif result.code == "INVALID_REQUEST":  # The receipt names no stored message.
                 self.reply.set_exception(SeriatimError(result.code, result.text, True))
             else:
-                self.reply.set_exception(CallError(result.code, result.text, self.receipt))
+                self.reply.set_exception(self._error(result.code, result.text))
 
     def timed_out(self) -> CallError:
-        return CallError("DEADLINE", f"no reply in time: {self.obstacle}", self.receipt)
+        return self._error("DEADLINE", f"no reply in time: {self.obstacle}")
+
+    def _error(self, code: str, text: str) -> CallError:
+        error = CallError(code, text, self.receipt)
+        if answer := self.answer:
+            error.reason = answer.reason
+            if answer.step_outcome == "committed":
+                error.step_outcome = "committed"
+            elif answer.step_outcome == "not-committed":
+                error.step_outcome = "not-committed"
+        return error
 
 
 class ReplyWaits:
@@ -129,13 +140,14 @@ def _take_answers(waits: list[Wait], responses: Iterable[api.AwaitRepliesRespons
     for place, answer in itertools.chain.from_iterable(zip(one.places, one.answers, strict=True) for one in responses):
         if answer.code:
             refusals.append(SeriatimError(answer.code, answer.message))
-            _refuse(waits[place], refusals[-1])
+            _refuse(waits[place], refusals[-1], answer)
         else:
             waits[place].end(answer.reply)
     return refusals
 
 
-def _refuse(wait: Wait, error: SeriatimError) -> None:
+def _refuse(wait: Wait, error: SeriatimError, answer: api.CallAnswer | None = None) -> None:
+    wait.answer = answer
     if error.retryable:
         wait.obstacle = error.text
     else:

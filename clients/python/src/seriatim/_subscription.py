@@ -125,6 +125,9 @@ class Subscription(Generic[V, S, R]):
     def call(self, group: str, value: V, **options: Unpack[CallOptions]) -> R:
         """Sends a message, and returns the reply of its step.
 
+        In a server, give `independent=True`, so that one visitor's call can't fail those of the
+        others. Inside a step, use `Step.emit`: a call there logs a warning.
+
         Raises:
             CallError: The message is stored, but there is no reply.
             SeriatimError: The send has failed. If its outcome is unknown, repeat it with its id.

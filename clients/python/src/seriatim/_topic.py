@@ -13,7 +13,9 @@ from ._codecs import Codec, codec_for, encoded
 from ._errors import SeriatimError, require, unknown_option
 from ._message_id import timer_parts
 from ._producer import Producer
+from ._read_event import ReadEvent
 from ._reader import Reader
+from ._reading.event_fetch import EventFetch, after_positions
 from ._reading.feed import Feed
 from ._reading.fetch import Fetch, Read, topic_source
 from ._receipt import Receipt
@@ -45,13 +47,18 @@ class SendOptions(TypedDict, Generic[V], total=False):
     """The number of messages that the group must have before, or else SEQUENCE_CONFLICT."""
     timers: Sequence[Timer[V] | CancelTimer] | None
     """The broker stores these changes together with the messages."""
+    independent: bool
+    """No order with other pending sends: it fails alone, and ignores a halt. For servers."""
 
 
 class ReadStart(TypedDict, total=False):
     """Where a read begins. Give at most one. Without any, it begins at the first stored message."""
 
-    after: Position | str | int | Mapping[int, int] | None
-    """In a group: a position, its text, or a sequence. In a topic: offsets by partition."""
+    after: Position | str | int | Mapping[int, int | str] | None
+    """In a group: the position of a record or an event, its text, or a sequence.
+
+    In a topic: an offset, or the position of an event, for each partition.
+    """
     since: datetime | None
     """At the first message that was stored at this time or later."""
     last: int | None
@@ -130,13 +137,13 @@ class Topic(Generic[V]):
         """Lets a group take sends again after a refusal has halted it."""
         self._producer.resume_group(self.name, group)
 
-    def set_timer(self, group: str, timer: Timer[V]) -> None:
+    def set_timer(self, group: str, timer: Timer[V], *, independent: bool = False) -> None:
         """Sets or replaces a timer without a message, in order with the sends."""
-        self.send_batch(group, [], timers=[timer])
+        self.send_batch(group, [], timers=[timer], independent=independent)
 
-    def cancel_timer(self, group: str, name: str) -> bool | None:
+    def cancel_timer(self, group: str, name: str, *, independent: bool = False) -> bool | None:
         """Says whether the timer was pending. None: the node does not know."""
-        cancel = self._producer._make_cancel(self.name, group, name, ThreadFuture())
+        cancel = self._producer._make_cancel(self.name, group, name, independent, ThreadFuture())
         cancelled: bool | None = self._producer._send(cancel)
         return cancelled
 
@@ -149,11 +156,23 @@ class Topic(Generic[V]):
 
         A message that can't be decoded raises INVALID_MESSAGE, and the reader can go on after it.
         """
-        return self._reader(_read_of(self.name, group, start, follows=False))
+        return Reader(self._feed(_read_of(self.name, group, start, follows=False), Fetch), self._decoded)
 
     def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
         """Like `read`, but waits for new messages until you close it. It outlasts any outage."""
-        return self._reader(_read_of(self.name, group, start, follows=True))
+        return Reader(self._feed(_read_of(self.name, group, start, follows=True), Fetch), self._decoded)
+
+    def read_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[ReadEvent[V]]:
+        """Like `read`, and also reports positions, gaps and resets."""
+        return Reader(self._feed(_read_of(self.name, group, start, follows=False), EventFetch), self._decoded_event)
+
+    def follow_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[ReadEvent[V]]:
+        """Like `follow`, and also reports positions, gaps and resets. Use it to keep a copy.
+
+        A client stays with its cluster. If only another one answers, as after a restore, the reader
+        raises NEW_CLUSTER or WRONG_CLUSTER. Continue from the last position with a new client.
+        """
+        return Reader(self._feed(_read_of(self.name, group, start, follows=True), EventFetch), self._decoded_event)
 
     def groups(self, *, prefix: str = "") -> Reader[Route]:
         """Lists the groups, in no particular order."""
@@ -190,14 +209,19 @@ class Topic(Generic[V]):
                 plain = {**options, "timers": [change_of(timer, encode) for timer in timers]}
             data = [encoded(self.codec, value) for value in values]
         except Exception as error:
-            self._producer._pipeline.note_refusal(self.name, group, error)
+            if not options.get("independent"):
+                self._producer._pipeline.note_refusal(self.name, group, error)
             raise
         return self._producer._make(self.name, group, data, plain, future)
 
-    def _reader(self, read: Read) -> Reader[Record[V]]:
-        feed: Feed[Record[Any]] = Feed(self._client._link, self._client._watch)
-        feed.add(Fetch(feed, read).batches() if read.group else topic_source(feed, read))
-        return Reader(feed, self._decoded)
+    def _feed(self, read: Read, fetch: type[Fetch]) -> Feed[Any]:
+        feed: Feed[Any] = Feed(self._client._link, self._client._watch)
+        feed.add(fetch(feed, read).batches() if read.group else topic_source(feed, read, fetch))
+        return feed
+
+    def _decoded_event(self, event: ReadEvent[Any]) -> ReadEvent[V]:
+        event.record = event.record and self._decoded(event.record)
+        return event
 
     def _decoded(self, record: Record[Any]) -> Record[V]:
         record._topic = self.name
@@ -230,8 +254,10 @@ def _read_of(topic: str, group: str | None, start: ReadStart, *, follows: bool) 
         return read
     if isinstance(after, Mapping):
         require(not group, "in a group, `after` must be a Position or a sequence")
-        return dataclasses.replace(read, after_offsets=dict(after))
+        offsets = {partition: one for partition, one in after.items() if not isinstance(one, str)}
+        positions = {partition: one for partition, one in after.items() if isinstance(one, str)}
+        return after_positions(dataclasses.replace(read, after_offsets=offsets), positions)
     require(group, "in a topic, `after` must be a dict of offsets by partition")
     if isinstance(after, str):
-        after = Position.parse(after)
+        return after_positions(read, {0: after})
     return dataclasses.replace(read, after=Position(0, after) if isinstance(after, int) else Position(*after))

@@ -3,7 +3,7 @@
 import itertools
 import time
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from .._awaiting import CALL_SECONDS
@@ -23,7 +23,7 @@ Batch = list[Record[Any]]
 
 @dataclass(frozen=True)
 class Read:
-    """What to read. At most one of the last four fields is set."""
+    """What to read. At most one of `after`, `after_offsets`, `since_ms` and `last` is set."""
 
     topic: str
     group: str  # Empty: all groups.
@@ -32,9 +32,11 @@ class Read:
     after_offsets: Mapping[int, int] | None = None
     since_ms: int | None = None
     last: int | None = None
+    # The texts behind `after` and `after_offsets`, by partition. A group's is at 0.
+    positions: Mapping[int, str] = field(default_factory=dict)
 
 
-def topic_source(feed: Feed[Record[Any]], read: Read) -> Iterator[Batch]:
+def topic_source(feed: Feed[Any], read: Read, fetch: type["Fetch"]) -> Iterator[list[Any]]:
     """Adds a source for each partition, also for those that the topic gets later."""
     link, known, request = feed.link, 0, api.DescribeTopicRequest(name=read.topic)
     while True:
@@ -47,7 +49,7 @@ def topic_source(feed: Feed[Record[Any]], read: Read) -> Iterator[Batch]:
             # All messages of an added partition are new.
             its_read = Read(read.topic, "", read.follows, since_ms=read.since_ms) if known else read
             for partition in range(known, found.topic.partitions):
-                feed.add(Fetch(feed, its_read, partition).batches())
+                feed.add(fetch(feed, its_read, partition).batches())
             known = found.topic.partitions
         yield []
         if not read.follows or feed.closed.wait(PARTITIONS_CHECK_SECONDS):
@@ -55,23 +57,23 @@ def topic_source(feed: Feed[Record[Any]], read: Read) -> Iterator[Batch]:
 
 
 class Fetch:
-    def __init__(self, feed: Feed[Record[Any]], read: Read, partition: int = 0):
+    def __init__(self, feed: Feed[Any], read: Read, partition: int = 0):
         self._feed = feed
         self._read = read
-        self._request = _first_request(read, partition)
+        self._request = first_request(read, partition)
         self._since_ms = read.since_ms  # None from the first message on that is not too early.
         self._has_begun = False
         self._last_sequence: int | None = None
         self._removed = 0
 
-    def batches(self) -> Iterator[Batch]:
+    def batches(self) -> Iterator[list[Any]]:
         failures, failing_since = 0, 0.0
         while not self._feed.closed.is_set():
             is_open = False
             try:
-                for response in self._feed.responses(lambda node: node.broker.Fetch, self._request):
+                for response in self._feed.responses(lambda node: node.broker.Fetch, self._next_request()):
                     failures, is_open = 0, True
-                    yield self._records(response)
+                    yield self._items(response)
                 if not self._read.follows:
                     return
             except SeriatimError as error:
@@ -83,25 +85,31 @@ class Fetch:
             self._feed.closed.wait(pause_seconds(failures))
             failures += 1
 
+    def _next_request(self) -> api.FetchRequest:
+        return self._request
+
     def _may_retry(self, error: SeriatimError, seconds: float, was_open: bool) -> bool:
         read, start = self._read, getattr(self._request, "from")
         if error.code == "INVALID_REQUEST" and start >= api.FETCH_FROM_TIME:
             limits = self._feed.link.limits
             if start == api.FETCH_FROM_TIME:  # A node of an earlier release. The reader filters.
-                self._request = _first_request(Read(read.topic, read.group, read.follows), self._request.partition)
+                self._request = first_request(Read(read.topic, read.group, read.follows), self._request.partition)
                 return True
             if limits and limits.feature_level < 9:
                 raise SeriatimError("UNSUPPORTED", "the node knows neither `after` nor `last`; upgrade it") from error
         if error.code == "OFFSET_OUT_OF_RANGE" and self._has_begun:
             if self._last_sequence is None and read.last is None and not (read.after or read.after_offsets):
-                self._request = _first_request(read, self._request.partition)  # Retention has moved the start.
+                self._begin_again()  # Retention has moved the start.
             return seconds < BEHIND_SECONDS
         if error.code == "UNAUTHENTICATED" and was_open:
             return self._feed.link.credentials.has_supplier
         return error.retryable and (seconds < CALL_SECONDS or (read.follows and self._has_begun))
 
-    def _records(self, response: api.FetchResponse) -> Batch:
-        records = _records_of(response)
+    def _begin_again(self) -> None:
+        self._request = first_request(self._read, self._request.partition)
+
+    def _items(self, response: api.FetchResponse) -> list[Any]:
+        records = records_of(response)
         self._has_begun = True
         self._request = _request(self._read, response.partition)
         self._request.offset = records[-1].offset + 1 if records else response.base_offset
@@ -115,6 +123,9 @@ class Fetch:
         else:
             self._removed += response.removed_messages
             self._last_sequence = response.passed_sequence or self._last_sequence
+        return self._without_early(records)
+
+    def _without_early(self, records: Batch) -> Batch:
         if (since_ms := self._since_ms) is not None:
             # A node gives earlier messages too if the time is in the future, or the node is old.
             records = list(itertools.dropwhile(lambda record: record.timestamp_ms < since_ms, records))
@@ -132,7 +143,7 @@ def _request(read: Read, partition: int) -> api.FetchRequest:
     )
 
 
-def _first_request(read: Read, partition: int) -> api.FetchRequest:
+def first_request(read: Read, partition: int) -> api.FetchRequest:
     request, start = _request(read, partition), api.FETCH_FROM_EARLIEST
     if read.after is not None:
         start = api.FETCH_FROM_AFTER_SEQUENCE
@@ -150,7 +161,7 @@ def _first_request(read: Read, partition: int) -> api.FetchRequest:
     return request
 
 
-def _records_of(response: api.FetchResponse) -> Batch:
+def records_of(response: api.FetchResponse) -> Batch:
     records: Batch = []
     messages, partition, offset = iter(response.messages), response.partition, response.base_offset
     runs = (response.run_lengths, response.run_sequences, response.run_route_epochs, response.run_timestamps_ms)

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from .._connection import Connection
 from .._errors import SeriatimError, marked
-from .._receipt import receipts_of
+from .._receipt import Receipt, receipts_of
 from .._transport.link import ATTEMPT_SECONDS_MIN, Link
 from ..v1 import broker_pb2 as api
 from ..v1.message_pb2 import Message
@@ -174,4 +174,7 @@ def _error_of(refusal: api.PartitionError, is_late: bool) -> SeriatimError:
     if is_late and refusal.code == "SEQUENCE_CONFLICT":
         return SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True)
     error = SeriatimError(refusal.code, refusal.message, not refusal.not_applied, 0, refusal.current_sequence)
+    if refusal.HasField("first_receipt"):
+        first = refusal.first_receipt
+        error.first_receipt = Receipt(first.partition, first.offset, first.sequence, route_epoch=first.route_epoch)
     return marked(error, retryable=refusal.retryable)

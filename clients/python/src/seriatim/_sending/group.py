@@ -68,6 +68,10 @@ class Group:
             self.failed.pop()
         return self.failed[-1][1] if self.failed else None
 
+    def next_ordered(self, start: int) -> int | None:
+        """Gives the place of the first send from `start` on that is not independent."""
+        return next((at for at in range(start, len(self.sends)) if not self.sends[at].independent), None)
+
     def may_be_stored(self, send: Send) -> bool:
         return (self.has_left or self.unknown_since is not None) and send in self.sends[: self.run]
 

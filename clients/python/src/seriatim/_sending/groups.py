@@ -47,6 +47,8 @@ class Groups:
         """Gives the error for a new send, if its group takes none."""
         if self._fence:
             return copy_of(self._fence, unknown=False)
+        if send.independent:
+            return None
         group = self._groups.get(send.key)
         cause = self.halted.get(send.key) if self.halted else None
         is_halted = cause is not None
@@ -80,18 +82,19 @@ class Groups:
             group.missed = None
 
     def withdraw(self, call: Send) -> None:
-        """Fails a call whose caller has left. The sends behind it fail if it is not stored."""
+        """Fails a call whose caller has left. The sends that must follow it share its fate."""
         if (group := self.pending.get(call)) is None:
             return
         unknown = group.may_be_stored(call)
         self._report_failure(call, SeriatimError("DEADLINE", self._last_problem(group), unknown))
         at = group.sends.index(call)
-        for send in group.sends[at + 1 :]:
-            send.is_behind_call = True
-        if not unknown:
-            self._fail_behind(group, at + 1)
-            if not (at == 0 and group.sent_at):  # Otherwise `settle` removes it.
-                self._remove(group, at, at + 1)
+        if not call.independent:
+            for send in group.sends[at + 1 :]:
+                send.is_behind_call = True
+            if not unknown:
+                self._fail_behind(group, at + 1)
+        if not unknown and not (at == 0 and group.sent_at):  # Otherwise `settle` removes it.
+            self._remove(group, at, at + 1)
 
     def release(self, runs: list[Group]) -> tuple[list[Group], list[Group]]:
         """Gives the runs that may leave, and those that have failed before their first request."""
@@ -228,7 +231,9 @@ class Groups:
     def _give_up(self, group: Group, error: SeriatimError, is_certain: bool) -> None:
         first = group.sends[0]
         lacks_ids = error.code == "UNSUPPORTED" and first.id and is_certain
-        if first.halts and error.code not in CONDITION_FAILED and not lacks_ids:
+        if error.first_receipt:  # Such an error is about one run.
+            error.first_receipt.group = group.key[1]
+        if first.halts and not first.independent and error.code not in CONDITION_FAILED and not lacks_ids:
             self.halted[group.key] = error
         if error.code == "PRODUCER_FENCED":
             self._fence = error
@@ -238,19 +243,37 @@ class Groups:
 
     def _drop_run(self, group: Group) -> None:
         """The run has timed out in flight, and is not stored."""
-        if any(send.is_behind_call for send in group.sends[group.run : group.run + 1]):
+        if not group.sends[0].independent:
             self._fail_behind(group, group.run)
         self._remove(group, 0, group.run)
 
     def _fail_behind(self, group: Group, start: int) -> None:
-        if start < len(group.sends):
+        at = group.next_ordered(start)
+        if at is not None and group.sends[at].is_behind_call:
             error = SeriatimError("EARLIER_FAILED", "an earlier call to the group was withdrawn, and is not stored")
-            self._fail(group, error, keep_run=True, start=start)
+            self._fail(group, error, keep_run=True, start=at)
 
     def _fail(self, group: Group, error: SeriatimError, keep_run: bool, start: int = 0) -> None:
-        """Fails the sends from `start` on. With `keep_run`, a run that might be stored goes on."""
+        """Fails the send at `start`, and those that must not overtake it.
+
+        With `keep_run`, a run that might be stored goes on.
+        """
         uncertain = group.run if group.sent_at or group.unknown_since else 0
-        waiting = [(at, send) for at, send in enumerate(group.sends) if at >= start and send in self.pending]
+        kept = max(start, uncertain) if keep_run else 0
+        first = group.sends[start]
+        if first.independent:
+            if first in self.pending:
+                self._report_failure(first, copy_of(error, unknown=start < uncertain))
+            self._remove(group, kept, start + 1)
+        else:
+            self._report_ordered(group, error, keep_run, start, uncertain)
+            self._remove_ordered(group, kept)
+        if error.code not in CONDITION_FAILED:
+            self._log.note(group.key[1], error)
+
+    def _report_ordered(self, group: Group, error: SeriatimError, keep_run: bool, start: int, uncertain: int) -> None:
+        places = enumerate(group.sends[start:], start)
+        waiting = [(at, send) for at, send in places if send in self.pending and not send.independent]
         if any(not send.subscription for _, send in waiting):
             self.halt_if_named(group.key, error)
         for at, send in waiting:
@@ -263,9 +286,6 @@ class Groups:
             group.failed.append((send, error))
             if send.owner and (group.missed is None or group.missed.is_known()):
                 group.missed = send
-        if error.code not in CONDITION_FAILED:
-            self._log.note(group.key[1], error)
-        self._remove(group, max(start, uncertain) if keep_run else 0, len(group.sends))
 
     def _report_failure(self, send: Send, error: SeriatimError) -> None:
         error.id = send.id or None
@@ -277,6 +297,12 @@ class Groups:
     def _report(self, send: Send, result: Receipts | SeriatimError) -> None:
         if self.pending.pop(send, None):
             self.results.append((send, result))
+
+    def _remove_ordered(self, group: Group, start: int) -> None:
+        rest = group.sends[start:]
+        ordered = [send for send in rest if not send.independent]
+        group.sends[start:] = ordered + [send for send in rest if send.independent]
+        self._remove(group, start, start + len(ordered))
 
     def _remove(self, group: Group, start: int, end: int) -> None:
         for send in group.sends[start:end]:

@@ -33,6 +33,8 @@ class Options(TypedDict, total=False):
     """The number of messages that the group must have before."""
     timers: Sequence[TimerChange | Timer[Value] | CancelTimer] | None
     """The broker stores these changes together with the messages."""
+    independent: bool
+    """No order with other pending sends: it fails alone, and ignores a halt. For servers."""
 
 
 class Send:
@@ -44,6 +46,7 @@ class Send:
     id = ""
     subscription = ""  # Of a call. The producer first checks that it can reply.
     is_behind_call = False  # It was waiting when a call ahead of it was withdrawn.
+    independent = False
     halts = True  # A refusal halts the group.
     gives: Literal["receipts", "receipt", "cancel_result"] = "receipts"
     owner: Owner | None = None  # Only `enqueue` sets it.
@@ -127,7 +130,8 @@ class Send:
             for change in self.timers:
                 change.group = self.key[1]
                 change.timers_only = self.timers_only
-        self.own_run = bool(self.timers or self.id) or self.expected is not None
+        self.independent = bool(options.get("independent"))
+        self.own_run = bool(self.timers or self.id or self.independent) or self.expected is not None
 
 
 def _too_large(code: str, amount: str, limit: int) -> SeriatimError:

@@ -1,10 +1,12 @@
 """Translates the end of a gRPC call into the package's error."""
 
+import re
 from typing import Any
 
 import grpc
 
 from .._errors import SeriatimError, marked
+from .._receipt import Receipt
 
 
 def is_refusal(call: Any) -> bool:
@@ -29,4 +31,7 @@ def error_of(call: Any, endpoint: str) -> SeriatimError:
     unknown = trailers.get("seriatim-outcome") != "not-applied"
     error = SeriatimError(code, text, unknown, int(trailers.get("seriatim-retry-after-ms") or 0) / 1000)
     error._refused_run = int(trailers.get("seriatim-run", -1))
+    if found := re.fullmatch(r"(\d+):(\d+):(\d+):(\d+)", trailers.get("seriatim-first-receipt", "")):
+        partition, offset, sequence, route_epoch = map(int, found.groups())
+        error.first_receipt = Receipt(partition, offset, sequence, route_epoch=route_epoch)
     return marked(error, retryable=trailers.get("seriatim-retry") == "yes")

@@ -24,6 +24,15 @@ AHEAD_SECONDS_MAX = 0.1
 Answer = int | api.TaskResult
 """A task's id alone means that the task is done, and has no effects."""
 
+# The asyncio tasks that a step starts inherit it, and can outlive the step.
+_step: contextvars.ContextVar["Job | None"] = contextvars.ContextVar("seriatim_step", default=None)
+
+
+def is_in_step() -> bool:
+    """True in the handler of a step, until it has ended."""
+    job = _step.get()
+    return job is not None and job._task is not None
+
 
 @dataclass(eq=False, slots=True)
 class Setup:
@@ -116,6 +125,8 @@ class Job:
 
     def _call(self) -> object:
         task = self._task = self._next_task()
+        if self._source.can_park:  # Only a step can.
+            _step.set(self)
         if self.is_cancelled:
             task.cancelled.set()
         if self._setup.start_span:
