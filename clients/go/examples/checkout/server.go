@@ -15,6 +15,12 @@ import (
 
 const bodyBytesMax, callTimeout = 4096, 10 * time.Second
 
+// A visitor gets only our own texts, because that of an error can have another visitor's data.
+const (
+	notValid   = "The request is not valid."
+	answerLost = "We have handled your request, but cannot show the answer."
+)
+
 //go:embed page.html
 var page []byte
 
@@ -45,7 +51,12 @@ func (s *Shop) call(w http.ResponseWriter, r *http.Request, eventType string) {
 	}
 	var body Event
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, bodyBytesMax)).Decode(&body); err != nil {
-		explain(w, http.StatusBadRequest, err.Error())
+		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+			why := fmt.Sprintf("The body has more than %d bytes.", bodyBytesMax)
+			explain(w, http.StatusRequestEntityTooLarge, why)
+		} else {
+			explain(w, http.StatusBadRequest, notValid)
+		}
 		return
 	}
 	if eventType == "place" && priceCents[body.Item] == 0 {
@@ -55,8 +66,8 @@ func (s *Shop) call(w http.ResponseWriter, r *http.Request, eventType string) {
 	event := Event{Type: eventType, Item: body.Item, Note: body.Note, Number: body.Number}
 	ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
 	defer cancel()
-	// A repeat with the same id stores nothing, and gets the first reply.
-	reply, err := s.Checkout.Call(ctx, r.PathValue("name"), event, seriatim.WithID(id))
+	// A repeat with the same id stores nothing, and gets the first reply. A bad request fails alone.
+	reply, err := s.Checkout.Call(ctx, r.PathValue("name"), event, seriatim.WithID(id), seriatim.Independent())
 	switch {
 	case err != nil:
 		fail(w, err)
@@ -64,38 +75,6 @@ func (s *Shop) call(w http.ResponseWriter, r *http.Request, eventType string) {
 		answer(w, http.StatusOK, reply)
 	default:
 		answer(w, http.StatusConflict, reply)
-	}
-}
-
-// follow passes on a customer's updates as server-sent events. When the stream breaks, the browser
-// connects again, and names the last event that it has.
-func (s *Shop) follow(w http.ResponseWriter, r *http.Request) {
-	options := seriatim.ReadOptions{Group: r.PathValue("name")}
-	if last := r.Header.Get("Last-Event-ID"); last != "" {
-		position, err := seriatim.ParsePosition(last)
-		if err != nil {
-			fail(w, err)
-			return
-		}
-		options.From = seriatim.FromAfter(position)
-	}
-	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("Cache-Control", "no-store")
-	send := func(format string, args ...any) {
-		fmt.Fprintf(w, format, args...)
-		http.NewResponseController(w).Flush()
-	}
-	send("retry: 1000\n\n")
-	for record, err := range s.Customers.Follow(r.Context(), options) {
-		switch {
-		case errors.Is(err, seriatim.ErrOffsetOutOfRange):
-			send("event: reset\ndata:\n\n") // The page is ahead of the broker, as after a restore.
-		case err != nil && r.Context().Err() == nil:
-			slog.Error("an event can't be read", "error", err)
-		case err == nil && record.Value.Type == "update":
-			data, _ := json.Marshal(record.Value) // It has just been decoded from JSON.
-			send("id: %s\ndata: %s\n\n", record.Position(), data)
-		}
 	}
 }
 
@@ -117,10 +96,12 @@ func fail(w http.ResponseWriter, err error) {
 	}
 	switch {
 	case errors.Is(err, seriatim.ErrIDReused):
-		explain(w, http.StatusUnprocessableEntity, "This key belongs to another request.")
+		explain(w, http.StatusUnprocessableEntity,
+			"We already have another request with this key, and did not take this one. "+
+				"Please check your orders.")
 	case errors.Is(err, seriatim.ErrInvalidMessage), errors.Is(err, seriatim.ErrInvalidArgument),
 		errors.Is(err, seriatim.ErrInvalidGroup):
-		explain(w, http.StatusBadRequest, err.Error())
+		explain(w, http.StatusBadRequest, notValid)
 	default:
 		slog.Error("a request has failed", "error", err)
 		explain(w, http.StatusServiceUnavailable, "The shop is not available.")
@@ -131,13 +112,22 @@ func failStored(w http.ResponseWriter, err *seriatim.ReplyError) {
 	slog.Error("a request has no reply", "error", err)
 	switch err.Err.Code {
 	case seriatim.ErrDecode:
-		explain(w, http.StatusInternalServerError,
-			"We have handled your request, but cannot show the answer.")
+		explain(w, http.StatusInternalServerError, answerLost)
 	case seriatim.ErrNoReply, seriatim.ErrUnknownSubscription, seriatim.ErrUnknownTopic:
-		explain(w, http.StatusFailedDependency, "Your request will get no answer. Please check your orders.")
+		explain(w, http.StatusFailedDependency, whyNoReply(err.StepOutcome()))
 	default:
 		explain(w, http.StatusAccepted, "We have your request, but no answer yet.")
 	}
+}
+
+func whyNoReply(outcome seriatim.StepOutcome) string {
+	switch outcome {
+	case seriatim.StepCommitted:
+		return answerLost
+	case seriatim.StepNotCommitted:
+		return "We did not carry out your request."
+	}
+	return "Your request will get no answer. Please check your orders."
 }
 
 func explain(w http.ResponseWriter, status int, why string) {

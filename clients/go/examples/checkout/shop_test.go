@@ -128,16 +128,24 @@ func TestTheServerAnswersRequestsAndStreamsUpdates(t *testing.T) {
 		return fmt.Sprintf("%d %.16s", response.StatusCode, text)
 	}
 	equal(t, order("k1", `{"item":"mug"}`), `200 {"ok":true,"numb`)
-	equal(t, order("k1", `{"item":"coffee"}`), `422 {"why":"This key`)
+	equal(t, order("k1", `{"item":"coffee"}`), `422 {"why":"We alrea`)
 	equal(t, order("k2", `{"item":"tea"}`), `400 {"why":"We do no`)
-	equal(t, order("k2", `{"item":"mug","note":"`+strings.Repeat("x", 201)+`"}`), `400 {"why":"INVALID_`)
+	equal(t, order("k2", `{"item":"mug","note":"`+strings.Repeat("x", 201)+`"}`), `400 {"why":"The requ`)
+	equal(t, order("k2", `{"note":"`+strings.Repeat("x", bodyBytesMax)+`"}`), `413 {"why":"The body`)
 
-	events := request("GET", "/customers/ann/events", "", "")
+	events := request("GET", "/customers/ann/events?lastEventId=junk", "", "")
 	defer events.Body.Close()
 	lines := bufio.NewScanner(events.Body)
-	for lines.Scan() && !strings.HasPrefix(lines.Text(), "data:") {
+	nextData := func() string {
+		for lines.Scan() && !strings.HasPrefix(lines.Text(), "data:") {
+		}
+		return lines.Text()
 	}
-	equal(t, strings.Contains(lines.Text(), `"status":"placed"`), true)
+	equal(t, events.Header.Get("X-Accel-Buffering"), "no")
+	equal(t, nextData(), `data: {"reason":"replaced"}`)
+	equal(t, strings.Contains(nextData(), `"status":"placed"`), true)
+	request("DELETE", "/customers/ann", "", "").Body.Close()
+	equal(t, nextData(), `data: {"reason":"deleted"}`)
 }
 
 func must(t *testing.T, err error) {

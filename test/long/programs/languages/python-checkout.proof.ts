@@ -56,13 +56,25 @@ it('serves the shop: orders, repeats, refusals, events and a deletion', async ()
   expect((await post('/orders', 'k2', { item: 'tea' }))[0]).toBe(400);
   expect(await post('/payments', 'k3', { number: 9 })).toEqual([409, { why: 'Order 9 is not open.' }]);
 
+  const body = new Blob(['{"item":', '"mug"}']).stream();
+  const chunked = { method: 'POST', headers: { 'Idempotency-Key': 'k1' }, body, duplex: 'half' } as const;
+  expect(await (await fetch(`${base}/orders`, chunked)).json()).toEqual(placed[1]);
+
+  const stream = await fetch(`${base}/events?lastEventId=junk`);
+  expect(stream.headers.get('x-accel-buffering')).toBe('no');
   let events = '';
-  for await (const bytes of (await fetch(`${base}/events`)).body ?? []) {
+  for await (const bytes of stream.body ?? []) {
     events += Buffer.from(bytes).toString();
-    if (events.endsWith('}\n\n')) break;
+    if (events.endsWith('"update"}\n\n'))
+      expect(await (await fetch(base, { method: 'DELETE' })).json()).toEqual({ existed: true });
+    if (events.endsWith('"deleted"}\n\n')) break;
   }
-  expect(events).toMatch(/^id: \d+:\d+\ndata: .*"status": "placed"/m);
-  expect(await (await fetch(base, { method: 'DELETE' })).json()).toEqual({ existed: true });
+  expect(events.replaceAll(/^:\n/gm, '').split('\n\n')).toEqual([
+    'retry: 1000\nevent: reset\nid: 0:0\ndata: {"reason": "replaced"}',
+    expect.stringMatching(/^id: \d+:\d+:\d+:\w+\ndata: .*"status": "placed"/),
+    expect.stringMatching(/^event: reset\nid: \S+\ndata: {"reason": "deleted"}$/),
+    '',
+  ]);
   server.kill('SIGTERM');
   expect(await once(server, 'close')).toEqual([0, null]);
 });
