@@ -50,8 +50,8 @@ type Error struct {
 	Halted          bool          // The send's group is halted: see [Producer.ResumeGroup].
 	CallID          string        // Of a call that was queued, also if the client chose it. See [WithID].
 
-	// FirstReceipt comes with ErrIDReused, and describes the last message of the first send with that
-	// id. [Steps.AwaitReply] takes it. It is nil if that send had only timers, or the node is old.
+	// FirstReceipt comes with ErrIDReused, and describes the last message of the first send with
+	// that id. [Steps.AwaitReply] takes it. Nil: that send had only timers, or the node is old.
 	FirstReceipt *SendResult
 
 	// Last is the error of the last attempt before the time was over, or nil. With

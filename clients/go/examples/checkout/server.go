@@ -66,7 +66,8 @@ func (s *Shop) call(w http.ResponseWriter, r *http.Request, eventType string) {
 	event := Event{Type: eventType, Item: body.Item, Note: body.Note, Number: body.Number}
 	ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
 	defer cancel()
-	// A repeat with the same id stores nothing, and gets the first reply. A bad request fails alone.
+	// A repeat with the same id stores nothing, and gets the first reply.
+	// With Independent, a bad request fails alone.
 	reply, err := s.Checkout.Call(ctx, r.PathValue("name"), event, seriatim.WithID(id), seriatim.Independent())
 	switch {
 	case err != nil:
