@@ -8,8 +8,8 @@ import (
 // ReadEvent is a message, a reset, a gap, or only a position. The first event says where the read
 // has begun, unless the node is of an earlier release. Such a node reports no resets either.
 type ReadEvent[T any] struct {
-	// Position lets [FromPosition] continue after this event. Keep the whole text: unlike a record's
-	// position, it lets the node recognize a restore.
+	// Position lets [FromPosition] continue after this event. Keep the whole text: unlike a
+	// record's position, it lets the node recognize a restore.
 	Position string
 
 	// Reset is empty, or says why you must drop all that you have read of the group, or without a
