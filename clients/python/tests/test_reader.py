@@ -140,6 +140,20 @@ def test_events_keep_the_offset_from_an_old_node_until_they_have_a_position(node
     assert (positions_asked(node), node.asked.queue[2].offset) == (["", None, None], 40)
 
 
+@pytest.mark.parametrize("before", [[], [[api.FetchResponse(position="0:0:0:aa"), "NOT_LEADER"]]])
+def test_events_at_the_beginning_ask_an_old_node_for_the_earliest_message(node, client, before):
+    for script in (*before, ["INVALID_REQUEST"], []):
+        node.scripts.put(script)
+    list(client.topic("t").read_events("g", after="0:0"))
+    plain = node.asked.queue[-1]
+    assert (plain.notices, getattr(plain, "from")) == (False, api.FETCH_FROM_EARLIEST)
+
+
+def test_events_refuse_digits_that_no_node_takes(client):
+    with pytest.raises(ValueError, match="position"):
+        client.topic("t").read_events("g", after="1:\N{ARABIC-INDIC DIGIT TWO}")
+
+
 def test_the_events_of_a_topic_have_positions_by_partition(node, client):
     for script in (["INVALID_REQUEST"], [response(5, b"e", partition=0)]):
         node.scripts.put(script)

@@ -23,7 +23,10 @@ class EventFetch(Fetch):
     def __init__(self, feed: Feed[Any], read: Read, partition: int = 0):
         super().__init__(feed, read, partition)
         self._partition = partition
+        self._request = _plain_request(read, partition)
         self._position = read.positions.get(partition, "")
+        # A plain read takes any digits. A node refuses them, and would then pass for an old one.
+        require(self._position.isascii(), f"a position looks like 1:17, not {self._position!r}")
         self._asks_notices = True
 
     def _next_request(self) -> api.FetchRequest:
@@ -71,7 +74,7 @@ class EventFetch(Fetch):
         """Also keeps the plain request up to date."""
         read = Read(self._read.topic, self._read.group, self._read.follows)
         read = after_positions(read, {self._partition: position})
-        self._request = first_request(read, self._partition)
+        self._request = _plain_request(read, self._partition)
         self._position, self._has_begun, self._removed = position, True, 0
         if read.after:
             self._last_sequence = read.after.sequence
@@ -82,6 +85,13 @@ class EventFetch(Fetch):
         return ReadEvent(
             position=position, record=record, removed_before=record.removed_before, partition=record.partition
         )
+
+
+def _plain_request(read: Read, partition: int) -> api.FetchRequest:
+    """0:0 is the beginning, which even a node without `after` can find."""
+    if read.after == Position(0, 0):
+        read = dataclasses.replace(read, after=None)
+    return first_request(read, partition)
 
 
 def after_positions(read: Read, positions: Mapping[int, str]) -> Read:
