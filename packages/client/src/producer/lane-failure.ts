@@ -78,8 +78,11 @@ export function failRun(run: Run, refusal: RunRefusal, now: number): SeriatimErr
     },
   });
   for (const segment of segmentsOf(run)) failSegment(segment, error);
-  if (run.first.call.independent) failRestOfCall(run, error);
-  else failWaiting(lane, new GroupHaltedError(error));
+  if (run.first.call.independent) {
+    failRestOfCall(run, error);
+    // The next run needs a renewal of its own if a delayed attempt takes its sequence.
+    lane.renewed = false;
+  } else failWaiting(lane, new GroupHaltedError(error));
   lane.run = null;
   // After a refused condition, only a delayed attempt may still store the run.
   const mayBeStored = run.unknown && !CONDITION_FAILED.has(refusal.code);

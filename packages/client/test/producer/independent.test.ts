@@ -112,6 +112,22 @@ it('stays independent under a new identity', async () => {
   expect(await all(send('2', { ...ALONE, signal: stop.signal }), send('3'))).toEqual(['CANCELLED', 'ok']);
 });
 
+it.each([{}, { producerName: 'p' }])('its delayed attempt displaces no send, with %j', async (settings) => {
+  const { send, all, stored, broker, transport } = setUpGroup(settings);
+  await all(send('1'));
+  // So the first attempt is refused, and the run is renewed.
+  broker.topic('t').groups.delete('g');
+  const attempts: Buffer[] = [];
+  transport.beforeProduce = (_address, bytes) => {
+    const attempt = attempts.push(Buffer.from(bytes));
+    if (attempt === 2) throw new RefusalError('DEADLINE', 'it is delayed', { outcome: 'unknown' });
+    if (attempt === 3) throw new RefusalError('INVALID_MESSAGE', 'it is bad');
+    if (attempt === 4) broker.orderedProduce(broker.partition('t', 0).leader, attempts[1] as Buffer);
+  };
+  expect(await all(send('2', ALONE), send('3'))).toEqual(['INVALID_MESSAGE', 'ok']);
+  expect(stored()).toEqual(['1', '2', '3']);
+});
+
 it('gets the refusal itself if a named producer can not open the group', async () => {
   const { send, all, broker, halts } = setUpGroup({ producerName: 'p' });
   broker.groupsMax = 0;
