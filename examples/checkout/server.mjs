@@ -72,7 +72,7 @@ async function bodyOf(request) {
     bytes += chunk.length;
     if (bytes <= BODY_BYTES_MAX) chunks.push(chunk);
   }
-  return bytes > BODY_BYTES_MAX ? null : Buffer.concat(chunks).toString();
+  return bytes > BODY_BYTES_MAX ? null : new TextDecoder().decode(Buffer.concat(chunks));
 }
 
 /** The page gets only the group's updates. @param {import('seriatim').StoredMessage} message */

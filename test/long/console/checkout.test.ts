@@ -155,7 +155,8 @@ test('the shop takes chunked orders while bad ones of the same customer fail', a
       fetch(`${shop.url}/customers/kim/orders`, {
         method: 'POST',
         headers: { 'Idempotency-Key': `${at}` },
-        body: new Blob([JSON.stringify({ item })]).stream(),
+        // Some clients begin with a byte order mark.
+        body: new Blob([at === 1 ? '\uFEFF' : '', JSON.stringify({ item })]).stream(),
         duplex: 'half',
       }),
     ),
