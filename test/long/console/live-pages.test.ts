@@ -129,7 +129,7 @@ test('pages behind a plain proxy_pass stay right across kills, deletions and res
   await post('e');
   await post('f');
   await show(MARKUP, 'd');
-  await each(({ page }) => page.unrouteAll());
+  await each(({ page }) => page.unrouteAll({ behavior: 'wait' }));
   await show(MARKUP, 'e', 'f');
 
   // The pages miss a deletion.
