@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { SeriatimError } from '../../src/contracts/error.ts';
+import { GroupEvents } from '../../src/web/group-events.ts';
+
+const RESET = 'event: reset\nid: 0:0\ndata: {"reason":"replaced"}\n\n';
+
+it.for([
+  { what: 'clears a page', code: 'WRONG_CLUSTER', after: '7:3', events: [RESET] },
+  { what: 'does not clear a page again', code: 'WRONG_CLUSTER', after: '0:0', events: [] },
+  { what: 'leaves a page as it is', code: 'PEER_UNREACHABLE', after: '7:3', events: [] },
+])('$what, and fails, if all reads fail with $code', async ({ code, after, events }) => {
+  const error = new SeriatimError(code, 'no node of the cluster answers');
+  const reader = { read: () => ({ [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(error) }) }) };
+  const written: string[] = [];
+  const response = { isOpen: true, write: async (text: string) => void written.push(text) };
+  await expect(new GroupEvents(reader, response).serve({ topic: 't', group: 'g', after })).rejects.toBe(
+    error,
+  );
+  expect(written).toEqual(events);
+});
