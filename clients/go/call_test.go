@@ -197,12 +197,27 @@ func TestOnlyTheSendWithAReusedIDGetsTheFirstReceipt(t *testing.T) {
 			})
 		}
 		failure := failsWith(t, errorOf(t, reused), ErrIDReused, NotApplied)
+		equal(t, asError(errorOf(t, behind)).Last.FirstReceipt, nil)
 		equal(t, failure.FirstReceipt, &SendResult{"a", 1, 2, 3, 4, false})
 		equal(t, failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied).FirstReceipt, nil)
 	}
 	for _, malformed := range []string{"", "1:2:3", "1:2:3:4:5", "1:2:3:-4"} {
 		equal(t, parseFirstReceipt(malformed), nil)
 	}
+}
+
+func TestAFlushGivesNoFirstReceipt(t *testing.T) {
+	n := startNode(t, atLevel9)
+	p := n.producer(ProducerConfig{})
+	reused, err := p.Send("t", messages("a1"), WithID("key"), Independent())
+	must(t, err)
+	request := n.expect("a1")
+	must(t, grpc.SetTrailer(request.ctx, metadata.Pairs("seriatim-first-receipt", "1:2:3:4")))
+	request.refuse(codes.AlreadyExists, ErrIDReused)
+	loss := asError(p.Flush(t.Context()))
+	equal(t, loss.Code, ErrIDReused)
+	equal(t, loss.FirstReceipt, nil)
+	equal(t, asError(errorOf(t, reused)).FirstReceipt, &SendResult{"a", 1, 2, 3, 4, false})
 }
 
 func TestOnlyACallFromARunningStepWarnsAndOnlyOnce(t *testing.T) {

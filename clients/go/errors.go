@@ -52,6 +52,7 @@ type Error struct {
 
 	// FirstReceipt comes with ErrIDReused, and describes the last message of the first send with
 	// that id. [Steps.AwaitReply] takes it. Nil: that send had only timers, or the node is old.
+	// Only the send's own error has it, and not that of a flush.
 	FirstReceipt *SendResult
 
 	// Last is the error of the last attempt before the time was over, or nil. With
@@ -92,10 +93,21 @@ func (e *Error) with(outcome Outcome) *Error {
 	return &changed
 }
 
+// forOthers gives the error without its first receipt, with which another caller would get the
+// reply to somebody else's request. It gives nil for nil.
+func (e *Error) forOthers() *Error {
+	if e == nil || e.FirstReceipt == nil {
+		return e
+	}
+	changed := *e
+	changed.FirstReceipt = nil
+	return &changed
+}
+
 // after notes what has led to a new error. Only the error of a token source becomes a cause too,
 // so that errors.Is matches no second code.
 func (e *Error) after(last *Error) *Error {
-	e.Last = last
+	e.Last = last.forOthers()
 	if last != nil && last.local {
 		e.cause = errors.Join(e.cause, last.cause)
 	}

@@ -176,7 +176,7 @@ func (f *Future) failure() *Error {
 
 // loss counts a send that is done, and has failed.
 func (f *Future) loss() LossError {
-	loss := LossError{Sends: 1, Messages: len(f.failed), Sample: f.err}
+	loss := LossError{Sends: 1, Messages: len(f.failed), Sample: f.err.forOthers()}
 	for _, receipt := range f.receipts {
 		if receipt.hasFailed() && asError(receipt.Err).Outcome == Unknown {
 			loss.UnknownMessages++

@@ -12,7 +12,7 @@ import pydantic
 import pytest
 from conftest import WAIT, Held, failure, lose, refuse
 
-from seriatim import AsyncClient, Position, Producer, SeriatimError, Timer, Worker, _awaiting
+from seriatim import AsyncClient, Position, Producer, SendsLostError, SeriatimError, Timer, Worker, _awaiting
 from seriatim._codecs import codec_for
 from seriatim._sending.futures import ThreadFuture
 from seriatim._topic import _read_of
@@ -150,6 +150,16 @@ def test_only_the_send_with_a_reused_id_gets_the_first_receipt(node, producer, i
         reused, behind = producer.submit("t", "g", "a", id="key"), producer.submit("t", "g", "b")
     assert reused.exception(WAIT).first_receipt.to_text() == "1:2:3:4:g"
     assert behind.exception(WAIT).first_receipt is None
+
+
+def test_a_flush_gives_no_first_receipt(node, producer):
+    node.refused["g"] = "ID_REUSED"
+    reused = producer.submit("t", "g", "a", id="key", independent=True)
+    with pytest.raises(SendsLostError) as caught:
+        producer.flush()
+    first = caught.value.first
+    assert (first.code, first.id, first.first_receipt) == ("ID_REUSED", "key", None)
+    assert reused.exception(WAIT).first_receipt.to_text() == "1:2:3:4:g"
 
 
 @dataclass

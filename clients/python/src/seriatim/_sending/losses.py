@@ -1,6 +1,7 @@
 """Counts the failed sends that `flush` and `close` report."""
 
 import asyncio
+import copy
 import math
 import threading
 import time
@@ -127,7 +128,16 @@ def raise_if_any(losses: Iterable[tuple[SeriatimError, int]]) -> None:
         errors.append(error)
         counts[error.code] += count
     if errors:
-        raise SendsLostError(errors[0], counts, any(error.unknown for error in errors))
+        raise SendsLostError(_without_receipt(errors[0]), counts, any(error.unknown for error in errors))
+
+
+def _without_receipt(error: SeriatimError) -> SeriatimError:
+    """With the first receipt, the caller of a flush could get the reply to another's request."""
+    if error.first_receipt is None:
+        return error
+    shared = copy.copy(error)
+    shared.first_receipt = None
+    return shared
 
 
 class FailureLog:
