@@ -67,7 +67,7 @@ export class GroupEvents {
       if (!this.#response.isOpen) return;
       // A node of an earlier release gives no position after a gap.
       await this.#sendGap(null);
-      const data = await this.#dataOf(message);
+      const data = await this.#dataOf(message as Identified<StoredMessage>);
       if (data !== undefined && data !== null) await this.#send('message', message.position ?? null, data);
     }
   }
