@@ -2298,8 +2298,9 @@ type OpenWriterResponse struct {
 	Epoch      uint32                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// What partitions refused. `message_indexes` are indexes of groups; they are empty if only the
 	// fence failed there. Nothing is known of these groups, so ask for them again. WRITER_UNKNOWN:
-	// the group no longer remembers this producer, and can't say what it stored: use a new name for
-	// this group. TOO_MANY_GROUPS: the group is new, and the topic has reached its limit of groups.
+	// the group no longer remembers this producer, and can't say what it stored: read the group to
+	// find out, and send only the rest under a new name.
+	// TOO_MANY_GROUPS: the group is new, and the topic has reached its limit of groups.
 	PartitionErrors []*PartitionError `protobuf:"bytes,3,rep,name=partition_errors,json=partitionErrors,proto3" json:"partition_errors,omitempty"`
 	Partitions      []uint32          `protobuf:"varint,4,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
 	// The producer's last sequence in each group; 0: none.

@@ -78,6 +78,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     tables.repairs.set(id, { ...repair, progress: { ...repair.progress, state } });
     if (state === 'paused') notes.push(`Repair ${id} is paused. Continue it or cancel it.`);
   }
+  for (const [id, missed] of old.missedDeletions) tables.missedDeletions.set(id, missed);
   for (const [name, writer] of old.writers) {
     tables.putWriter(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
   }

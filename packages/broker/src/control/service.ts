@@ -29,6 +29,7 @@ import { MetaClient, type Proposing } from './client.ts';
 import type { ControlContext } from './context.ts';
 import { Controller } from './leader/controller.ts';
 import type { GatheringOptions } from './leader/leader-gathering.ts';
+import { driveMissedDeletions } from './leader/missed-deletions.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
 import { OperationDriver } from './leader/operation-driver.ts';
 import { OperationJobs } from './leader/operation-jobs.ts';
@@ -209,6 +210,7 @@ export class MetaService {
     const featureLevel = this.#options.olderLevel ?? FEATURE_LEVEL;
     const record = { id: node, ...registration, bootNumber, featureLevel, restoredAt };
     driveRepairs(this.context, signal);
+    driveMissedDeletions(this.context, signal);
     this.#running = Promise.all([
       registerNode(this.context, record, signal),
       this.#controller.run(signal),

@@ -10,6 +10,7 @@
 export * from './commands/access.ts';
 export * from './commands/fences.ts';
 export * from './commands/members.ts';
+export * from './commands/missed-deletions.ts';
 export { groupsMoved, moveGroups, renewMove } from './commands/moves.ts';
 export * from './commands/nodes.ts';
 export * from './commands/repairs.ts';

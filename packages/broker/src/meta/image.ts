@@ -113,6 +113,8 @@ function documentOf(tables: MetaTables, applied: Index) {
     access: tables.access.document(),
     fences: tables.fences.document(),
     repairs: [...tables.repairs.values()],
+    // Absent below feature level 10.
+    missedDeletions: tables.missedDeletions.size === 0 ? undefined : [...tables.missedDeletions],
     nodes: [...nodes.values()],
     // With their defaults, the image equals that of a node from before these settings.
     topics: [...topics.values()].map(({ holdTimers, idWindowMs, ...rest }) => ({
@@ -149,6 +151,7 @@ function readDocument(document: Document): MetaTables {
   // Older images have no membership, no repairs and no access table.
   tables.membership = document.membership ?? null;
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
+  for (const [id, missed] of document.missedDeletions ?? []) tables.missedDeletions.set(id, missed);
   tables.access = new AccessTable(document.access);
   tables.fences = new FenceTable(document.fences);
   Object.assign(tables.next, document.next);

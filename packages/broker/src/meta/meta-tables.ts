@@ -11,6 +11,7 @@ import {
   FIRST_REPLICA,
   FIRST_SHARD,
   heldReplicas,
+  type MissedDeletion,
   type MoveGroupsOperation,
   type NodeRecord,
   type Operation,
@@ -95,6 +96,8 @@ export class MetaTables {
   readonly writersById: Map<number, WriterRecord> = new Map();
   readonly subscriptions: SubscriptionTable = new SubscriptionTable();
   readonly repairs: Map<number, Repair> = new Map();
+  /** By the index of their commands. */
+  readonly missedDeletions: Map<number, MissedDeletion> = new Map();
   access: AccessTable = new AccessTable();
   fences: FenceTable = new FenceTable();
 

@@ -178,6 +178,12 @@ export interface SubscriptionRecord extends SubscriptionView {
   readonly firstStart: StartPosition;
 }
 
+/** Partitions that have missed the deletion of a group, and may still have its reasons. */
+export interface MissedDeletion {
+  readonly group: string;
+  readonly shards: readonly ShardId[];
+}
+
 /** One replica that a {@link ReplaceReplicasOperation} replaces. */
 export interface Replacement {
   readonly shard: ShardId;

@@ -108,6 +108,10 @@ export function withoutFailuresOf(repair: Repair, group: string): Repair | null 
   return { ...repair, text, version: repair.version + 1, progress: { ...progress, note } };
 }
 
+/** The reasons that operators give for such a repair are about this group. */
+export const isOnlyFor = ({ groups, plan }: Repair, group: string): boolean =>
+  groups === 1 && plan[0]?.group === group;
+
 /** The reason that is stored with the actions of a repair. */
 export const whyOf = (id: number, why: string): string =>
   why === '' ? `repair ${id}` : `repair ${id}: ${why}`;

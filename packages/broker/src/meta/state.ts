@@ -21,6 +21,7 @@ import {
   type GroupColumns,
   heldReplicas,
   LOST_IDS,
+  type MissedDeletion,
   type MoveGroupsOperation,
   type MoveReplicaOperation,
   type NodeRecord,
@@ -49,6 +50,7 @@ const QUIET: ReadonlySet<string> = new Set([
   'openWriter',
   'recordAudit',
   'advanceRepair',
+  'settleMissedDeletions',
   'reserveProducerIds',
 ]);
 
@@ -330,6 +332,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Repairs, open and lately ended, by their ids. */
   get repairs(): ReadonlyMap<number, Repair> {
     return this.#tables.repairs;
+  }
+  get missedDeletions(): ReadonlyMap<number, MissedDeletion> {
+    return this.#tables.missedDeletions;
   }
   /** Like {@link topics}, with the deleted topics whose shards still send their outboxes. */
   placedTopics(): readonly TopicRecord[] {

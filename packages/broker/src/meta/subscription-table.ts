@@ -47,6 +47,14 @@ export class SubscriptionTable {
     this.#actions.set(id, [...kept.slice(Math.max(0, kept.length + 1 - ACTIONS_MAX)), action]);
   }
 
+  /** Leaves only the label of the reasons that begin with this label and a colon. */
+  cutReasons(id: SubscriptionId, label: string): void {
+    const cut = this.actions(id).map((one) =>
+      one.why.startsWith(`${label}:`) ? { ...one, why: label } : one,
+    );
+    if (cut.length > 0) this.#actions.set(id, cut);
+  }
+
   get(id: SubscriptionId): SubscriptionRecord | undefined {
     return this.#byId.get(id);
   }

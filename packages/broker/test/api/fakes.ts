@@ -409,6 +409,7 @@ export class FakeCluster {
       clusterId: 'test',
       appliedIndex: 1,
       featureLevel: FEATURE_LEVEL,
+      missedDeletions: new Map(),
       producersEnd: 1_000,
       isAlwaysFenced: (id: number) => [...this.writers.values()].some(({ producerId }) => producerId === id),
       nodes: () => [1, 2].map((id) => this.#node(id)),

@@ -95,10 +95,11 @@ export interface BrokerService extends ServiceDefinition {
    * Routes each message by its group, assigns new groups to partitions, and writes to the
    * partitions in parallel. Answers when every message is settled. Partial success is a normal
    * answer with status OK. If all messages fail with the same code and outcome, the call fails with
-   * these (never with SEQUENCE_CONFLICT). The request as a whole is refused for the following
-   * errors, and then nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE,
-   * INVALID_GROUP, MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the
-   * limit). NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.
+   * these (never with SEQUENCE_CONFLICT, nor if several runs with a `producer_id` get ID_REUSED
+   * with a first receipt). The request as a whole is refused for the following errors, and then
+   * nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE, INVALID_GROUP,
+   * MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the limit).
+   * NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.
    */
   readonly OrderedProduce: MethodDefinition<Buffer, Buffer>;
   /**
@@ -1465,8 +1466,9 @@ export interface OpenWriterResponse {
   /**
    * What partitions refused. `message_indexes` are indexes of groups; they are empty if only the
    * fence failed there. Nothing is known of these groups, so ask for them again. WRITER_UNKNOWN:
-   * the group no longer remembers this producer, and can't say what it stored: use a new name for
-   * this group. TOO_MANY_GROUPS: the group is new, and the topic has reached its limit of groups.
+   * the group no longer remembers this producer, and can't say what it stored: read the group to
+   * find out, and send only the rest under a new name. TOO_MANY_GROUPS: the group is new, and the
+   * topic has reached its limit of groups.
    */
   readonly partitionErrors: readonly PartitionError[];
   readonly partitions: readonly number[];

@@ -1099,8 +1099,9 @@ class OpenWriterResponse(google.protobuf.message.Message):
     def partition_errors(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___PartitionError]:
         """What partitions refused. `message_indexes` are indexes of groups; they are empty if only the
         fence failed there. Nothing is known of these groups, so ask for them again. WRITER_UNKNOWN:
-        the group no longer remembers this producer, and can't say what it stored: use a new name for
-        this group. TOO_MANY_GROUPS: the group is new, and the topic has reached its limit of groups.
+        the group no longer remembers this producer, and can't say what it stored: read the group to
+        find out, and send only the rest under a new name.
+        TOO_MANY_GROUPS: the group is new, and the topic has reached its limit of groups.
         """
 
     @property

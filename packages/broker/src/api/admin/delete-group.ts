@@ -1,11 +1,12 @@
 /** The call that deletes a group. See decision 047. */
+import type { ShardId } from '@seriatim/multiraft';
 import { type DeleteGroupRequest, type DeleteGroupResponse, ERRORS, RefusalError } from '@seriatim/protocol';
 import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { DELETE_GROUP_LEVEL, FORGET_REASONS_LEVEL } from '../../meta/model.ts';
-import { withoutFailuresOf } from '../../meta/repair.ts';
+import { isOnlyFor, withoutFailuresOf } from '../../meta/repair.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pause } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
@@ -13,6 +14,8 @@ import { requireGroupName, requirePartition, requireTopic, throwNotApplied } fro
 
 const RETRY_MILLISECONDS = 50;
 const CATCH_UP_MILLISECONDS = 1_000;
+/** A partition that takes longer hears of the deletion from the meta leader. */
+const QUESTION_MILLISECONDS = 100;
 /** No attempt begins this close to the deadline, so that the caller hears the real reason. */
 const LAST_ATTEMPT_MILLISECONDS = 500;
 
@@ -56,7 +59,8 @@ async function forgetFailures(
   });
   if (deletion.hasLostTopic) return;
   const repairs = [...state.repairs.values()].filter((repair) => repair.topic === topic);
-  if (repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
+  const hasOwn = state.featureLevel >= FORGET_REASONS_LEVEL && repairs.some((one) => isOnlyFor(one, group));
+  if (hasOwn || repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
     await submitChecked({ type: 'forgetFailures', topic, group }, deadline);
 }
 
@@ -91,18 +95,31 @@ class StayByStay {
 
   /** Asks all partitions: actions outlast their stay, and nothing says where that was. */
   async forgetReasons(): Promise<void> {
-    const { administration, state } = this.#context;
+    const { state, submitChecked } = this.#context;
     const { group } = this.#request;
     if (state.featureLevel < FORGET_REASONS_LEVEL || this.hasLostTopic) return;
     const { id, partitions } = this.#topic();
     if ([...state.subscriptions(id)].length === 0) return;
     const shards = partitions.flatMap(({ replicas, shard }) => (replicas.length === 0 ? [] : shard));
-    const found = await Promise.all(
-      shards.map((shard) => administration.at(shard).hasReasons(group, this.#deadline)),
-    ).catch(throwNotApplied);
-    for (const shard of shards.filter((_, at) => found[at])) {
-      await administration.at(shard).forgetReasons(group, this.#deadline);
+    const done = await Promise.all(shards.map((shard) => this.#forgetIn(shard)));
+    const missed = shards.filter((_, at) => !done[at]);
+    if (missed.length > 0)
+      await submitChecked({ type: 'noteMissedDeletion', group, shards: missed }, this.#deadline);
+  }
+
+  /** False: the partition may still have reasons. */
+  async #forgetIn(shard: ShardId): Promise<boolean> {
+    const { administration, clock } = this.#context;
+    const { group } = this.#request;
+    const soon = Math.min(this.#deadline, clock.now() + QUESTION_MILLISECONDS);
+    try {
+      if (!(await administration.at(shard).hasReasons(group, soon))) return true;
       this.hasBegun = true;
+      await administration.at(shard).forgetReasons(group, this.#deadline);
+      return true;
+    } catch (error) {
+      if (!(error instanceof RefusalError)) throw error;
+      return false;
     }
   }
 

@@ -159,10 +159,18 @@ export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
     }
     const limit = request.limit || ACTIONS_DEFAULT;
     const group = request.group === '' ? null : request.group;
+    // Read first: a partition can answer, and then catch up with a deletion.
+    const missed = new Map<string, readonly number[]>();
+    for (const one of state.missedDeletions.values())
+      missed.set(one.group, missed.get(one.group)?.concat(one.shards) ?? one.shards);
     const lists = await Promise.all(
-      topic.partitions.map(({ shard }) =>
-        administration.at(shard).actions(subscription.id, group, limit, deadline),
-      ),
+      topic.partitions.map(async ({ shard }) => {
+        const list = await administration.at(shard).actions(subscription.id, group, limit, deadline);
+        return list.map((one) => {
+          const isDeleted = missed.get(one.group)?.includes(shard);
+          return isDeleted && one.action !== 'delete' ? { ...one, why: '' } : one;
+        });
+      }),
     );
     const whole = group === null ? subscriptions.actions(subscription.id, limit) : [];
     const actions = [...whole, ...lists.flat()].sort((a, b) => b.time - a.time).slice(0, limit);

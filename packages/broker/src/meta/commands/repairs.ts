@@ -2,8 +2,16 @@
 import { ALL_CAUSES } from '../../contracts/repair.ts';
 import type { Actor } from '../../contracts/subscription.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import { DELETE_GROUP_LEVEL, DONE, type Done, type Refused, refused } from '../model.ts';
 import {
+  DELETE_GROUP_LEVEL,
+  DONE,
+  type Done,
+  FORGET_REASONS_LEVEL,
+  type Refused,
+  refused,
+} from '../model.ts';
+import {
+  isOnlyFor,
   isOpen,
   type Repair,
   type RepairOrder,
@@ -76,12 +84,15 @@ export function controlRepair(
 
 /** Removes the failures of a deleted group from the repairs of its topic. Since feature level 9. */
 export function forgetFailures(
-  { repairs }: MetaTables,
+  { featureLevel, repairs, subscriptions }: MetaTables,
   { topic, group }: { readonly topic: string; readonly group: string },
 ): Done {
   for (const repair of repairs.values()) {
     const changed = repair.topic === topic ? withoutFailuresOf(repair, group) : null;
     if (changed !== null) repairs.set(repair.id, changed);
+    if (featureLevel < FORGET_REASONS_LEVEL || repair.topic !== topic || !isOnlyFor(repair, group)) continue;
+    repairs.set(repair.id, { ...(changed ?? repair), why: '' });
+    subscriptions.cutReasons(repair.subscriptionId, whyOf(repair.id, ''));
   }
   return DONE;
 }

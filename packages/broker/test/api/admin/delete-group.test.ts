@@ -58,22 +58,24 @@ test('a node that has deleted a group reports success, even if it then fails to 
   expect([deadlines, submitChecked.mock.calls]).toEqual([[1_000], [[FORGET, DEADLINE]]]);
 });
 
-test('a lost question for reasons is repeated without a second deletion, until the time is over', async () => {
-  const { context, deleteStay, run } = setUp(() => {});
+test('a partition that does not answer is left to the meta leader, without a second deletion', async () => {
+  const { context, deleteStay, run, submitChecked } = setUp(() => {});
   const lost = new RefusalError('NOT_LEADER', 'no answer', { outcome: 'unknown' });
-  const hasReasons = vi.fn().mockRejectedValue(lost).mockRejectedValueOnce(lost).mockResolvedValueOnce(true);
-  const forgetReasons = vi.fn();
-  let time = 0;
-  const after = (_milliseconds: number, task: () => void): void => {
-    time += DEADLINE / 3;
-    task();
-  };
+  const hasReasons = vi.fn().mockRejectedValue(lost);
   Object.assign(context, {
-    clock: { now: () => time, after },
+    clock: { now: () => 0, after: (_milliseconds: number, task: () => void) => task() },
     state: { ...context.state, featureLevel: FORGET_REASONS_LEVEL, subscriptions: () => [{}] },
-    administration: { at: () => ({ deleteStay, forgetReasons, hasReasons }) },
+    administration: { at: () => ({ deleteStay, hasReasons }) },
   });
+  submitChecked.mockRejectedValueOnce(new RefusalError('NO_META_LEADER', 'an election'));
   expect(await run()).toEqual(DELETED);
-  expect([deleteStay.mock.calls.length, forgetReasons.mock.calls]).toEqual([1, [['a', DEADLINE]]]);
-  await expect(run()).rejects.toMatchObject({ code: 'NOT_LEADER', outcome: 'unknown' });
+  expect(deleteStay).toHaveBeenCalledOnce();
+  expect(hasReasons).toHaveBeenLastCalledWith('a', 100);
+  const missed = { type: 'noteMissedDeletion', group: 'a', shards: [expect.any(Number)] };
+  expect(submitChecked.mock.calls).toEqual([
+    [missed, DEADLINE],
+    [missed, DEADLINE],
+  ]);
+  submitChecked.mockRejectedValueOnce(lost);
+  await expect(run()).rejects.toMatchObject({ outcome: 'unknown' });
 });

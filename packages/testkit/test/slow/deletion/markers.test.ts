@@ -31,6 +31,7 @@ const EXPLAINED = [
   'replacement',
   'replacewhy',
   'correctionwhy',
+  'repairwhy',
 ];
 
 function content(of: string) {
@@ -117,7 +118,13 @@ class Scene {
       why: marker('correctionwhy'),
     });
     const [{ id: cause }] = (await cluster.overview()).causes;
-    await repairs.create({ topic: 't', subscription: 'parks', cause, resolution: { type: 'retry' } });
+    await repairs.create({
+      topic: 't',
+      subscription: 'parks',
+      cause,
+      resolution: { type: 'retry' },
+      why: marker('repairwhy'),
+    });
     // DescribeTraffic needs this time.
     await this.world.scheduler.sleep(30_000);
   }
