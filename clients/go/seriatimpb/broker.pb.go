@@ -3495,7 +3495,7 @@ func (x *CallError) GetFirstReceipt() *FirstReceipt {
 
 // Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
 // AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
-// a node of an earlier release has refused the run.
+// a node of an earlier release has refused the run, or if a status refuses more than 64 runs.
 type FirstReceipt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`

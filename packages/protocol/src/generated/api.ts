@@ -95,11 +95,10 @@ export interface BrokerService extends ServiceDefinition {
    * Routes each message by its group, assigns new groups to partitions, and writes to the
    * partitions in parallel. Answers when every message is settled. Partial success is a normal
    * answer with status OK. If all messages fail with the same code and outcome, the call fails with
-   * these (never with SEQUENCE_CONFLICT, nor if several runs with a `producer_id` get ID_REUSED
-   * with a first receipt). The request as a whole is refused for the following errors, and then
-   * nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE, INVALID_GROUP,
-   * MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the limit).
-   * NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.
+   * these (never with SEQUENCE_CONFLICT). The request as a whole is refused for the following
+   * errors, and then nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE,
+   * INVALID_GROUP, MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the
+   * limit). NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.
    */
   readonly OrderedProduce: MethodDefinition<Buffer, Buffer>;
   /**
@@ -1709,7 +1708,7 @@ export interface CallError {
 /**
  * Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
  * AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
- * a node of an earlier release has refused the run.
+ * a node of an earlier release has refused the run, or if a status refuses more than 64 runs.
  */
 export interface FirstReceipt {
   readonly partition: number;

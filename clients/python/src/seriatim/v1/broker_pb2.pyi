@@ -1640,7 +1640,7 @@ global___CallError = CallError
 class FirstReceipt(google.protobuf.message.Message):
     """Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
     AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
-    a node of an earlier release has refused the run.
+    a node of an earlier release has refused the run, or if a status refuses more than 64 runs.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor

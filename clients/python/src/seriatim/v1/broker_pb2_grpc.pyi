@@ -142,8 +142,7 @@ class BrokerStub:
     """Routes each message by its group, assigns new groups to partitions, and writes to the
     partitions in parallel. Answers when every message is settled. Partial success is a normal
     answer with status OK. If all messages fail with the same code and outcome, the call fails with
-    these (never with SEQUENCE_CONFLICT, nor if several runs with a `producer_id` get ID_REUSED
-    with a first receipt). The request as a whole is refused for the following
+    these (never with SEQUENCE_CONFLICT). The request as a whole is refused for the following
     errors, and then nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE,
     INVALID_GROUP, MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the
     limit). NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.
@@ -416,8 +415,7 @@ class BrokerAsyncStub:
     """Routes each message by its group, assigns new groups to partitions, and writes to the
     partitions in parallel. Answers when every message is settled. Partial success is a normal
     answer with status OK. If all messages fail with the same code and outcome, the call fails with
-    these (never with SEQUENCE_CONFLICT, nor if several runs with a `producer_id` get ID_REUSED
-    with a first receipt). The request as a whole is refused for the following
+    these (never with SEQUENCE_CONFLICT). The request as a whole is refused for the following
     errors, and then nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE,
     INVALID_GROUP, MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the
     limit). NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.
@@ -712,8 +710,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """Routes each message by its group, assigns new groups to partitions, and writes to the
         partitions in parallel. Answers when every message is settled. Partial success is a normal
         answer with status OK. If all messages fail with the same code and outcome, the call fails with
-        these (never with SEQUENCE_CONFLICT, nor if several runs with a `producer_id` get ID_REUSED
-        with a first receipt). The request as a whole is refused for the following
+        these (never with SEQUENCE_CONFLICT). The request as a whole is refused for the following
         errors, and then nothing is stored. INVALID_ARGUMENT: INVALID_REQUEST, INVALID_MESSAGE,
         INVALID_GROUP, MESSAGE_TOO_LARGE, BATCH_TOO_LARGE (each names the message, the value and the
         limit). NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: TOPIC_NOT_READY. RESOURCE_EXHAUSTED: OVERLOADED.

@@ -41,6 +41,12 @@ const STORED_STATUSES: Readonly<Record<number, number>> = {
   [RUN_REPEAT]: MESSAGE_STATUS_REPEAT,
 };
 
+/**
+ * A status has the first receipt of only one run, and clients send the other runs again. A larger
+ * request gets no receipt, because it would come back once for each run.
+ */
+const NAMED_AMONG_RUNS_MAX = 64;
+
 interface OpenError extends PartitionError {
   readonly code: ErrorCode;
   readonly messageIndexes: number[];
@@ -269,15 +275,14 @@ function throwIfAlike(errors: readonly OpenError[], runs: RequestRuns): void {
   // Answer a conflict with a response. A status has no room for the group's current sequence.
   if (errors.some(({ code }) => code === 'SEQUENCE_CONFLICT')) return;
   if (errors.some(({ code, notApplied }) => code !== first.code || notApplied !== first.notApplied)) return;
-  // A status has only one receipt, and a producer's runs belong to different callers.
-  const hasProducer = (runs.producerSequence[0] ?? 0) > 0;
-  if (hasProducer && runs.count > 1 && errors.some(({ firstReceipt }) => firstReceipt)) return;
+  const namesRun = runs.count > 1 && runs.count <= NAMED_AMONG_RUNS_MAX && first.notApplied;
+  const firstReceipt = (runs.count === 1 || namesRun ? first.firstReceipt : null) ?? undefined;
   const others = errors.length === 1 ? '' : ` (and ${errors.length - 1} more errors)`;
   const where = first.partition === NO_PARTITION ? '' : `partition ${first.partition}: `;
   throw new RefusalError(first.code, `${where}${first.message}${others}`, {
     outcome: first.notApplied ? 'not-applied' : 'unknown',
     leaderAddress: first.leaderAddress === '' ? undefined : first.leaderAddress,
-    firstReceipt: first.firstReceipt ?? undefined,
-    refusedRun: first.firstReceipt && runs.count > 1 ? first.run : undefined,
+    firstReceipt,
+    refusedRun: firstReceipt && namesRun ? first.run : undefined,
   });
 }

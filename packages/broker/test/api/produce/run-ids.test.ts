@@ -75,14 +75,15 @@ describe('a request with ids', () => {
       routeEpoch: routeEpochs[at],
     }));
     const producer = { producerId: 1, producerEpoch: 1, runSequences: [1, 1] };
-    const { partitionErrors, sequences } = await send(messages('2'), [], { ...head, ...producer });
-    expect(sequences).toEqual([0, 0, 0, 0]);
+    const withNew = { runLengths: [2, 2, 1], runIds: ['x', 'y', 'z'] };
+    const { partitionErrors, sequences } = await send([...messages('2'), message('c', '1')], [], withNew);
+    expect(sequences).toEqual([0, 0, 0, 0, 1]);
     expect(Object.fromEntries(partitionErrors.map((one) => [one.messageIndexes, one.firstReceipt]))).toEqual({
       '0,1': receipts[0],
       '2,3': receipts[1],
     });
 
-    const refusal = await send(messages('2'), [], head).catch((error) => error);
+    const refusal = await send(messages('2'), [], { ...head, ...producer }).catch((error) => error);
     for (const carried of [
       fromServiceError(toServiceError(refusal)),
       decodeProduceReply(encodeProduceReply({ call: 1, answer: refusal })).answer,
