@@ -133,6 +133,9 @@ describe('produce codec', () => {
           leaderAddress: fc.string(),
           currentSequence: natural,
           retryable: fc.boolean(),
+          firstReceipt: fc.option(
+            fc.record({ partition: fc.nat(), offset: natural, sequence: natural, routeEpoch: natural }),
+          ),
         }),
         { maxLength: 3 },
       ),

@@ -120,7 +120,8 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     if (stay !== null) stayFields.write(writer, stay);
     if (stay?.lastSequence !== undefined) {
       writer.varint(stay.lastSequence);
-      writer.varint(range.deletion?.end ?? 0).varint(range.deletion?.sequence ?? 0);
+      if (range.deletion !== undefined || search !== undefined)
+        writer.varint(range.deletion?.end ?? 0).varint(range.deletion?.sequence ?? 0);
       if (search !== undefined) searchFields.write(writer, search);
     }
     writer.bytes.writeUInt32LE(writer.length - 4);
