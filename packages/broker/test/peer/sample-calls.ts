@@ -204,7 +204,7 @@ const PLAIN_CALLS = {
     [
       [
         { highWatermark: 9, range, stay: { isOver: true, earlier: [], lastSequence: 8 }, search },
-        hex(`1c000000020903050102010701010180d095ffbc310103010008070001090304${BODY}`),
+        hex(`1e000000020903050102010701010180d095ffbc3101030100080000070001090304${BODY}`),
       ],
       [{ highWatermark: 9, range, stay: null }, hex(`13000000010903050102010701010180d095ffbc310103${BODY}`)],
       [
