@@ -23,6 +23,7 @@ import { REPAIRS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpAll } from './catch-up-all.ts';
+import { catchUpIfPossible } from './catch-up-if-possible.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
 import { pauseSubscription } from './pause.ts';
 import { listStates } from './state-list.ts';
@@ -152,7 +153,10 @@ export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
   ListWaitingGroups: listWaitingGroups,
   ListStates: listStates,
 
-  async ListSubscriptionActions({ administration, state, subscriptions }, request, deadline) {
+  async ListSubscriptionActions(context, request, deadline) {
+    const { administration, state, subscriptions } = context;
+    // A node that lags might not know of a deletion that a partition has missed.
+    await catchUpIfPossible(context, deadline);
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
     if (request.limit > ACTIONS_MAX) {
       throw new RefusalError('INVALID_REQUEST', `limit is ${request.limit}, the most is ${ACTIONS_MAX}`);

@@ -118,13 +118,15 @@ class Scene {
       why: marker('correctionwhy'),
     });
     const [{ id: cause }] = (await cluster.overview()).causes;
-    await repairs.create({
-      topic: 't',
-      subscription: 'parks',
-      cause,
-      resolution: { type: 'retry' },
-      why: marker('repairwhy'),
-    });
+    await repairs.create(
+      {
+        topic: 't',
+        subscription: 'parks',
+        cause,
+        resolution: { type: 'retry' },
+      },
+      { why: marker('repairwhy') },
+    );
     // DescribeTraffic needs this time.
     await this.world.scheduler.sleep(30_000);
   }
