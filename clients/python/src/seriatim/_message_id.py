@@ -17,7 +17,6 @@ _DIGITS = 32
 class LazyId:
     """Gives a dataclass its id without a field or a property, which would upset its subclasses."""
 
-    __slots__ = ()
     message_id: str
     """32 hexadecimal digits that identify the message, also among topics.
 
@@ -26,6 +25,7 @@ class LazyId:
     """
 
     if not TYPE_CHECKING:
+        __slots__ = ()  # mypy overlooks the slots that a dataclass inherits.
 
         def __getattr__(self, name):
             if name != "message_id":
