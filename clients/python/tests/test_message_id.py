@@ -52,15 +52,15 @@ def test_a_test_can_give_its_record_an_id():
 @pytest.mark.parametrize(("base", "fields"), [(Record, ("v", "g", 1)), (Message, (b"v", 1))])
 def test_a_subclass_keeps_its_own_post_init_and_message_id(base, fields):
     seen = []
-
-    @dataclasses.dataclass(frozen=base is Message, kw_only=True)
-    class Own(base):
-        message_id: str
-
-        def __post_init__(self):
-            seen.append(self.message_id)
-
-    Own(*fields, message_id="mine")
+    own = dataclasses.make_dataclass(
+        "Own",
+        [("message_id", str)],
+        bases=(base,),
+        namespace={"__post_init__": lambda self: seen.append(self.message_id)},
+        frozen=base is Message,
+        kw_only=True,
+    )
+    own(*fields, message_id="mine")
     assert seen == ["mine"]
 
 
