@@ -8,7 +8,7 @@ export interface ReadPosition {
   readonly routeEpoch: number;
   /** The last sequence of a group, or the next offset of a partition. */
   readonly passed: number;
-  /** The time stamp of the message just before the position. 0: that message was not stored. */
+  /** The time stamp of the message just before the position. 0 or 1: that message is gone. */
   readonly timestamp?: number | undefined;
   /** Differs between clusters and between topics, and after a restore or a recovery. */
   readonly history?: string | undefined;

@@ -87,6 +87,27 @@ it('a deletion gives one reset after retention has removed all messages', async 
   expect(await read({ after })).toEqual(['reset deleted', 'd']);
 });
 
+it('a deletion gives one reset to readers that have never seen the last message', async () => {
+  const { broker, cluster, admin, send, follow, read, removeAll } = await setUp();
+  const { position } = await follow({ untilEnd: true });
+  const timers = { keepsGroup: { after: '10d', value: '' } } as const;
+  await cluster.producer().send('t', { group: 'g', value: 'c', timers });
+  await removeAll();
+  const afterGap = await follow({ after: position });
+  expect(afterGap.events.splice(0)).toEqual(['removed 1']);
+  const after = afterGap.position;
+  const readers = [afterGap];
+  for (const start of [{ after }, { after: 3 }, { last: 0 }]) readers.push(await follow(start));
+  expect(readers.flatMap(({ events }) => events)).toEqual([]);
+  await admin.topics.alter('t', { groupTtl: '1d' });
+  await admin.groups.delete('t', 'g');
+  await broker.advance('1s');
+  for (const { events } of readers) expect(events.splice(0)).toEqual(['reset deleted']);
+  await send('d');
+  for (const { events } of readers) expect(events).toEqual(['d']);
+  expect(await read({ after })).toEqual(['reset deleted', 'd']);
+});
+
 it('a deletion gives one reset after many later deletions', async () => {
   const { cluster, admin, send, follow, read } = await setUp(1);
   const { position: after } = await follow({ untilEnd: true });

@@ -8,7 +8,7 @@ import {
 import type { FetchPart, FetchStream } from '../fetch-stream.ts';
 import { fetchStays } from '../group-fetch.ts';
 import { findStart, firstMessage, searchAfterSequence } from '../group-start.ts';
-import { BEGINNING, type NoticeRead, type PositionedPart } from './notice.ts';
+import { BEGINNING, type NoticeRead, type PositionedPart, UNKNOWN_TIMESTAMP } from './notice.ts';
 import { checkPosition, isDeleted } from './position-check.ts';
 import { type StoredGroup, storedGroup, storedPosition } from './stored-group.ts';
 
@@ -59,7 +59,10 @@ async function firstNotice(
   if (passed <= afterDeleted.passed)
     return { part: { removedMessages: afterDeleted.passed - passed }, position: afterDeleted };
   const stored = await storedPosition(stream, group, passed);
-  return { part: {}, position: stored ?? { routeEpoch: present.routeEpoch, passed, timestamp: 0 } };
+  return {
+    part: {},
+    position: stored ?? { routeEpoch: present.routeEpoch, passed, timestamp: UNKNOWN_TIMESTAMP },
+  };
 }
 
 async function sequenceBeforeStart(
@@ -87,8 +90,9 @@ function* partsAfter(position: ReadPosition, part: FetchPart): Generator<Positio
   const [first] = runSequences;
   const before = first === undefined ? (stayEnd?.lastSequence ?? 0) : first - 1;
   const removedMessages = before - position.passed;
+  const timestamp = before === part.deletion?.sequence ? 0 : UNKNOWN_TIMESTAMP;
   if (removedMessages > 0)
-    yield { part: { removedMessages }, position: { routeEpoch, passed: before, timestamp: 0 } };
+    yield { part: { removedMessages }, position: { routeEpoch, passed: before, timestamp } };
   if (first === undefined) return;
   const passed = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
   yield { part, position: { routeEpoch, passed, timestamp: runTimestampsMs.at(-1) } };

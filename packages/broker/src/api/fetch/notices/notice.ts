@@ -24,6 +24,12 @@ export type NoticeRead = (
 /** Before the oldest stored message of a group or a partition. It is valid in every history. */
 export const BEGINNING: ReadPosition = { routeEpoch: 0, passed: 0, timestamp: 0 };
 
+/**
+ * In a group's position, it replaces the time stamp of a message that is gone. The reader may have
+ * earlier messages, so a deletion is news to it. With 0, the reader knows of the deletion.
+ */
+export const UNKNOWN_TIMESTAMP = 1;
+
 /** True if the position is of another topic or cluster, or older than a restore or a recovery. */
 export const isForeign = (position: ReadPosition, history: string): boolean =>
   position.history !== undefined && position.history !== history;

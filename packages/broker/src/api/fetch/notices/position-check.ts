@@ -2,7 +2,7 @@
 import type { ReadPosition } from '@seriatim/protocol';
 import type { FetchStream } from '../fetch-stream.ts';
 import { statusOf } from '../group-start.ts';
-import { isForeign, type ResetReason } from './notice.ts';
+import { isForeign, type ResetReason, UNKNOWN_TIMESTAMP } from './notice.ts';
 import { type StoredGroup, storedPosition } from './stored-group.ts';
 
 /** Gives the reason for a reset, or the position with all its parts. It must be past a message. */
@@ -12,7 +12,7 @@ export async function checkPosition(
   position: ReadPosition,
   history: string,
 ): Promise<ResetReason | ReadPosition> {
-  const { routeEpoch, passed, timestamp = 0 } = position;
+  const { routeEpoch, passed, timestamp = UNKNOWN_TIMESTAMP } = position;
   const needsProof = isForeign(position, history);
   if (group === null) return needsProof ? 'replaced' : 'ended';
   const reason = reasonByNumbers(group, position);
@@ -26,7 +26,7 @@ export async function checkPosition(
   }
   // A position without a time stamp can name a later stay than its message has.
   const isSame =
-    timestamp === 0
+    timestamp <= UNKNOWN_TIMESTAMP
       ? !needsProof && (routeEpoch === 0 || routeEpoch >= stored.routeEpoch)
       : timestamp === stored.timestamp && routeEpoch === stored.routeEpoch;
   return isSame ? stored : 'replaced';
@@ -44,7 +44,7 @@ function reasonByNumbers(
 
 /** True if a deletion up to this sequence is news to the reader. */
 export function isDeleted({ passed, timestamp }: ReadPosition, lastDeleted: number): boolean {
-  // With the time stamp 0, the reader knows already that this message is gone.
+  // With the time stamp 0, the reader knows already that this message is deleted.
   const firstExpected = timestamp === 0 ? passed + 1 : passed;
   return firstExpected <= lastDeleted;
 }
