@@ -55,6 +55,7 @@ type fetcher struct {
 	// With notices, the position replaces the place. A node of an earlier release refuses them.
 	givesEvents, asksNotices bool
 	position                 string // After the last response that had one.
+	isAtOlderNode            bool   // From a refusal of notices until the next break.
 }
 
 // run gives nil at the end of the read, or when yield returns false.
@@ -62,7 +63,7 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 	retry := streamRetry{security: f.transport.security, endless: f.follows}
 	patience := quietTime
 	for {
-		wasQuiet := false
+		wasQuiet, turnsToNotices := false, false
 		err := f.transport.useQuiet(ctx, func(ctx context.Context, l *link) error {
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
@@ -76,7 +77,12 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 				retry.progressed()
 				f.transport.outage.succeeded()
 				batch := f.advance(m.(*pb.FetchResponse))
-				return len(batch) == 0 || yield(batch)
+				if len(batch) > 0 && !yield(batch) {
+					return false
+				}
+				// This node was not asked for notices, because the read had no position.
+				turnsToNotices = !f.asksNotices && !f.isAtOlderNode && f.position != ""
+				return !turnsToNotices
 			})
 			wasQuiet = err != nil && !quiet.Stop()
 			if wasQuiet {
@@ -89,6 +95,10 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 			return refusal(ErrDeadline, "the node answers, but has sent no message for minutes")
 		case wasQuiet:
 			patience = min(2*patience, quietTimeMax)
+			f.askAgain()
+			continue
+		case turnsToNotices:
+			f.askAgain()
 			continue
 		case err == nil:
 			return nil
@@ -134,16 +144,22 @@ func (f *fetcher) request() *pb.FetchRequest {
 	return request
 }
 
+// askAgain prepares for the next node. It might know notices, but takes no place with them.
+func (f *fetcher) askAgain() {
+	f.asksNotices = f.givesEvents && (f.position != "" || !f.hasPlace)
+	f.isAtOlderNode = false
+}
+
 // interpret makes an error retryable if the next request can avoid it.
 func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 	err = err.with(NotApplied)
 	kind := f.from.kind
-	if err.Code != ErrInvalidRequest { // The next node might know notices, but takes no place with them.
-		f.asksNotices = f.givesEvents && (f.position != "" || !f.hasPlace)
+	if err.Code != ErrInvalidRequest {
+		f.askAgain()
 	}
 	switch {
 	case err.Code == ErrInvalidRequest && f.asksNotices:
-		f.asksNotices, err.transient = false, true
+		f.asksNotices, f.isAtOlderNode, err.transient = false, true, true
 	case err.Code == ErrOffsetOutOfRange:
 		if !f.hasYielded && f.missed == 0 && (kind == startEarliest || kind == startTime) {
 			f.hasPlace, f.position = false, "" // Retention has moved the start.
@@ -162,6 +178,9 @@ func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 
 // advance notes the place after a response, and gives the messages for the application.
 func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
+	if f.isAtOlderNode && !f.transport.warnedOfResets.Swap(true) {
+		f.transport.log.Warn("seriatim: a node gives no resets, so reads miss deletions; upgrade it")
+	}
 	batch := messagesOfResponse(response)
 	if f.asksNotices {
 		f.hasPlace, f.lastSequence, f.missed = false, 0, 0

@@ -77,13 +77,16 @@ func TestEventsContinueOnAnOldNodeAndThenAskForNoticesAgain(t *testing.T) {
 
 func TestEventsKeepThePlaceFromAnOldNodeUntilTheyHaveAPosition(t *testing.T) {
 	n := startNode(t)
-	eventLines(numbers(n).FollowEvents(t.Context(), ReadOptions{Group: "a", From: FromEnd()}))
+	got := eventLines(numbers(n).FollowEvents(t.Context(), ReadOptions{Group: "a", From: FromEnd()}))
 	n.expectPosition("").refuse(codes.InvalidArgument, ErrInvalidRequest)
 	_, call := next[*pb.FetchRequest](n)
 	call.responses <- &pb.FetchResponse{BaseOffset: 50}
 	call.end <- errProxy
-	r, _ := next[*pb.FetchRequest](n)
+	r, call := next[*pb.FetchRequest](n)
 	equal(t, fmt.Sprint(r.Notices, r.Offset), "false 50")
+	call.responses <- runOfHistory("", 5)
+	expectLines(t, got, "2:5:5 7")
+	n.expectPosition("2:5:5")
 }
 
 func TestAPositionMustFitItsRead(t *testing.T) {

@@ -33,6 +33,8 @@ type transport struct {
 	outage    outageLog
 	attempts  *attempts
 
+	warnedOfResets atomic.Bool
+
 	mu        sync.Mutex // Guards the fields below.
 	current   int        // The index of the endpoint in use.
 	link      *link      // Nil: the next attempt dials.

@@ -140,6 +140,14 @@ def test_events_keep_the_offset_from_an_old_node_until_they_have_a_position(node
     assert (positions_asked(node), node.asked.queue[2].offset) == (["", None, None], 40)
 
 
+def test_events_ask_the_next_node_for_notices_as_soon_as_they_have_a_position(node, client):
+    start = api.FetchResponse(base_offset=40)
+    for script in (["INVALID_REQUEST"], [start, "NOT_LEADER"], [response(5, b"e")], []):
+        node.scripts.put(script)
+    assert [one.position for one in client.topic("t").read_events("g", last=0)] == ["2:5:1000"]
+    assert positions_asked(node) == ["", None, None, "2:5:1000"]
+
+
 @pytest.mark.parametrize("before", [[], [[api.FetchResponse(position="0:0:0:aa"), "NOT_LEADER"]]])
 def test_events_at_the_beginning_ask_an_old_node_for_the_earliest_message(node, client, before):
     for script in (*before, ["INVALID_REQUEST"], []):

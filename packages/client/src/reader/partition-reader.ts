@@ -10,6 +10,8 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { NodeLink } from '../connection/node-link.ts';
+import { warnIgnored } from '../contracts/arguments.ts';
 import {
   isRetryable,
   replacedCluster,
@@ -87,15 +89,14 @@ export class PartitionReader {
   #generation: number | undefined;
   /** Where a stream with notices continues. */
   #position: string | undefined;
-  /** False also for the stream that follows a node's refusal of notices. */
-  #asksForNotices: boolean;
+  /** The node that has just refused notices. It gets the next request, which does without them. */
+  #olderNode: NodeLink | null = null;
 
   constructor(cluster: ClusterConnection, read: PartitionRead) {
     this.#cluster = cluster;
     this.#read = read;
     this.#from = read.from;
     this.#position = read.position;
-    this.#asksForNotices = read.notices;
     this.#partition = read.partition;
     this.#next = typeof read.from === 'number' ? read.from : undefined;
   }
@@ -116,17 +117,19 @@ export class PartitionReader {
       if (!this.#asksForNotices && generation !== (this.#generation ?? generation))
         throw replacedCluster('not-applied');
       const partition = this.#partition;
-      const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
+      const link =
+        this.#olderNode ??
+        this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
       const before = this.#next;
       try {
         const left = progressAt + timeoutMilliseconds - clock.now();
-        await this.#drain(link.connection.fetch(this.#request()), left, sink, () => {
+        const isOver = await this.#drain(link.connection.fetch(this.#request()), left, sink, () => {
           this.#generation = generation;
           link.succeeded();
           backoff.succeeded();
           progressAt = clock.now();
         });
-        return;
+        if (isOver) return;
       } catch (error) {
         if (this.#closed) return;
         if (!(error instanceof RefusalError)) throw toSeriatimError(error, { topic, partition });
@@ -135,8 +138,8 @@ export class PartitionReader {
         // failure.
         if (backoff.failures === 0) progressAt = clock.now();
         const pause = backoff.failed();
-        if (error.code === 'INVALID_REQUEST' && this.#avoidNewStart(error)) continue;
-        this.#asksForNotices ||= this.#read.notices && this.#position !== undefined;
+        if (error.code === 'INVALID_REQUEST' && this.#avoidNewStart(error, link)) continue;
+        this.#olderNode = null;
         const isOutOfRange = error.code === 'OFFSET_OUT_OF_RANGE';
         // Retention has removed the start of the log. The read begins at the new start.
         const beginsAgain = isOutOfRange && beginsAtStored(this.#from) && this.#lastSequence === undefined;
@@ -163,26 +166,44 @@ export class PartitionReader {
     this.#stream?.cancel();
   }
 
-  /** Reads a stream. `leftMilliseconds` is what remains of the read's timeout. */
+  /** With notices, a group can't continue at the offset that an older node has given. */
+  get #asksForNotices(): boolean {
+    const { notices, partition } = this.#read;
+    if (!notices || this.#olderNode !== null) return false;
+    return partition !== undefined || this.#position !== undefined || this.#next === undefined;
+  }
+
+  /**
+   * Reads a stream. `leftMilliseconds` is what remains of the read's timeout. Returns false if a
+   * stream with notices can now replace this one.
+   */
   async #drain(
     stream: IncomingStream<Buffer>,
     leftMilliseconds: number,
     sink: Sink,
     onResponse: () => void,
-  ): Promise<void> {
+  ): Promise<boolean> {
+    const hasNotices = this.#asksForNotices;
     this.#stream = stream;
     try {
       for (let isFirst = true; ; isFirst = false) {
         const bytes = await (isFirst && !this.#read.untilEnd
           ? this.#firstResponse(stream, leftMilliseconds)
           : this.#inTime(stream));
-        if (bytes === null || this.#closed) return;
+        if (bytes === null || this.#closed) return true;
         onResponse();
+        if (isFirst && this.#olderNode !== null)
+          warnIgnored(
+            'onReset',
+            'a node is of an earlier release',
+            '; reads from it can miss a deletion, so upgrade all nodes',
+          );
         // All values are views of these bytes. A transfer to a thread would empty them.
         markAsUntransferable(bytes.buffer);
         const response = decodeFetchResponse(bytes);
         const progress = response.position ? this.#passNotice(response) : this.#passMessages(response);
         if (progress.batch.length > 0 || progress.removed > 0 || response.position) await sink(progress);
+        if (!hasNotices && this.#asksForNotices) return false;
       }
     } finally {
       stream.cancel();
@@ -208,13 +229,9 @@ export class PartitionReader {
   #notePositions(batch: readonly StoredMessage[], response: DecodedFetchResponse): void {
     const { partition } = this.#read;
     const { history, passedSequence } = response;
-    // Only a node without notices reports a gap in this way.
-    if (passedSequence > 0 && response.removedMessages > 0)
-      this.#position = positionText({
-        routeEpoch: response.routeEpoch,
-        passed: passedSequence,
-        timestamp: 0,
-      });
+    // Only a node without notices reports a gap or a start in this way.
+    if (passedSequence > 0 && (response.removedMessages > 0 || this.#position === undefined))
+      this.#position = positionText({ routeEpoch: response.routeEpoch, passed: passedSequence });
     for (const message of batch) {
       const { routeEpoch, timestamp } = message;
       const passed = partition === undefined ? message.sequence : message.offset + 1;
@@ -255,9 +272,9 @@ export class PartitionReader {
    * Handles a node of an earlier release, which knows only offsets, `earliest` and `latest`.
    * Returns true if the read can do without the start that the node has refused.
    */
-  #avoidNewStart(error: RefusalError): boolean {
+  #avoidNewStart(error: RefusalError, link: NodeLink): boolean {
     if (this.#asksForNotices) {
-      this.#asksForNotices = false;
+      this.#olderNode = link;
       return true;
     }
     if (this.#next !== undefined && this.#request().afterSequence !== 0) {

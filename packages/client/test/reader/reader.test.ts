@@ -1,5 +1,5 @@
 import { FETCH_FROM_EARLIEST, RefusalError } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import { SeriatimError } from '../../src/contracts/error.ts';
 import type { StoredMessage } from '../../src/contracts/record.ts';
@@ -63,11 +63,34 @@ describe('Reader', () => {
       return log(request);
     };
     transport.breakFetchAfter = () => 1;
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
     const messages = await all({ group: 'g0', onReset: () => expect.unreachable() });
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('can miss a deletion'), 'SeriatimWarning']]);
     expect(messages).toHaveLength(60);
     const { routeEpoch, timestamp, position } = messages[59];
     expect(position).toBe(`${routeEpoch}:60:${timestamp}`);
     expect(transport.fetches.slice(-2).map(({ request }) => request.position)).toEqual([position, undefined]);
+  });
+
+  it('does without notices only on the node that refused them, or until it has a position', async () => {
+    const { broker, clock, producer, reader, transport } = await setUp(1, 1);
+    const log = broker.log.bind(broker);
+    broker.log = (request) => {
+      if (transport.fetches.length === 1) throw new RefusalError('INVALID_REQUEST', 'unknown field');
+      return log(request);
+    };
+    transport.breakFetchAfter = () => (transport.fetches.length === 2 ? 1 : Number.POSITIVE_INFINITY);
+    const messages = reader.read({ topic: 't', group: 'g0', from: 'latest', onReset: () => {} });
+    const first = messages.next();
+    await clock.until(clock.sleep(1_000));
+    await clock.until(producer.send('t', { group: 'g0', value: 'new' }));
+    const { position } = (await clock.until(first)).value;
+    await clock.until(clock.sleep(100));
+    await messages.return();
+    const { fetches } = transport;
+    expect(fetches[1].address).toBe(fetches[0].address);
+    expect(fetches.map(({ request }) => request.position)).toEqual(['', undefined, undefined, position]);
   });
 
   it('names its last sequence after a break, and does without it on an older node', async () => {

@@ -1,11 +1,12 @@
 """Reads with notices, and continues at the last position when a stream breaks."""
 
 import dataclasses
+import functools
 import re
 from collections.abc import Mapping
 from typing import Any
 
-from .._errors import InvalidArgumentError, SeriatimError, require
+from .._errors import InvalidArgumentError, SeriatimError, log, require
 from .._read_event import ReadEvent
 from .._record import Position, Record
 from ..v1 import broker_pb2 as api
@@ -28,6 +29,7 @@ class EventFetch(Fetch):
         # A plain read takes any digits. A node refuses them, and would then pass for an old one.
         require(self._position.isascii(), f"a position looks like 1:17, not {self._position!r}")
         self._asks_notices = True
+        self._is_at_older_node = False  # From a refusal of notices until the next break.
 
     def _next_request(self) -> api.FetchRequest:
         if not self._asks_notices:
@@ -36,14 +38,22 @@ class EventFetch(Fetch):
         request.notices, request.position = True, self._position
         return request
 
+    def _changes_request(self) -> bool:
+        if self._asks_notices or self._is_at_older_node:
+            return False
+        # This node was not asked for notices, because the read had no position.
+        self._asks_notices = bool(self._position)
+        return self._asks_notices
+
     def _may_retry(self, error: SeriatimError, seconds: float, was_open: bool) -> bool:
         if error.code in ("NEW_CLUSTER", "WRONG_CLUSTER") and seconds >= OTHER_CLUSTER_SECONDS:
             return False
         if error.code != "INVALID_REQUEST":
             # The next node might know notices, but takes no offset with them.
             self._asks_notices = bool(self._position) or not self._has_begun
+            self._is_at_older_node = False
         elif self._asks_notices:
-            self._asks_notices = False
+            self._asks_notices, self._is_at_older_node = False, True
             return True
         return super()._may_retry(error, seconds, was_open)
 
@@ -52,6 +62,8 @@ class EventFetch(Fetch):
         self._position = ""
 
     def _items(self, response: api.FetchResponse) -> list[ReadEvent[Any]]:
+        if self._is_at_older_node:
+            _warn_once()
         if response.position:
             self._continue_at(response.position)
             notice: ReadEvent[Any] = ReadEvent(
@@ -85,6 +97,11 @@ class EventFetch(Fetch):
         return ReadEvent(
             position=position, record=record, removed_before=record.removed_before, partition=record.partition
         )
+
+
+@functools.cache
+def _warn_once() -> None:
+    log.warning("a node gives no resets, so reads miss deletions; upgrade it")
 
 
 def _plain_request(read: Read, partition: int) -> api.FetchRequest:

@@ -74,8 +74,11 @@ class Fetch:
                 for response in self._feed.responses(lambda node: node.broker.Fetch, self._next_request()):
                     failures, is_open = 0, True
                     yield self._items(response)
-                if not self._read.follows:
-                    return
+                    if self._changes_request():
+                        break
+                else:
+                    if not self._read.follows:
+                        return
             except SeriatimError as error:
                 error.unknown = False
                 failing_since = failing_since if failures else time.monotonic()
@@ -87,6 +90,10 @@ class Fetch:
 
     def _next_request(self) -> api.FetchRequest:
         return self._request
+
+    def _changes_request(self) -> bool:
+        """True if a new stream must replace the open one."""
+        return False
 
     def _may_retry(self, error: SeriatimError, seconds: float, was_open: bool) -> bool:
         read, start = self._read, getattr(self._request, "from")

@@ -1,9 +1,11 @@
 package seriatim.client;
 
+import java.lang.System.Logger.Level;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicBoolean;
 import seriatim.proto.v1.FetchFrom;
 import seriatim.proto.v1.FetchRequest;
 import seriatim.proto.v1.FetchResponse;
@@ -17,6 +19,8 @@ final class ReadCursor {
    * A new leader learns the end of its log with its first commit. Until then it may refuse offsets.
    */
   private static final long BEHIND_MS_MAX = 5_000;
+
+  private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
   /**
    * What a response gives the reader.
@@ -45,6 +49,9 @@ final class ReadCursor {
 
   /** False while the stream goes to a node that knows no notices, or if the reader wants none. */
   private boolean asksForNotices;
+
+  /** True from a node's refusal of notices until the next break. */
+  private boolean isAtOlderNode;
 
   /** A response has said where the stream is. */
   private boolean hasPlace;
@@ -96,7 +103,15 @@ final class ReadCursor {
     return hasPlace;
   }
 
+  /** True if the stream lacks notices only because it began without a position. */
+  boolean canTurnToNotices() {
+    return scope.getNotices() && !asksForNotices && !isAtOlderNode && !position.isEmpty();
+  }
+
   Batch advance(FetchResponse response) {
+    if (isAtOlderNode && !HAS_WARNED.getAndSet(true)) {
+      Log.LOGGER.log(Level.WARNING, "a node gives no resets, so reads miss deletions; upgrade it");
+    }
     failures = 0;
     hasPlace = true;
     List<StoredMessage> messages = messagesOf(response);
@@ -154,9 +169,14 @@ final class ReadCursor {
 
   /** Returns the pause before the next stream, or throws if the read can't go on. */
   long pauseAfter(SeriatimException error) {
+    if (canTurnToNotices()) {
+      asksForNotices = true;
+      return 0;
+    }
     if (error.is(ErrorCode.INVALID_REQUEST) && asksForNotices) {
       // A node of an earlier release refuses these fields.
       asksForNotices = false;
+      isAtOlderNode = true;
       from = position.isEmpty() ? from : ReadFrom.position(position);
       return 0;
     }
@@ -191,6 +211,7 @@ final class ReadCursor {
     }
     // The next node may know notices, but it can't continue a group at an offset with them.
     asksForNotices = scope.getNotices() && (!position.isEmpty() || resumption == null);
+    isAtOlderNode = false;
     // The token of a stream that has worked may have been replaced since.
     boolean mayHaveNewToken = error.is(ErrorCode.UNAUTHENTICATED) && hasPlace() && failures == 1;
     boolean mayRetry = error.isRetryable() || mayBeBehind || mayHaveNewToken;

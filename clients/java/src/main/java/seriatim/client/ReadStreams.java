@@ -158,6 +158,9 @@ final class ReadStreams {
   private void received(ReadCursor cursor, FetchResponse response) {
     ResponseStream<FetchResponse> stream = streams.get(cursor);
     ReadCursor.Batch batch = cursor.advance(response);
+    if (cursor.canTurnToNotices()) {
+      stream.cancel(); // Its end starts the next stream.
+    }
     held.add(
         () -> {
           stream.requestNext();

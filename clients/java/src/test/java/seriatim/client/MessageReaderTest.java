@@ -176,6 +176,20 @@ class MessageReaderTest extends WithFakeNode {
   }
 
   @Test
+  void asksTheNextNodeForNoticesAsSoonAsItHasAPosition() throws Exception {
+    var read = readAll(client.reader("t").group("g").onReset(reset -> {}));
+    nextFetch().refuse("INVALID_REQUEST");
+    var old = nextFetch();
+    old.answer().onNext(FetchResponse.newBuilder().setBaseOffset(10).build());
+    old.loseAnswer();
+    nextFetch().answer().onNext(response(10, 1));
+    var next = nextFetch();
+    assertEquals("2:1:1", next.request().getPosition());
+    next.reply(response(11, 2));
+    assertEquals("[2:1, 2:2]", read.get().toString());
+  }
+
+  @Test
   void givesNothingOfTheNewHistoryIfTheListenerOfAResetThrows() throws Exception {
     var settings = client.reader("t").partition(3).untilEnd();
     settings.onReset(
