@@ -23,7 +23,7 @@ export const COMMENT_MILLISECONDS = 15_000;
 
 /** One event. Its `id` is the position after it. With null, the reader keeps its last id. */
 export function eventBlock(
-  type: 'message' | 'position' | 'gap' | 'reset' | 'error',
+  type: 'message' | 'position' | 'gap' | 'reset' | 'skipped' | 'error',
   id: string | null,
   data: object,
 ): string {

@@ -58,6 +58,19 @@ export class EventResponse {
     }
   }
 
+  /** Awaits a value. It resolves with undefined if the response is over first. */
+  whileOpen(value: unknown): Promise<unknown> {
+    const { signal } = this;
+    return new Promise((resolve, reject) => {
+      const stop = (): void => resolve(undefined);
+      if (signal.aborted) stop();
+      else signal.addEventListener('abort', stop);
+      void Promise.resolve(value)
+        .then(resolve, reject)
+        .then(() => signal.removeEventListener('abort', stop));
+    });
+  }
+
   end(): void {
     clearInterval(this.#heartbeat);
     if (this.isOpen) this.#response.end();

@@ -1,6 +1,6 @@
 import { parsePosition } from '@seriatim/protocol';
 import { eventBlock, valueField } from '@seriatim/protocol/event-stream';
-import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
+import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
 import type { Identified, StoredMessage } from '../contracts/record.ts';
 import type { Reader, ReadOptions } from '../reader/reader.ts';
 import type { EventResponse } from './event-response.ts';
@@ -23,15 +23,22 @@ const storedData: EventData = ({ sequence, routeEpoch, timestamp, value }) => ({
 export class GroupEvents {
   readonly #reader: Reader;
   readonly #response: EventResponse;
+  readonly #onSkipped: (error: SeriatimError) => void;
   readonly #dataOf: EventData;
   /** The last id that this response has sent. */
   #sentId: string | undefined;
   /** Removed messages whose event waits for the position after them. */
   #removedMessages = 0;
 
-  constructor(reader: Reader, response: EventResponse, dataOf: EventData = storedData) {
+  constructor(
+    reader: Reader,
+    response: EventResponse,
+    onSkipped: (error: SeriatimError) => void,
+    dataOf: EventData = storedData,
+  ) {
     this.#reader = reader;
     this.#response = response;
+    this.#onSkipped = onSkipped;
     this.#dataOf = dataOf;
   }
 
@@ -67,8 +74,22 @@ export class GroupEvents {
       if (!this.#response.isOpen) return;
       // A node of an earlier release gives no position after a gap.
       await this.#sendGap(null);
-      const data = await this.#dataOf(message as Identified<StoredMessage>);
-      if (data !== undefined && data !== null) await this.#send('message', message.position ?? null, data);
+      await this.#sendMessage(message as Identified<StoredMessage>);
+    }
+  }
+
+  /** A failure must not end the stream, because each new stream would fail at the same message. */
+  async #sendMessage(message: Identified<StoredMessage>): Promise<void> {
+    const { topic, group, sequence, position = null } = message;
+    try {
+      const data = await this.#response.whileOpen(this.#dataOf(message));
+      if (data !== undefined && data !== null) await this.#send('message', position, data);
+    } catch (cause) {
+      const which = `message ${sequence} of group ${JSON.stringify(group)} in topic "${topic}"`;
+      const text = `skipped ${which}, because "data" failed: ${toSeriatimError(cause).message}`;
+      const details = { topic, group, sequence };
+      this.#onSkipped(new SeriatimError('INVALID_MESSAGE', text, { details, cause }));
+      await this.#send('skipped', position, { sequence });
     }
   }
 

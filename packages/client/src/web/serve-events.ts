@@ -39,12 +39,16 @@ export interface ServeEventsOptions {
   readonly last?: number | undefined;
   /**
    * Gives the data of a message's event, or a promise of it. The visitor gets it as JSON. With
-   * `undefined` or `null`, the message is left out. If it throws, the stream ends there.
+   * `undefined` or `null`, the message is left out. If it throws, or its result has no JSON form,
+   * the visitor gets the event `skipped` with the message's `sequence`, and the stream goes on.
    * @defaultValue `sequence`, `routeEpoch`, `timestamp`, and `value` or `valueBase64`
    */
   readonly data?: ((message: Identified<StoredMessage>) => unknown) | undefined;
   /**
    * Called with the error that has ended a stream. The visitor gets neither its code nor its text.
+   *
+   * It also gets INVALID_MESSAGE for each skipped message, with `topic`, `group` and `sequence` in
+   * `details`. If you end the response at once, the browser asks for that message again.
    * @defaultValue a warning of the process, at most once a minute for each code
    */
   readonly onError?: ((error: SeriatimError) => unknown) | undefined;
@@ -75,7 +79,7 @@ const warnedAt = new Map<string, number>();
 
 /**
  * Answers a request of `node:http` or Express with a group's messages, as server-sent events. The
- * events are those of the node's HTTP route with `notices=true`.
+ * events are those of the node's HTTP route with `notices=true`, and `skipped`.
  *
  * The stream continues after the header `Last-Event-ID`, or else the query parameter `lastEventId`.
  * If that position is malformed or stops being valid, the visitor gets the event `reset`, and then
@@ -105,10 +109,17 @@ export async function serveEvents(
   const { cluster, topic, group, after, last, data, onError = warn } = OPTIONS(options, 'options');
   const events = new EventResponse(request, response);
   if (!events.isOpen) return;
+  const report = async (error: SeriatimError): Promise<void> => {
+    try {
+      await onError(error);
+    } catch (failure) {
+      warn(failure);
+    }
+  };
   try {
     // A read without a group would show all groups.
     if (nameText(group, 'group') === '') throw invalidArgument('group', 'it is empty');
-    await new GroupEvents(new Reader({ cluster }), events, data).serve({
+    await new GroupEvents(new Reader({ cluster }), events, (error) => void report(error), data).serve({
       topic,
       group,
       after: lastEventIdOf(request) || optional(nameText)(after, 'after') || undefined,
@@ -116,8 +127,9 @@ export async function serveEvents(
     });
   } catch (error) {
     if (!events.isOpen) return;
-    void Promise.resolve(toSeriatimError(error)).then(onError).catch(warn);
-    await events.write(eventBlock('error', null, { error: FAILURE }));
+    const written = events.write(eventBlock('error', null, { error: FAILURE }));
+    void report(toSeriatimError(error));
+    await written;
   } finally {
     events.end();
   }
@@ -134,5 +146,5 @@ function warn(error: unknown): void {
   const now = performance.now();
   if (now - (warnedAt.get(code) ?? Number.NEGATIVE_INFINITY) < WARNING_PAUSE_MILLISECONDS) return;
   warnedAt.set(code, now);
-  emitWarning(`serveEvents has ended a stream with ${code}: ${message}`, 'SeriatimWarning');
+  emitWarning(`serveEvents: ${code}: ${message}`, 'SeriatimWarning');
 }

@@ -130,20 +130,39 @@ it('reports once what retention has removed', async () => {
   await (await visit({}, resuming(page.events()[1].id))).gets('position', 'c');
 });
 
-it('lets `data` choose what a visitor sees, and keeps its error from the visitor', async () => {
+it('lets `data` choose what a visitor sees, and skips a message for which it fails', async () => {
   const { send, visit } = await setUp();
-  await send('c');
+  await send('c', 'd', 'e');
   const cause = new Error('card 4242');
   const data = async ({ sequence }) => {
     if (sequence === 3) throw cause;
+    if (sequence === 4) return { value: 1n };
     return sequence === 1 ? undefined : { value: 'mine' };
   };
   const onError = vi.fn().mockRejectedValue(new Error('the log is broken too'));
   const page = await visit({ data, onError });
-  await page.gets('position', 'mine', 'error');
-  await page.served;
+  await page.gets('position', 'mine', 'skipped', 'skipped', 'mine');
+  expect(page.events()[2].data).toEqual({ sequence: 3 });
+  await (await visit({ data, onError }, resuming(page.events()[3].id))).gets('position', 'mine');
   expect(JSON.stringify(page.events())).not.toContain('card');
-  expect(onError.mock.calls).toMatchObject([[{ cause }]]);
+  expect(onError.mock.calls).toMatchObject([
+    [{ cause, message: expect.stringContaining('message 3 of group "g" in topic "t"') }],
+    [{ code: 'INVALID_MESSAGE', details: { topic: 't', group: 'g', sequence: 4 } }],
+  ]);
+  const ended = await visit({ after: '5', data: () => 1n, onError: () => ended.response.end() });
+  await send('f');
+  await ended.served;
+  await ended.gets('position');
+});
+
+it('resolves when the visitor leaves while `data` hangs', async () => {
+  const { visit } = await setUp();
+  const data = vi.fn(() => new Promise(() => {}));
+  const page = await visit({ data });
+  await expect.poll(() => data).toHaveBeenCalled();
+  page.client.destroy();
+  await page.served;
+  expect(data).toHaveBeenCalledOnce();
 });
 
 it('shows nothing and does not reject if the choice of messages is wrong', async () => {
