@@ -31,11 +31,23 @@ it('answers as the page says, and gives the same answers after a crash', async (
     const { bank, server, post } = await startPrograms(cluster);
     for (const [, path = '', key = '', body = '', answer] of requests)
       expect(await (await post(path, key, body)).text()).toBe(answer);
-    for (const body of ['{"cents":1}', '{"cents":"x"}', '{'])
-      expect((await post('/ann', 'a', body)).status).toBe(400);
+    for (const path of ['/ann', '/ann?x=1']) expect((await post(path, 'a', '{"cents":1}')).status).toBe(409);
+    for (const path of ['/', `/${'a'.repeat(5_000)}`])
+      expect((await post(path, 'a', '{"cents":1}')).status).toBe(400);
+    for (const body of ['{"cents":"x"}', '{']) expect((await post('/ann', 'a', body)).status).toBe(400);
     expect((await post('/ann', 'c', `{"cents":${Number.MAX_SAFE_INTEGER}}`)).status).toBe(400);
     await Promise.all([bank.end('SIGKILL'), server.end('SIGKILL')]);
   }
+
+  const { bank, post } = await startPrograms(cluster);
+  await bank.end('SIGKILL');
+  const deposit = async () => (await post('/eve', 'a', '{"cents":1}')).status;
+  const waiting = deposit();
+  for await (const _ of cluster.cluster.reader().read({ topic: 'accounts', group: 'eve' })) break;
+  await cluster.admin.subscriptions.delete('accounts', 'ledger');
+  expect([await waiting, await deposit()]).toEqual([424, 500]);
+  await cluster.admin.topics.delete('accounts');
+  expect(await deposit()).toBe(500);
 });
 
 const VISITORS = 1_000;
