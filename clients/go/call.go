@@ -21,7 +21,7 @@ type ReplyError struct {
 
 // Error names the message, and gives the text of Err.
 func (e *ReplyError) Error() string {
-	return fmt.Sprintf("message %d of group %q is stored: %v", e.Stored.Sequence, e.Stored.Group, e.Err)
+	return fmt.Sprintf("message %d of group %q was stored: %v", e.Stored.Sequence, e.Stored.Group, e.Err)
 }
 
 // Unwrap gives Err.

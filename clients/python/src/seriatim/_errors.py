@@ -75,7 +75,7 @@ class CallError(SeriatimError):
     """With NO_REPLY: whether the step of the message has taken effect."""
 
     def __init__(self, code: str, text: str, receipt: Receipt):
-        super().__init__(code, f"message {receipt.sequence} of group {receipt.group!r} is stored: {text}", True)
+        super().__init__(code, f"message {receipt.sequence} of group {receipt.group!r} was stored: {text}", True)
         self.receipt = receipt
         self._may_store_twice = True
         self.args = (code, text, receipt)

@@ -97,7 +97,7 @@ it('prints the first receipt of a reused id', async () => {
 it('says with its exit code what became of the message', async () => {
   const parked = await seriatim('call t s --value 1 --group parked --id a --json');
   expect(parked.code).toBe(3);
-  expect(parked.err).toContain('GROUP_BLOCKED: message 3 of group "parked" is stored: the group is parked');
+  expect(parked.err).toContain('GROUP_BLOCKED: message 3 of group "parked" was stored: the group is parked');
   expect(parked.err).toContain('repeat the command with --id a');
   expect(JSON.parse(parked.out)).toMatchObject({
     code: 'GROUP_BLOCKED',

@@ -52,7 +52,7 @@ export class CallError extends SeriatimError {
 
   /** @hidden */
   constructor({ code, message, details, cause, reason, stepOutcome }: CallProblem, receipt: CallReceipt) {
-    const text = `message ${receipt.sequence} of group "${receipt.group}" is stored: ${message}`;
+    const text = `message ${receipt.sequence} of group "${receipt.group}" was stored: ${message}`;
     super(code, text, { outcome: 'unknown', details, cause });
     this.name = 'CallError';
     this.receipt = receipt;

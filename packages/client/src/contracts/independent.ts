@@ -21,3 +21,15 @@ export function asksForIndependence(options: unknown): boolean {
     return false;
   }
 }
+
+/** Where the option belongs. */
+export const INDEPENDENT_ADVICE = 'pass it to each send or call: send(topic, message, { independent: true })';
+
+/** For an object in which the option has no effect. A getter that throws must not fail anything. */
+export function hasIndependent(given: unknown): boolean {
+  try {
+    return (given as { readonly independent?: unknown } | undefined)?.independent !== undefined;
+  } catch {
+    return false;
+  }
+}

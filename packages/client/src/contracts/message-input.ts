@@ -9,6 +9,7 @@ import { isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
 import { accepting, type Check, fromDigits, invalidArgument, list, object, text } from './arguments.ts';
 import { SeriatimError } from './error.ts';
+import { hasIndependent, INDEPENDENT_ADVICE } from './independent.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
 import { emitWarning } from './standard-error.ts';
@@ -42,7 +43,7 @@ export interface MessageOverrides {
 }
 
 type Header = NonNullable<MessageContent['headers']>[number];
-type IgnoredField = 'expectedSequence' | 'delay' | 'after' | 'at' | 'timer' | 'timers';
+type IgnoredField = 'expectedSequence' | 'independent' | 'delay' | 'after' | 'at' | 'timer' | 'timers';
 type WarningReason = IgnoreReason | 'no group';
 
 /** A consumed time stamp can be any int64. The decoder rounds the largest ones up to this. */
@@ -136,6 +137,7 @@ export function readMessage(given: unknown, { shared, convert, check }: MessageO
   const { timers, timer = null, after, at } = message;
   // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
   if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
+  if (hasIndependent(message)) warnOnce('independent', INDEPENDENT_ADVICE);
   if (delay !== undefined) warnOnce('delay', TIMER_ADVICE);
   if (after !== undefined) warnOnce('after', TIMER_ADVICE);
   if (at !== undefined) warnOnce('at', TIMER_ADVICE);

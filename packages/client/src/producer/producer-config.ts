@@ -16,8 +16,10 @@ import {
   optional,
   options,
   orDigits,
+  warnIgnored,
   wholeNumber,
 } from '../contracts/arguments.ts';
+import { hasIndependent, INDEPENDENT_ADVICE } from '../contracts/independent.ts';
 import { type LegacyProducerOption, withOldField } from '../contracts/legacy.ts';
 
 /** Limits of a producer. */
@@ -191,18 +193,19 @@ const CONNECTION_CHECKS = Object.fromEntries(
 ) as unknown as Checks<ClusterOptions>;
 
 type Shared = { readonly cluster?: ClusterConnection | undefined };
-const configOptions = options<Partial<ProducerConfig>>(CONFIG_CHECKS, ['withoutOrdered']);
+const configOptions = options<Partial<ProducerConfig>>(CONFIG_CHECKS, ['withoutOrdered', 'independent']);
 const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>(
   {
     ...CONFIG_CHECKS,
     ...CONNECTION_CHECKS,
     cluster: optional(sharedCluster),
   },
-  ['withoutOrdered'],
+  ['withoutOrdered', 'independent'],
 );
 
 /** Combines limits with the defaults. Throws INVALID_ARGUMENT with the name of an invalid one. */
 export function producerConfigOf(given: unknown): ProducerConfig {
+  warnAboutIndependent(given);
   const config = { ...DEFAULT_PRODUCER_CONFIG, ...configOptions(given, 'options') };
   if (config.producerName !== null && !config.idempotent) {
     throw invalidArgument('producerName', 'it needs an idempotent producer');
@@ -214,6 +217,7 @@ export function producerConfigOf(given: unknown): ProducerConfig {
 export function producerOptionsOf(
   given: unknown,
 ): Shared & { readonly config: ProducerConfig; readonly connection: ClusterOptions } {
+  warnAboutIndependent(given);
   const { cluster, ...rest } = producerOptions(given, 'options');
   const part = (checks: object): unknown =>
     Object.fromEntries(Object.entries(rest).filter(([name]) => name in checks));
@@ -222,4 +226,9 @@ export function producerOptionsOf(
     config: producerConfigOf(part(CONFIG_CHECKS)),
     connection: part(CONNECTION_CHECKS) as ClusterOptions,
   };
+}
+
+function warnAboutIndependent(given: unknown): void {
+  if (hasIndependent(given))
+    warnIgnored('independent', 'it is no setting of a producer', `; ${INDEPENDENT_ADVICE}`);
 }

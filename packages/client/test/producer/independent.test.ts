@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { SeriatimError } from '../../src/contracts/error.ts';
 import type { GroupSendOptions } from '../../src/producer/producer.ts';
 import type { Fate } from '../support/fake-transport.ts';
@@ -188,4 +188,17 @@ it.each([1, 2, 3, 4, 5])('stores each valid send once while attempts are lost, s
   expect(only(stored(), /alone|bad/).sort()).toEqual(only(values, /alone/).sort());
   expect(new Set(stored()).size).toBe(stored().length);
   expect(halts).toEqual([]);
+});
+
+it('says once where the option belongs, if a producer or a message has it', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  for (const value of ['a', 'b']) {
+    const { producer, clock } = setUpGroup(ALONE);
+    await clock.until(producer.send('t', { group: 'g', value, ...ALONE }));
+  }
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    expect.stringMatching(/of a producer; pass it to each send/),
+    expect.stringMatching(/of a message is ignored; pass it to each send/),
+  ]);
 });

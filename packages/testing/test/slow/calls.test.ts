@@ -164,7 +164,7 @@ describe('a stored message without a reply', () => {
   it('says that it is stored, whatever the words of the reason are', () => {
     const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
     const { message } = new CallError({ code: 'GROUP_BLOCKED', message: 'no card is stored' }, receipt);
-    expect(message).toBe('message 1 of group "g" is stored: no card is stored');
+    expect(message).toBe('message 1 of group "g" was stored: no card is stored');
   });
 
   it('times out with the reason, and reply waits again', async () => {

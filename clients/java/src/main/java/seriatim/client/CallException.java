@@ -22,7 +22,7 @@ public final class CallException extends SeriatimException {
   CallException(SeriatimException problem, CallReceipt receipt, String sendId) {
     super(
         problem.code,
-        "message %d of group \"%s\" is stored: %s"
+        "message %d of group \"%s\" was stored: %s"
             .formatted(receipt.sequence(), receipt.group(), problem.detail),
         true,
         problem.getCause());
