@@ -1,5 +1,6 @@
 /** The lines between the runner and a driver (test/conformance/README.md). */
 import { z } from 'zod';
+import type { ValueName } from './values/values.ts';
 
 /**
  * Creates one client and one producer, and waits for no node. It is the first command. If it comes
@@ -162,6 +163,40 @@ export type AdminQuestion =
   | (GroupPlace & { readonly op: 'rewind'; readonly sequence: number })
   | { readonly op: 'deleteGroup'; readonly topic: string; readonly group: string };
 
+/**
+ * `writeValue` sends the driver's literal through a typed topic. `readValue` reads the group's one
+ * message in the same way, and compares it with the literal. A decimal must have the same scale,
+ * and a time the same offset. An unset list or map equals an empty one.
+ */
+export interface NamedValue {
+  readonly op: 'writeValue' | 'readValue';
+  readonly topic: string;
+  readonly group: string;
+  readonly name: ValueName;
+}
+
+/**
+ * Runs a typed worker for one step, and stops it gracefully. The message is `{ cents, by }`. The
+ * step adds `cents` to those of the state, adds 1 to the limit of the card `main`, and removes the
+ * card `by`.
+ *
+ * - The older state is `{ cents, owner: { name }, cards: map from text to { limit } }`.
+ * - The newer one also has `owner.email`, an optional `label` in each card, `frozen` (boolean),
+ *   `ledger` (int64), `rate` (decimal), `opened` (time with offset) and `visitors` (list of text).
+ *   Its step also appends `by` to `visitors`.
+ */
+export interface Deposit extends Place {
+  readonly op: 'deposit';
+  readonly shape: 'older' | 'newer';
+  readonly keepUnknownFields: boolean;
+}
+
+/** These come one at a time. Use a new codec for each, so that no warning counts as a repeat. */
+export type ValueQuestion = (NamedValue | Deposit) & {
+  /** Only for Python's driver: declare the types as models, and not as dataclasses. */
+  readonly variant?: 'pydantic';
+};
+
 /** A command that gets an id and an answer. */
 export type Question =
   | Connect
@@ -170,6 +205,7 @@ export type Question =
   | Call
   | Read
   | AdminQuestion
+  | ValueQuestion
   | (Place & { readonly op: 'reply'; readonly receipt: CallReceipt; readonly timeoutMs: number })
   | { readonly op: 'resumeGroup' | 'position'; readonly topic: string; readonly group: string }
   | { readonly op: 'flush' | 'close' | 'status' };
@@ -218,6 +254,11 @@ export const ANSWER = z.discriminatedUnion('ok', [
     why: z.string().nullish(),
     /** `status`. */
     missingPartitions: z.array(count).nullish(),
+    /** `readValue`. `shown` is any text that shows people what the client has read. */
+    equal: flag,
+    shown: z.string().nullish(),
+    /** `writeValue`, `readValue` and `deposit`: what the client has warned of meanwhile. */
+    warnings: z.array(z.string()).nullish(),
     /** `work` with `fast`. */
     handled: z
       .array(z.object({ group: z.string(), value: z.string(), sequence: count, attempt: count }))

@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { play } from './runner/play.ts';
 import { isNamed } from './runner/scenario.ts';
 import { Testbed } from './runner/testbed.ts';
-import { OPTIONAL_SCENARIOS, SCENARIOS } from './scenarios/index.ts';
+import { NAMED_SCENARIOS, OPTIONAL_SCENARIOS, SCENARIOS } from './scenarios/index.ts';
 
 const LOG_LINES_SHOWN = 8;
 
@@ -35,7 +35,8 @@ const only = values.only?.flatMap((words) => words.split(','));
 const unknown = only?.find((word) => !SCENARIOS.some((scenario) => isNamed(scenario, word)));
 if (unknown !== undefined) refuse(`No scenario or family is called "${unknown}".`);
 const leftOut = values.all || only ? [] : OPTIONAL_SCENARIOS;
-const scenarios = SCENARIOS.filter((scenario) => !leftOut.includes(scenario));
+const unnamed = only ? [] : NAMED_SCENARIOS;
+const scenarios = SCENARIOS.filter((scenario) => !leftOut.includes(scenario) && !unnamed.includes(scenario));
 const patienceSeconds = Number(values.patience);
 if (!Number.isInteger(patienceSeconds) || patienceSeconds < 1)
   refuse('--patience needs a whole number above 0.');

@@ -5,6 +5,7 @@ import type { Read } from './driver-protocol.ts';
 import { serveDriver, write } from './serve-driver.ts';
 import { administer } from './typescript-driver/admin.ts';
 import { send, sendJson } from './typescript-driver/sends.ts';
+import { useTypedValues } from './typescript-driver/typed-values.ts';
 import { startWorker, type Worker } from './typescript-driver/worker.ts';
 
 async function read(cluster: Cluster, command: Read, id: number): Promise<undefined> {
@@ -32,11 +33,12 @@ async function read(cluster: Cluster, command: Read, id: number): Promise<undefi
 
 await serveDriver(
   ({ endpoints, token, tokenFile, caFile, sendTimeoutMs = 30_000, producerName, bufferBytes }) => {
-    const cluster = new Cluster({
+    const clusterOptions = {
       endpoints,
       token: tokenFile === undefined ? token : () => readFile(tokenFile, 'utf8'),
       tls: caFile === undefined ? undefined : { authorityFile: caFile },
-    });
+    };
+    const cluster = new Cluster(clusterOptions);
     const producer = cluster.producer({
       timeoutMilliseconds: sendTimeoutMs,
       ...(producerName !== undefined && { producerName }),
@@ -82,6 +84,10 @@ await serveDriver(
             stopping = new AbortController();
             worker = startWorker(cluster, command, stopping.signal);
             return worker.ended;
+          case 'writeValue':
+          case 'readValue':
+          case 'deposit':
+            return useTypedValues(clusterOptions, command);
           case 'status':
             return worker?.consumer.status;
           default:

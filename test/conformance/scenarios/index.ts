@@ -14,6 +14,7 @@ import { SENDING_SCENARIOS } from './sending.ts';
 import { STEP_SCENARIOS } from './steps.ts';
 import { STRANGER_SCENARIOS } from './strangers.ts';
 import { TIMER_SCENARIOS } from './timers.ts';
+import { VALUE_SCENARIOS } from './values.ts';
 import { WORKER_SCENARIOS } from './worker.ts';
 
 /** The worker's scenarios wait longest, so they begin first. */
@@ -26,6 +27,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CREDENTIAL_SCENARIOS,
   ...CALL_SCENARIOS,
   ...CODEC_SCENARIOS,
+  ...VALUE_SCENARIOS,
   ...ADMIN_SCENARIOS,
   ...OUTAGE_SCENARIOS,
   ...STRANGER_SCENARIOS,
@@ -38,3 +40,6 @@ export const SCENARIOS: readonly Scenario[] = [
 
 /** A run plays these only on request, so that a driver for an earlier release still passes. */
 export const OPTIONAL_SCENARIOS: readonly Scenario[] = [...OUTAGE_SCENARIOS, ...STRANGER_SCENARIOS];
+
+/** A run plays these only by name, so that such a driver also still passes with `--all`. */
+export const NAMED_SCENARIOS: readonly Scenario[] = VALUE_SCENARIOS;

@@ -61,3 +61,6 @@ export const VALUES = {
 } as const;
 
 export type ValueName = keyof typeof VALUES;
+
+/** A 64-bit float can't hold these. Only for them may a client warn instead of being exact. */
+export const BEYOND_FLOAT64: readonly ValueName[] = ['int64-id', 'int64-negative', 'decimal-long'];
