@@ -43,6 +43,8 @@ export interface Send {
 export interface TimerChange {
   readonly name: string;
   readonly cancel?: true;
+  /** Only in `finish`. */
+  readonly shared?: true;
   readonly afterMs?: number;
   readonly atMs?: number;
   readonly value?: string;
@@ -76,10 +78,13 @@ export interface Finish {
   readonly outcome: 'done' | 'fail' | 'reject' | 'postpone';
   readonly postponeMs?: number;
   readonly keepFailures?: true;
+  readonly whole?: true;
   readonly reason?: string;
   readonly doneMessages?: number;
   /** The handler records these effects first, whatever its outcome. An empty state clears it. */
   readonly state?: string;
+  /** With `json`: the handler stores `state` with `replace`, and not with `set`. */
+  readonly replaces?: true;
   readonly emits?: readonly { readonly topic: string; readonly group: string; readonly value: string }[];
   readonly timers?: readonly TimerChange[];
   readonly reply?: string;

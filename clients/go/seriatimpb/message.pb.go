@@ -281,6 +281,10 @@ type TimerChange struct {
 	// no field but the group, and all changes of the group must agree on this. A placeholder counts
 	// in the producer's sequence, and gets a status with offset 0 and sequence 0.
 	TimersOnly bool `protobuf:"varint,6,opt,name=timers_only,json=timersOnly,proto3" json:"timers_only,omitempty"`
+	// For a timer that a step sets: the other subscriptions with steps also get its message, and
+	// their changes of this name remove it while it is pending. Send it only if the delivery or the
+	// task has `can_share_timers`. A cancel and a producer's change ignore it.
+	Shared bool `protobuf:"varint,7,opt,name=shared,proto3" json:"shared,omitempty"`
 	// The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
 	// headers.
 	Message       *Message `protobuf:"bytes,15,opt,name=message,proto3" json:"message,omitempty"`
@@ -360,6 +364,13 @@ func (x *TimerChange) GetTimersOnly() bool {
 	return false
 }
 
+func (x *TimerChange) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
 func (x *TimerChange) GetMessage() *Message {
 	if x != nil {
 		return x.Message
@@ -380,8 +391,9 @@ type Effects struct {
 	// their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
 	Emits []*Emit `protobuf:"bytes,3,rep,name=emits,proto3" json:"emits,omitempty"`
 	// Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
-	// has its own names, but a change also removes a producer's timer of that name. A message has up
-	// to 2 KiB. The timers count for the limits of their group; below feature level 9, for 32.
+	// has its own names, but a change also removes a producer's or a `shared` timer of that name. A
+	// message has up to 2 KiB. The timers count for the limits of their group; below feature level 9,
+	// for 32.
 	Timers []*TimerChange `protobuf:"bytes,4,rep,name=timers,proto3" json:"timers,omitempty"`
 	// The answers for callers, at most one for each message of the step. They count for the 2 MiB.
 	// Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
@@ -582,7 +594,7 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x03 \x01(\x04R\x05dueMs\x12#\n" +
 	"\rmessage_bytes\x18\x04 \x01(\rR\fmessageBytes\x12\"\n" +
-	"\fsubscription\x18\x05 \x01(\tR\fsubscription\"\xd0\x01\n" +
+	"\fsubscription\x18\x05 \x01(\tR\fsubscription\"\xe8\x01\n" +
 	"\vTimerChange\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
@@ -590,7 +602,8 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\x05at_ms\x18\x04 \x01(\x04R\x04atMs\x12\x16\n" +
 	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12\x1f\n" +
 	"\vtimers_only\x18\x06 \x01(\bR\n" +
-	"timersOnly\x12.\n" +
+	"timersOnly\x12\x16\n" +
+	"\x06shared\x18\a \x01(\bR\x06shared\x12.\n" +
 	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"\xcb\x01\n" +
 	"\aEffects\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12!\n" +

@@ -1119,9 +1119,12 @@ type ConsumeResponse struct {
 	TimerKeeping TimerKeeping `protobuf:"varint,21,opt,name=timer_keeping,json=timerKeeping,proto3,enum=seriatim.v1.TimerKeeping" json:"timer_keeping,omitempty"`
 	// On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
 	// it, leave the replies out: nobody can wait for one, and an older node would end the stream.
-	CanReply      bool `protobuf:"varint,22,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CanReply bool `protobuf:"varint,22,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
+	// On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
+	// false at feature level 9, which can't share a timer. Below that level, every timer is shared.
+	CanShareTimers bool `protobuf:"varint,23,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse) Reset() {
@@ -1308,6 +1311,13 @@ func (x *ConsumeResponse) GetCanReply() bool {
 	return false
 }
 
+func (x *ConsumeResponse) GetCanShareTimers() bool {
+	if x != nil {
+		return x.CanShareTimers
+	}
+	return false
+}
+
 type ConsumeEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  ConsumeEventKind       `protobuf:"varint,1,opt,name=kind,proto3,enum=seriatim.v1.ConsumeEventKind" json:"kind,omitempty"`
@@ -1353,8 +1363,11 @@ type ConsumeEvent struct {
 	Parks bool `protobuf:"varint,17,opt,name=parks,proto3" json:"parks,omitempty"`
 	// With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES.
 	KeepsFailures bool `protobuf:"varint,18,opt,name=keeps_failures,json=keepsFailures,proto3" json:"keeps_failures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
+	// that you send again after a change of the leader.
+	KnowsSharedTimers bool `protobuf:"varint,19,opt,name=knows_shared_timers,json=knowsSharedTimers,proto3" json:"knows_shared_timers,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ConsumeEvent) Reset() {
@@ -1509,6 +1522,13 @@ func (x *ConsumeEvent) GetParks() bool {
 func (x *ConsumeEvent) GetKeepsFailures() bool {
 	if x != nil {
 		return x.KeepsFailures
+	}
+	return false
+}
+
+func (x *ConsumeEvent) GetKnowsSharedTimers() bool {
+	if x != nil {
+		return x.KnowsSharedTimers
 	}
 	return false
 }
@@ -5916,7 +5936,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
-	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xd3\x06\n" +
+	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xfd\x06\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -5947,7 +5967,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
-	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\"\xee\x04\n" +
+	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\x12(\n" +
+	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\"\x9e\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -5972,7 +5993,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\fstep_problem\x18\x0f \x01(\tR\vstepProblem\x12!\n" +
 	"\fdecided_rows\x18\x10 \x01(\x04R\vdecidedRows\x12\x14\n" +
 	"\x05parks\x18\x11 \x01(\bR\x05parks\x12%\n" +
-	"\x0ekeeps_failures\x18\x12 \x01(\bR\rkeepsFailures\"\xd5\x04\n" +
+	"\x0ekeeps_failures\x18\x12 \x01(\bR\rkeepsFailures\x12.\n" +
+	"\x13knows_shared_timers\x18\x13 \x01(\bR\x11knowsSharedTimers\"\xd5\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +

@@ -546,8 +546,14 @@ type Task struct {
 	CanReply bool `protobuf:"varint,12,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
 	// The node and the partition's leader know `TaskResult.keeps_failures`.
 	CanKeepFailures bool `protobuf:"varint,13,opt,name=can_keep_failures,json=canKeepFailures,proto3" json:"can_keep_failures,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Only for a subscription with `steps`: the node knows `TaskResult.postpones_whole`.
+	CanPostponeWhole bool `protobuf:"varint,14,opt,name=can_postpone_whole,json=canPostponeWhole,proto3" json:"can_postpone_whole,omitempty"`
+	// Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
+	// with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
+	// shares every timer, so leave the field out.
+	CanShareTimers bool `protobuf:"varint,15,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -671,6 +677,20 @@ func (x *Task) GetCanKeepFailures() bool {
 	return false
 }
 
+func (x *Task) GetCanPostponeWhole() bool {
+	if x != nil {
+		return x.CanPostponeWhole
+	}
+	return false
+}
+
+func (x *Task) GetCanShareTimers() bool {
+	if x != nil {
+		return x.CanShareTimers
+	}
+	return false
+}
+
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
 // system should refuse a write if it has seen a higher token for the group. Do this check in the
 // same transaction as the write.
@@ -753,7 +773,7 @@ type TaskResult struct {
 	// the next message, so the number must be below the number of the task's messages. With 0, a task
 	// of several messages counts no failure, and its messages come again one by one. A task that
 	// reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With
-	// `steps`, a task of several messages is not postponed: they come again at once, one by one.
+	// `steps`, that needs `postpones_whole`; otherwise several messages come at once, one by one.
 	DoneMessages uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
 	// POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds.
 	PostponeMs uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
@@ -764,8 +784,11 @@ type TaskResult struct {
 	// POSTPONED: the message's failures stay as they are. Send it only for a task with
 	// `can_keep_failures`.
 	KeepsFailures bool `protobuf:"varint,7,opt,name=keeps_failures,json=keepsFailures,proto3" json:"keeps_failures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// POSTPONED with `steps`: all messages of the task wait, and can come again in one task. Send it
+	// only for a task with `can_postpone_whole`.
+	PostponesWhole bool `protobuf:"varint,8,opt,name=postpones_whole,json=postponesWhole,proto3" json:"postpones_whole,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TaskResult) Reset() {
@@ -847,6 +870,13 @@ func (x *TaskResult) GetKeepsFailures() bool {
 	return false
 }
 
+func (x *TaskResult) GetPostponesWhole() bool {
+	if x != nil {
+		return x.PostponesWhole
+	}
+	return false
+}
+
 var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
@@ -881,7 +911,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\";\n" +
 	"\n" +
 	"WorkStatus\x12-\n" +
-	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\"\x9e\x03\n" +
+	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\"\xf6\x03\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -896,7 +926,9 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	" \x01(\fR\x05state\x12\x19\n" +
 	"\bcan_park\x18\v \x01(\bR\acanPark\x12\x1b\n" +
 	"\tcan_reply\x18\f \x01(\bR\bcanReply\x12*\n" +
-	"\x11can_keep_failures\x18\r \x01(\bR\x0fcanKeepFailures\"\x7f\n" +
+	"\x11can_keep_failures\x18\r \x01(\bR\x0fcanKeepFailures\x12,\n" +
+	"\x12can_postpone_whole\x18\x0e \x01(\bR\x10canPostponeWhole\x12(\n" +
+	"\x10can_share_timers\x18\x0f \x01(\bR\x0ecanShareTimers\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -904,7 +936,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vroute_epoch\x18\x02 \x01(\x04R\n" +
 	"routeEpoch\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\acounter\x18\x04 \x01(\x04R\acounter\"\x89\x02\n" +
+	"\acounter\x18\x04 \x01(\x04R\acounter\"\xb2\x02\n" +
 	"\n" +
 	"TaskResult\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x122\n" +
@@ -914,7 +946,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vpostpone_ms\x18\x05 \x01(\rR\n" +
 	"postponeMs\x12.\n" +
 	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects\x12%\n" +
-	"\x0ekeeps_failures\x18\a \x01(\bR\rkeepsFailures*\xc9\x01\n" +
+	"\x0ekeeps_failures\x18\a \x01(\bR\rkeepsFailures\x12'\n" +
+	"\x0fpostpones_whole\x18\b \x01(\bR\x0epostponesWhole*\xc9\x01\n" +
 	"\vTaskOutcome\x12\x1c\n" +
 	"\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n" +

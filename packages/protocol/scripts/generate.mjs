@@ -74,6 +74,8 @@ const OPTIONAL = new Set([
   'ResolveGroupRequest.withRetrying',
   'StartRepairRequest.retrying',
   'TaskResult.keepsFailures',
+  'TaskResult.postponesWhole',
+  'TimerChange.shared',
   'ResetSubscriptionRequest.state',
   'RewindGroupRequest.state',
   'ResolveGroupRequest.anyWaiting',

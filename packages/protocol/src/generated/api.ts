@@ -2138,6 +2138,12 @@ export interface TimerChange {
    */
   readonly timersOnly: boolean;
   /**
+   * For a timer that a step sets: the other subscriptions with steps also get its message, and
+   * their changes of this name remove it while it is pending. Send it only if the delivery or the
+   * task has `can_share_timers`. A cancel and a producer's change ignore it.
+   */
+  readonly shared?: boolean;
+  /**
    * The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
    * headers.
    */
@@ -2161,8 +2167,9 @@ export interface Effects {
   readonly emits: readonly Emit[];
   /**
    * Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription has
-   * its own names, but a change also removes a producer's timer of that name. A message has up to 2
-   * KiB. The timers count for the limits of their group; below feature level 9, for 32.
+   * its own names, but a change also removes a producer's or a `shared` timer of that name. A
+   * message has up to 2 KiB. The timers count for the limits of their group; below feature level 9,
+   * for 32.
    */
   readonly timers: readonly TimerChange[];
   /**
@@ -2441,6 +2448,11 @@ export interface ConsumeResponse {
    * it, leave the replies out: nobody can wait for one, and an older node would end the stream.
    */
   readonly canReply: boolean;
+  /**
+   * On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
+   * false at feature level 9, which can't share a timer. Below that level, every timer is shared.
+   */
+  readonly canShareTimers: boolean;
 }
 
 export interface ConsumeEvent {
@@ -2501,6 +2513,11 @@ export interface ConsumeEvent {
   readonly parks: boolean;
   /** With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES. */
   readonly keepsFailures: boolean;
+  /**
+   * With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
+   * that you send again after a change of the leader.
+   */
+  readonly knowsSharedTimers: boolean;
 }
 
 export interface CreateSubscriptionRequest {
@@ -3979,6 +3996,14 @@ export interface Task {
   readonly canReply: boolean;
   /** The node and the partition's leader know `TaskResult.keeps_failures`. */
   readonly canKeepFailures: boolean;
+  /** Only for a subscription with `steps`: the node knows `TaskResult.postpones_whole`. */
+  readonly canPostponeWhole: boolean;
+  /**
+   * Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
+   * with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
+   * shares every timer, so leave the field out.
+   */
+  readonly canShareTimers: boolean;
 }
 
 /**
@@ -4003,8 +4028,8 @@ export interface TaskResult {
    * All but DONE: this many messages at the start of the task are done. The outcome is about the
    * next message, so the number must be below the number of the task's messages. With 0, a task of
    * several messages counts no failure, and its messages come again one by one. A task that reaches
-   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, a
-   * task of several messages is not postponed: they come again at once, one by one.
+   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, that
+   * needs `postpones_whole`; otherwise several messages come at once, one by one.
    */
   readonly doneMessages: number;
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */
@@ -4020,6 +4045,11 @@ export interface TaskResult {
    * `can_keep_failures`.
    */
   readonly keepsFailures?: boolean;
+  /**
+   * POSTPONED with `steps`: all messages of the task wait, and can come again in one task. Send it
+   * only for a task with `can_postpone_whole`.
+   */
+  readonly postponesWhole?: boolean;
 }
 
 export interface AdvanceClockRequest {

@@ -406,6 +406,7 @@ function writeTimerChange(writer: WireWriter, from: Fields<TimerChange>): void {
   writer.varintField(4, from.atMs ?? 0);
   writer.varintField(5, from.cancel ? 1 : 0);
   writer.varintField(6, from.timersOnly ? 1 : 0);
+  writer.varintField(7, from.shared ? 1 : 0);
   if (from.message) bytesField(writer, 15, from.message);
 }
 
@@ -417,6 +418,7 @@ function readTimerChange(reader: WireReader): TimerChange {
   let atMs: number = 0;
   let cancel: boolean = false;
   let timersOnly: boolean = false;
+  let shared: boolean = false;
   let message: Buffer | null = null;
   while (!reader.done) {
     const tag = reader.varint();
@@ -427,11 +429,12 @@ function readTimerChange(reader: WireReader): TimerChange {
       case 32: atMs = reader.varint(); break;
       case 40: cancel = reader.varint() !== 0; break;
       case 48: timersOnly = reader.varint() !== 0; break;
+      case 56: shared = reader.varint() !== 0; break;
       case 122: message = reader.delimited(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { group, name, afterMs, atMs, cancel, timersOnly, message };
+  return { group, name, afterMs, atMs, cancel, timersOnly, shared, message };
 }
 
 /** Appends the fields of Effects. */
@@ -676,6 +679,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   if (from.states?.length) for (const one of from.states) bytesField(writer, 20, one);
   writer.varintField(21, from.timerKeeping ?? 0);
   writer.varintField(22, from.canReply ? 1 : 0);
+  writer.varintField(23, from.canShareTimers ? 1 : 0);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -704,6 +708,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   const states: Uint8Array[] = [];
   let timerKeeping: number = 0;
   let canReply: boolean = false;
+  let canShareTimers: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -737,10 +742,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 162: states.push(reader.delimited()); break;
       case 168: timerKeeping = reader.varint(); break;
       case 176: canReply = reader.varint() !== 0; break;
+      case 184: canShareTimers = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -769,6 +775,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(16, from.decidedRows ?? 0);
   writer.varintField(17, from.parks ? 1 : 0);
   writer.varintField(18, from.keepsFailures ? 1 : 0);
+  writer.varintField(19, from.knowsSharedTimers ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -791,6 +798,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let decidedRows: number = 0;
   let parks: boolean = false;
   let keepsFailures: boolean = false;
+  let knowsSharedTimers: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -812,10 +820,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 128: decidedRows = reader.varint(); break;
       case 136: parks = reader.varint() !== 0; break;
       case 144: keepsFailures = reader.varint() !== 0; break;
+      case 152: knowsSharedTimers = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures, knowsSharedTimers };
 }
 
 /** Appends the fields of Step. */
@@ -1063,6 +1072,8 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   writer.varintField(11, from.canPark ? 1 : 0);
   writer.varintField(12, from.canReply ? 1 : 0);
   writer.varintField(13, from.canKeepFailures ? 1 : 0);
+  writer.varintField(14, from.canPostponeWhole ? 1 : 0);
+  writer.varintField(15, from.canShareTimers ? 1 : 0);
 }
 
 /** {@link Task} as read. */
@@ -1082,6 +1093,8 @@ export function readTask(reader: WireReader): DecodedTask {
   let canPark: boolean = false;
   let canReply: boolean = false;
   let canKeepFailures: boolean = false;
+  let canPostponeWhole: boolean = false;
+  let canShareTimers: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -1106,10 +1119,12 @@ export function readTask(reader: WireReader): DecodedTask {
       case 88: canPark = reader.varint() !== 0; break;
       case 96: canReply = reader.varint() !== 0; break;
       case 104: canKeepFailures = reader.varint() !== 0; break;
+      case 112: canPostponeWhole = reader.varint() !== 0; break;
+      case 120: canShareTimers = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, canPostponeWhole, canShareTimers, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */
@@ -1148,6 +1163,7 @@ function writeTaskResult(writer: WireWriter, from: Fields<TaskResult>): void {
   writer.varintField(5, from.postponeMs ?? 0);
   if (from.effects) messageField(writer, 6, from.effects, writeEffects);
   writer.varintField(7, from.keepsFailures ? 1 : 0);
+  writer.varintField(8, from.postponesWhole ? 1 : 0);
 }
 
 /** Reads TaskResult. Throws a RangeError where the bytes are none. */
@@ -1159,6 +1175,7 @@ function readTaskResult(reader: WireReader): TaskResult {
   let postponeMs: number = 0;
   let effects: Effects | null = null;
   let keepsFailures: boolean = false;
+  let postponesWhole: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -1169,8 +1186,9 @@ function readTaskResult(reader: WireReader): TaskResult {
       case 40: postponeMs = reader.varint(); break;
       case 50: effects = readEffects(innerReader(reader)); break;
       case 56: keepsFailures = reader.varint() !== 0; break;
+      case 64: postponesWhole = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { task, outcome, reason, doneMessages, postponeMs, effects, keepsFailures };
+  return { task, outcome, reason, doneMessages, postponeMs, effects, keepsFailures, postponesWhole };
 }

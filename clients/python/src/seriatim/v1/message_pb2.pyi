@@ -145,6 +145,7 @@ class TimerChange(google.protobuf.message.Message):
     AT_MS_FIELD_NUMBER: builtins.int
     CANCEL_FIELD_NUMBER: builtins.int
     TIMERS_ONLY_FIELD_NUMBER: builtins.int
+    SHARED_FIELD_NUMBER: builtins.int
     MESSAGE_FIELD_NUMBER: builtins.int
     group: builtins.str
     """The request must have a message of this group."""
@@ -164,6 +165,11 @@ class TimerChange(google.protobuf.message.Message):
     no field but the group, and all changes of the group must agree on this. A placeholder counts
     in the producer's sequence, and gets a status with offset 0 and sequence 0.
     """
+    shared: builtins.bool
+    """For a timer that a step sets: the other subscriptions with steps also get its message, and
+    their changes of this name remove it while it is pending. Send it only if the delivery or the
+    task has `can_share_timers`. A cancel and a producer's change ignore it.
+    """
     @property
     def message(self) -> global___Message:
         """The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
@@ -179,10 +185,11 @@ class TimerChange(google.protobuf.message.Message):
         at_ms: builtins.int = ...,
         cancel: builtins.bool = ...,
         timers_only: builtins.bool = ...,
+        shared: builtins.bool = ...,
         message: global___Message | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["message", b"message"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["after_ms", b"after_ms", "at_ms", b"at_ms", "cancel", b"cancel", "group", b"group", "message", b"message", "name", b"name", "timers_only", b"timers_only"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after_ms", b"after_ms", "at_ms", b"at_ms", "cancel", b"cancel", "group", b"group", "message", b"message", "name", b"name", "shared", b"shared", "timers_only", b"timers_only"]) -> None: ...
 
 global___TimerChange = TimerChange
 
@@ -213,8 +220,9 @@ class Effects(google.protobuf.message.Message):
     @property
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerChange]:
         """Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
-        has its own names, but a change also removes a producer's timer of that name. A message has up
-        to 2 KiB. The timers count for the limits of their group; below feature level 9, for 32.
+        has its own names, but a change also removes a producer's or a `shared` timer of that name. A
+        message has up to 2 KiB. The timers count for the limits of their group; below feature level 9,
+        for 32.
         """
 
     @property

@@ -687,6 +687,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     STATES_FIELD_NUMBER: builtins.int
     TIMER_KEEPING_FIELD_NUMBER: builtins.int
     CAN_REPLY_FIELD_NUMBER: builtins.int
+    CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -710,6 +711,10 @@ class ConsumeResponse(google.protobuf.message.Message):
     can_reply: builtins.bool
     """On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
     it, leave the replies out: nobody can wait for one, and an older node would end the stream.
+    """
+    can_share_timers: builtins.bool
+    """On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
+    false at feature level 9, which can't share a timer. Below that level, every timer is shared.
     """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -805,8 +810,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         states: collections.abc.Iterable[builtins.bytes] | None = ...,
         timer_keeping: global___TimerKeeping.ValueType = ...,
         can_reply: builtins.bool = ...,
+        can_share_timers: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["can_reply", b"can_reply", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 
@@ -832,6 +838,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     DECIDED_ROWS_FIELD_NUMBER: builtins.int
     PARKS_FIELD_NUMBER: builtins.int
     KEEPS_FAILURES_FIELD_NUMBER: builtins.int
+    KNOWS_SHARED_TIMERS_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
@@ -880,6 +887,10 @@ class ConsumeEvent(google.protobuf.message.Message):
     """ATTACHED: the node knows SETTLEMENT_KIND_PARK."""
     keeps_failures: builtins.bool
     """With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES."""
+    knows_shared_timers: builtins.bool
+    """With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
+    that you send again after a change of the leader.
+    """
     def __init__(
         self,
         *,
@@ -901,8 +912,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         decided_rows: builtins.int = ...,
         parks: builtins.bool = ...,
         keeps_failures: builtins.bool = ...,
+        knows_shared_timers: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "knows_shared_timers", b"knows_shared_timers", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 

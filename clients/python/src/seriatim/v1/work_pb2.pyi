@@ -302,6 +302,8 @@ class Task(google.protobuf.message.Message):
     CAN_PARK_FIELD_NUMBER: builtins.int
     CAN_REPLY_FIELD_NUMBER: builtins.int
     CAN_KEEP_FAILURES_FIELD_NUMBER: builtins.int
+    CAN_POSTPONE_WHOLE_FIELD_NUMBER: builtins.int
+    CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -319,6 +321,13 @@ class Task(google.protobuf.message.Message):
     """
     can_keep_failures: builtins.bool
     """The node and the partition's leader know `TaskResult.keeps_failures`."""
+    can_postpone_whole: builtins.bool
+    """Only for a subscription with `steps`: the node knows `TaskResult.postpones_whole`."""
+    can_share_timers: builtins.bool
+    """Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
+    with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
+    shares every timer, so leave the field out.
+    """
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """At least one, in order, as their producers sent them. A task is below 4 MiB, unless its only
@@ -353,9 +362,11 @@ class Task(google.protobuf.message.Message):
         can_park: builtins.bool = ...,
         can_reply: builtins.bool = ...,
         can_keep_failures: builtins.bool = ...,
+        can_postpone_whole: builtins.bool = ...,
+        can_share_timers: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_reply", b"can_reply", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_postpone_whole", b"can_postpone_whole", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
@@ -399,6 +410,7 @@ class TaskResult(google.protobuf.message.Message):
     POSTPONE_MS_FIELD_NUMBER: builtins.int
     EFFECTS_FIELD_NUMBER: builtins.int
     KEEPS_FAILURES_FIELD_NUMBER: builtins.int
+    POSTPONES_WHOLE_FIELD_NUMBER: builtins.int
     task: builtins.int
     """The id of a task that has no result yet. Any other id ends the stream with INVALID_REQUEST."""
     outcome: global___TaskOutcome.ValueType
@@ -409,13 +421,17 @@ class TaskResult(google.protobuf.message.Message):
     the next message, so the number must be below the number of the task's messages. With 0, a task
     of several messages counts no failure, and its messages come again one by one. A task that
     reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With
-    `steps`, a task of several messages is not postponed: they come again at once, one by one.
+    `steps`, that needs `postpones_whole`; otherwise several messages come at once, one by one.
     """
     postpone_ms: builtins.int
     """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
     keeps_failures: builtins.bool
     """POSTPONED: the message's failures stay as they are. Send it only for a task with
     `can_keep_failures`.
+    """
+    postpones_whole: builtins.bool
+    """POSTPONED with `steps`: all messages of the task wait, and can come again in one task. Send it
+    only for a task with `can_postpone_whole`.
     """
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
@@ -434,8 +450,9 @@ class TaskResult(google.protobuf.message.Message):
         postpone_ms: builtins.int = ...,
         effects: seriatim.v1.message_pb2.Effects | None = ...,
         keeps_failures: builtins.bool = ...,
+        postpones_whole: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["effects", b"effects"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "effects", b"effects", "keeps_failures", b"keeps_failures", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "reason", b"reason", "task", b"task"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "effects", b"effects", "keeps_failures", b"keeps_failures", "outcome", b"outcome", "postpone_ms", b"postpone_ms", "postpones_whole", b"postpones_whole", "reason", b"reason", "task", b"task"]) -> None: ...
 
 global___TaskResult = TaskResult
