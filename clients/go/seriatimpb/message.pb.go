@@ -283,7 +283,7 @@ type TimerChange struct {
 	TimersOnly bool `protobuf:"varint,6,opt,name=timers_only,json=timersOnly,proto3" json:"timers_only,omitempty"`
 	// For a timer that a step sets: the other subscriptions with steps also get its message, and
 	// their changes of this name remove it while it is pending. Send it only if the delivery or the
-	// task has `can_share_timers`. A cancel and a producer's change ignore it.
+	// task has `can_share_timers`. A cancel ignores it, and a producer must leave it out.
 	Shared bool `protobuf:"varint,7,opt,name=shared,proto3" json:"shared,omitempty"`
 	// The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
 	// headers.

@@ -135,7 +135,15 @@ export { Postpone, type PostponeOptions } from './contracts/postpone.ts';
 export type { Identified, StoredMessage } from './contracts/record.ts';
 export { RejectMessage } from './contracts/reject-message.ts';
 export type { SendId } from './contracts/send-id.ts';
-export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers, WithTimers } from './contracts/timer.ts';
+export type {
+  FiredTimer,
+  ScheduledMessage,
+  Timer,
+  TimerKey,
+  TimerSharing,
+  Timers,
+  WithTimers,
+} from './contracts/timer.ts';
 export type {
   CallStart,
   ConsumeStep,

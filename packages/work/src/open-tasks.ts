@@ -165,14 +165,15 @@ export class OpenTasks {
   }
 
   /** Applies an outcome other than DONE to the task's first message that is not done. */
-  #settleNext(task: OpenTask, { outcome, reason, postponeMs, keepsFailures }: TaskResult): void {
+  #settleNext(task: OpenTask, result: TaskResult): void {
+    const { outcome, reason, postponeMs, keepsFailures, postponesWhole } = result;
     const next = task.messages[task.doneMessages] as DeliveredMessage;
     if (outcome === TASK_OUTCOME_NOT_STARTED) next.giveBack();
     else if (outcome === TASK_OUTCOME_PARKED) next.park(reason);
     else if (outcome === TASK_OUTCOME_FAILED) this.#fail(task, reason);
     else if (outcome === TASK_OUTCOME_POSTPONED) {
       // A step can't end early, so only a task of one message shows which message has to wait.
-      if (task.step !== null) this.#split(task);
+      if (task.step !== null && !postponesWhole) this.#split(task);
       next.postpone(postponeMs, reason, { keepFailures: keepsFailures });
     } else {
       this.#split(task);
@@ -268,6 +269,8 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, step }: OpenTa
     canPark: step !== null,
     canReply: step?.canReply,
     canKeepFailures: first.canKeepFailures,
+    canPostponeWhole: step !== null,
+    canShareTimers: step?.canShareTimers,
   });
   for (const message of messages) {
     writer.varint(lengthTag(MESSAGES_FIELD));

@@ -29,7 +29,7 @@ export function applyEffects(effects: Effects, step: OpenStep | null): string | 
         step.emit(topic, content, {}, timestamp);
       } else step.emitEncoded(topic, message);
     }
-    for (const { name, cancel, afterMs, atMs, message } of timers) {
+    for (const { name, cancel, afterMs, atMs, shared, message } of timers) {
       if (cancel && (message !== null || afterMs + atMs > 0)) return 'a cancel has a time or a message';
       if (cancel) step.cancelTimer(name);
       else if (message === null) return 'a timer has no message';
@@ -37,7 +37,7 @@ export function applyEffects(effects: Effects, step: OpenStep | null): string | 
         const [{ group, ...content }, timestamp] = decodeExactly(message);
         if (group !== '') return "a timer's message has a message_group";
         const time = atMs === 0 ? { after: afterMs } : { at: atMs, after: afterMs || undefined };
-        step.setTimer(name, { ...content, ...time }, {}, timestamp);
+        step.setTimer(name, { ...content, ...time, shared }, {}, timestamp);
       }
     }
     // A view would keep the whole request in memory, and the step counts only the value.

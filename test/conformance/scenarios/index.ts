@@ -7,6 +7,7 @@ import { CREDENTIAL_SCENARIOS } from './credentials.ts';
 import { ENCODING_SCENARIOS } from './encodings.ts';
 import { FAULT_SCENARIOS } from './faults.ts';
 import { HANDLER_SCENARIOS } from './handlers.ts';
+import { OPTION_SCENARIOS } from './options.ts';
 import { OUTAGE_SCENARIOS } from './outages.ts';
 import { PRODUCER_SCENARIOS } from './producer.ts';
 import { READING_SCENARIOS } from './reading.ts';
@@ -27,6 +28,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CALL_SCENARIOS,
   ...CODEC_SCENARIOS,
   ...ADMIN_SCENARIOS,
+  ...OPTION_SCENARIOS,
   ...OUTAGE_SCENARIOS,
   ...STRANGER_SCENARIOS,
   ...ENCODING_SCENARIOS,
@@ -37,4 +39,8 @@ export const SCENARIOS: readonly Scenario[] = [
 ];
 
 /** A run plays these only on request, so that a driver for an earlier release still passes. */
-export const OPTIONAL_SCENARIOS: readonly Scenario[] = [...OUTAGE_SCENARIOS, ...STRANGER_SCENARIOS];
+export const OPTIONAL_SCENARIOS: readonly Scenario[] = [
+  ...OPTION_SCENARIOS,
+  ...OUTAGE_SCENARIOS,
+  ...STRANGER_SCENARIOS,
+];

@@ -29,7 +29,7 @@ export function startWorker(cluster: Cluster, work: Work, signal: AbortSignal): 
       .consumer({ subscription, state: COUNT, reply: COUNT });
     const running = consumer.run(async (messages, step) => {
       const finish = await report(work, messages.map(encoded), JSON.stringify(step.state));
-      if (finish.state !== undefined) step.set(countIn(finish.state));
+      if (finish.state !== undefined) step[finish.replaces ? 'replace' : 'set'](countIn(finish.state));
       if (finish.reply !== undefined) step.reply(countIn(finish.reply));
       await end(finish, messages);
     }, options);
@@ -94,7 +94,7 @@ function fill(step: ReplyingStep, { state, emits = [], timers = [], reply }: Fin
   for (const { topic, ...message } of emits) step.emit(topic, message);
   for (const change of timers) {
     const timer = timerOf(change);
-    if (timer) step.setTimer(change.name, timer);
+    if (timer) step.setTimer(change.name, { ...timer, shared: change.shared });
     else step.cancelTimer(change.name);
   }
 }
@@ -109,13 +109,16 @@ async function end(finish: Finish, messages: readonly Pick<ConsumedMessage, 'ack
     callAddress,
     wrapped,
     keepFailures,
+    whole,
   } = finish;
   if (callAddress !== undefined) await checkHealth(callAddress);
   if (outcome === 'done') return;
   messages[doneMessages - 1]?.ack();
   if (outcome === 'fail') throw new Error(reason);
   const cause =
-    outcome === 'reject' ? new RejectMessage(reason) : new Postpone(postponeMs, reason, { keepFailures });
+    outcome === 'reject'
+      ? new RejectMessage(reason)
+      : new Postpone(postponeMs, reason, { keepFailures, whole });
   throw wrapped
     ? new AggregateError([new Error('the inner wrapper', { cause })], 'the outer wrapper')
     : cause;

@@ -14,6 +14,8 @@ export interface TimerOrigin {
   readonly last: number;
   /** The subscription had the setting `timersInOrder`. */
   readonly inOrder: boolean;
+  /** Other subscriptions get the message, and can remove the pending timer. Since level 10. */
+  readonly isShared?: true;
 }
 
 /** The owner of a timer that no handler has set. It also owns all timers of feature level 8. */
@@ -50,7 +52,7 @@ export function isCleared({ origin }: Timer, { clearedIn = 0 }: { readonly clear
 }
 
 /** A change that a producer, a step or the leader asks for. */
-export interface WantedChange extends Omit<TimerChange, 'group' | 'timersOnly'> {
+export interface WantedChange extends Omit<TimerChange, 'group' | 'timersOnly' | 'shared'> {
   /** Missing for a producer's change. */
   readonly origin?: TimerOrigin | undefined;
   /** It leaves a producer's timer of this name alone. With {@link ALL_NAMES}, it is a cancel. */
@@ -58,6 +60,9 @@ export interface WantedChange extends Omit<TimerChange, 'group' | 'timersOnly'> 
   /** For a producer's change: how many messages of the run come before its own. */
   readonly place?: number | undefined;
 }
+
+export const setsSharedTimer = ({ cancel, shared }: Pick<TimerChange, 'cancel' | 'shared'>): boolean =>
+  shared === true && !cancel;
 
 /** In place of a name: all timers of the owner. */
 export const ALL_NAMES = '';

@@ -92,6 +92,8 @@ export const KEEP_NAMED_LEVEL = 10;
 export const RETRY_FOR_LEVEL = 10;
 /** A deletion also empties the reasons of a group's stays that have ended. */
 export const FORGET_REASONS_LEVEL = 10;
+/** A handler's timer can be shared with the other subscriptions. */
+export const SHARED_TIMERS_LEVEL = 10;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 export const LOST_IDS = 1_000_000;
 /** Most partitions of one topic. */

@@ -12,6 +12,10 @@ const PLAIN = 1;
 /** Since feature level 9. */
 const DETAILED = 2;
 
+const FLAG_IN_ORDER = 1;
+/** Since feature level 10. */
+const FLAG_SHARED = 2;
+
 function optional<Value>(field: Field<Value>): Field<Value | undefined> {
   const orNull = nullable(field);
   return {
@@ -20,15 +24,21 @@ function optional<Value>(field: Field<Value>): Field<Value | undefined> {
   };
 }
 
-const ORIGIN = optional(
-  record<TimerOrigin>({
-    subscription: varint,
-    generation: varint,
-    first: varint,
-    last: varint,
-    inOrder: flag,
-  }),
-);
+const ORIGIN = optional<TimerOrigin>({
+  write(writer, { subscription, generation, first, last, inOrder, isShared }) {
+    writer.varint(subscription).varint(generation).varint(first).varint(last);
+    writer.u8((inOrder ? FLAG_IN_ORDER : 0) | (isShared ? FLAG_SHARED : 0));
+  },
+  read(reader) {
+    const subscription = reader.varint();
+    const generation = reader.varint();
+    const first = reader.varint();
+    const last = reader.varint();
+    const flags = reader.u8();
+    const origin = { subscription, generation, first, last, inOrder: (flags & FLAG_IN_ORDER) !== 0 };
+    return (flags & FLAG_SHARED) === 0 ? origin : { ...origin, isShared: true };
+  },
+});
 const CHANGE = { name: text, cancel: flag, afterMs: varint, atMs: varint, message: nullable(bytes) };
 const plain = record<Changes>({
   timersOnly: flag,

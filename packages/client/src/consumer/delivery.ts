@@ -24,7 +24,7 @@ import {
 import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
 import { type IdContent, idContentOf, setOwnId } from '../contracts/lazy-id.ts';
-import { keepsFailures, type PostponeOptions, postponeDelay } from '../contracts/postpone.ts';
+import { type PostponeOptions, postponeDelay, readPostponeOptions } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 import { type FiredTimer, firedTimerOf } from '../contracts/timer.ts';
 import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
@@ -337,7 +337,7 @@ export class DeliveredMessage implements ConsumedMessage {
 
   postpone(delay: Duration, reason: unknown = '', options?: PostponeOptions): boolean {
     const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
-    const kind = keepsFailures(reason, options)
+    const kind = readPostponeOptions(reason, options).keepFailures
       ? SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
       : SETTLEMENT_KIND_POSTPONE;
     return this.#fail('nack', { kind, ...row });

@@ -348,7 +348,7 @@ export class HandlerPool {
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     if (isPostpone(error)) {
       // A step can't end early, so only a task of one message shows which message has to wait.
-      if (group.step !== null) task[0].splitTask(lastOf(task));
+      if (group.step !== null && !error.whole) task[0].splitTask(lastOf(task));
       const { delayMilliseconds, keepFailures } = error;
       if (!message.settled) message.postpone(delayMilliseconds, error, { keepFailures });
       return;

@@ -277,6 +277,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.parks) this.#knowsPark = true;
     if (event.keepsFailures) this.#keepsFailures = true;
+    if (event.knowsSharedTimers) this.#ledger.knowsSharedTimers = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
@@ -480,7 +481,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 }
 
 function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
-  const { stateRuns, states, timerKeeping, canReply } = response;
+  const { stateRuns, states, timerKeeping, canReply, canShareTimers } = response;
   let next = 0;
   runs.forEach((run, index) => {
     const { lease } = run;
@@ -490,5 +491,6 @@ function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRu
     lease.steps ??= new LeaseSteps();
     lease.steps.timerKeeping = timerKeeping;
     lease.steps.canReply = canReply;
+    lease.steps.canShareTimers = canShareTimers;
   });
 }

@@ -12,15 +12,15 @@ const ERRORS_MAX = 1_024;
 export function unwrapped(error: unknown): unknown {
   const signal = signalIn(error);
   if (signal === undefined || signal === error) return error;
-  if (isPostpone(signal))
-    return new Postpone(signal.delayMilliseconds, error, { cause: error, keepFailures: signal.keepFailures });
-  return new RejectMessage(reasonOf(error), { cause: error });
+  if (!isPostpone(signal)) return new RejectMessage(reasonOf(error), { cause: error });
+  const { delayMilliseconds, keepFailures, whole } = signal;
+  return new Postpone(delayMilliseconds, error, { cause: error, keepFailures, whole });
 }
 
 /**
  * The outermost signal counts. An AggregateError is a signal only if all its errors are: another
- * error among them must count as a failure. A rejection then wins, or else the longest delay. The
- * message keeps its failures if any of the postponements asks for that.
+ * error among them must count as a failure. A rejection then wins, or else the longest delay. An
+ * option holds if any of the postponements has it.
  */
 export function signalIn(thrown: unknown): Signal | undefined {
   let left = ERRORS_MAX;
@@ -42,7 +42,9 @@ export function signalIn(thrown: unknown): Signal | undefined {
 function stronger(one: Signal, other: Signal): Signal {
   if (!isPostpone(one)) return one;
   if (!isPostpone(other)) return other;
-  const [longer, shorter] = other.delayMilliseconds <= one.delayMilliseconds ? [one, other] : [other, one];
-  if (longer.keepFailures || !shorter.keepFailures) return longer;
-  return new Postpone(longer.delayMilliseconds, longer, { keepFailures: true });
+  const longer = other.delayMilliseconds <= one.delayMilliseconds ? one : other;
+  const keepFailures = one.keepFailures || other.keepFailures;
+  const whole = one.whole || other.whole;
+  if (keepFailures === longer.keepFailures && whole === longer.whole) return longer;
+  return new Postpone(longer.delayMilliseconds, longer, { keepFailures, whole });
 }

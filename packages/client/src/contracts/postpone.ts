@@ -16,13 +16,20 @@ export interface PostponeOptions {
    * @defaultValue false
    */
   readonly keepFailures?: boolean | undefined;
+  /**
+   * For a {@link Postpone} in a step of several messages: all of them wait for the delay, and can
+   * come again in one task. Otherwise they come again at once, one by one. Without steps, and with
+   * {@link ConsumedMessage.postpone}, the rest of a task always waits.
+   * @defaultValue false
+   */
+  readonly whole?: boolean | undefined;
 }
 
 /**
  * A handler throws this to get its message again later, as with {@link ConsumedMessage.postpone}.
  * In a task, it applies to the first message that is not acknowledged. With steps, the task's
- * messages then come one by one. It ends a run of failures, unless you set `keepFailures`. Below
- * feature level 8, it acts as `nack` with this delay.
+ * messages then come one by one, unless you set `whole`. It ends a run of failures, unless you set
+ * `keepFailures`. Below feature level 8, it acts as `nack` with this delay.
  *
  * You can postpone a message as often as you like. If the nodes restart, it might wait longer than
  * its delay. Retention keeps the messages of a postponed group, as it does for a parked one.
@@ -33,6 +40,8 @@ export class Postpone extends Error {
   declare readonly delayMilliseconds: number;
   /** See {@link PostponeOptions.keepFailures}. */
   readonly keepFailures: boolean;
+  /** See {@link PostponeOptions.whole}. */
+  readonly whole: boolean;
 
   /** Throws INVALID_ARGUMENT unless `delay` is a time up to 24 hours. `reason` is for people. */
   constructor(
@@ -43,29 +52,30 @@ export class Postpone extends Error {
     super(reasonOf(reason), options);
     this.name = 'Postpone';
     Object.defineProperty(this, 'delayMilliseconds', { value: postponeDelay(delay), enumerable: true });
-    this.keepFailures = keepsFailures(reason, options);
+    const { keepFailures = false, whole = false } = readPostponeOptions(reason, options);
+    this.keepFailures = keepFailures;
+    this.whole = whole;
     Object.defineProperty(this, BRAND, { value: true });
   }
 }
 
 export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
 
-const checkOptions = orIgnored(fields<PostponeOptions>({ keepFailures: orIgnored(flag) }, ['cause']));
+const OPTIONS = { keepFailures: orIgnored(flag), whole: orIgnored(flag) };
+const checkOptions = orIgnored(fields<PostponeOptions>(OPTIONS, ['cause']));
 
 /** A wrong or misplaced option only causes a warning, because an error would count as a failure. */
-export function keepsFailures(reason: unknown, options: PostponeOptions | undefined): boolean {
-  if (isOptions(reason))
-    warnIgnored(
-      'keepFailures',
-      'it is in the place of the reason',
-      '; pass (delay, reason, { keepFailures })',
-    );
-  return checkOptions(options, 'options of postpone')?.keepFailures ?? false;
+export function readPostponeOptions(reason: unknown, options: PostponeOptions | undefined): PostponeOptions {
+  for (const name of Object.keys(OPTIONS)) {
+    if (hasOption(reason, name))
+      warnIgnored(name, 'it is in the place of the reason', `; pass (delay, reason, { ${name} })`);
+  }
+  return checkOptions(options, 'options of postpone') ?? {};
 }
 
-function isOptions(reason: unknown): boolean {
+function hasOption(reason: unknown, name: string): boolean {
   try {
-    return typeof reason === 'object' && reason !== null && 'keepFailures' in reason && !isError(reason);
+    return typeof reason === 'object' && reason !== null && name in reason && !isError(reason);
   } catch {
     // Any value is a valid reason, even a revoked proxy.
     return false;

@@ -13,7 +13,7 @@ import {
   TIMER_MILLISECONDS_MAX,
   TIMER_NAME_BYTES_MAX,
 } from '@seriatim/protocol';
-import { accepting, type Check, fromDuration, invalidArgument, object } from './arguments.ts';
+import { accepting, type Check, flag, fromDuration, invalidArgument, object } from './arguments.ts';
 import { SeriatimError, type SeriatimErrorCode } from './error.ts';
 import { timerNameOf } from './send-id.ts';
 
@@ -29,6 +29,8 @@ export interface TimerInput {
   readonly afterMs?: number;
   readonly atMs?: number;
   readonly content?: ContentInput;
+  /** Only for a step's timer. */
+  readonly shared?: boolean;
 }
 
 /** Why the field `timers` is ignored. A field's name means that this field of a timer is wrong. */
@@ -44,6 +46,7 @@ type Given = Readonly<Record<string, unknown>>;
 type ContentReader = (timer: Given) => ContentInput;
 
 const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'] as const;
+const STEP_FIELDS = [...FIELDS, 'shared'];
 const NO_TIMERS = 'to change timers, give { after, value }, { at, value } or null for each name';
 const DAYS = `${TIMER_MILLISECONDS_MAX / 86_400_000} days`;
 const isWithin = (value: unknown, least: number, most: number): boolean =>
@@ -151,7 +154,10 @@ export function readSoleTimer(given: Given, contentOf?: ContentReader, id?: stri
 
 /** Reads the arguments of a step's `setTimer`. */
 export function readNamedTimer(name: unknown, timer: unknown, contentOf: ContentReader): TimerInput {
-  return readTimer(timerName(name, 'name'), only(object(timer, 'timer'), FIELDS), contentOf);
+  const checkedName = timerName(name, 'name');
+  const given = only(object(timer, 'timer'), STEP_FIELDS);
+  const input = readTimer(checkedName, given, contentOf);
+  return flag(given['shared'] ?? false, 'shared') ? { ...input, shared: true } : input;
 }
 
 function readTimer(name: string, timer: Given, contentOf: ContentReader): TimerInput {

@@ -176,4 +176,5 @@ export const EVENT = {
   decidedRows: 0,
   parks: false,
   keepsFailures: false,
+  knowsSharedTimers: false,
 };

@@ -2140,7 +2140,7 @@ export interface TimerChange {
   /**
    * For a timer that a step sets: the other subscriptions with steps also get its message, and
    * their changes of this name remove it while it is pending. Send it only if the delivery or the
-   * task has `can_share_timers`. A cancel and a producer's change ignore it.
+   * task has `can_share_timers`. A cancel ignores it, and a producer must leave it out.
    */
   readonly shared?: boolean;
   /**

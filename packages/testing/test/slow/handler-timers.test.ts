@@ -91,6 +91,73 @@ it.each([
   expect(await result.then(() => 'replaced').catch(({ code }) => code)).toBe(expected);
 });
 
+describe('a shared timer', () => {
+  const sharing: Handler = ({ value }, step) => {
+    if (`${value}` === 'created') step.setTimer('unpaid', { after: '1m', value: 'expired', shared: true });
+    if (`${value}` === 'private') step.setTimer('unpaid', { after: '1m', value: 'expired' });
+    if (`${value}` === 'paid') step.cancelTimer('unpaid');
+  };
+  const other: Handler = ({ value }, step) => {
+    if (`${value}` === 'shipped') step.cancelTimer('unpaid');
+    if (`${value}` === 'extended') step.setTimer('unpaid', { after: '1m', value: 'later', shared: true });
+  };
+
+  async function setUpTwo(settings = {}) {
+    const setup = await setUp(settings);
+    await setup.admin.subscriptions.create({ topic: 't', name: 'other', steps: true, ...settings });
+    return setup;
+  }
+
+  it.each([
+    ['reaches both subscriptions', ['created'], ['expired'], ['expired']],
+    ['ends by a cancel of its own subscription', ['created', 'paid'], [], []],
+    ['ends by a cancel of the other one', ['created', 'shipped'], [], []],
+    ['is replaced by the other one', ['created', 'extended'], ['later'], ['later']],
+    ['outlasts a late cancel for an earlier message', ['shipped', 'created'], ['expired'], ['expired']],
+    ['can be replaced by one that is not shared', ['created', 'private', 'shipped'], ['expired'], []],
+  ])('%s, also after a restart', async (_name, values, ownTimers, otherTimers) => {
+    const { broker, send, work } = await setUpTwo();
+    for (const value of values) await send(value);
+    const own = work(sharing);
+    await broker.advance('1s');
+    await broker.restart();
+    const others = work(other, 'other');
+    await broker.advance('5m');
+    expect(own).toEqual([...values, ...ownTimers]);
+    expect(others).toEqual([...values, ...otherTimers]);
+  });
+
+  it('reaches its own subscription if the other one cancels it after it has fired', async () => {
+    const { admin, broker, send, work } = await setUpTwo();
+    const seen = [work(sharing), work(other, 'other')];
+    await send('created');
+    await broker.advance('1s');
+    await admin.subscriptions.pause('t', 's', { group });
+    await broker.advance('2m');
+    await send('shipped');
+    await broker.advance('1s');
+    await admin.subscriptions.resume('t', 's', { group });
+    await broker.advance('1s');
+    expect(seen).toEqual(Array(2).fill(['created', 'expired', 'shipped']));
+  });
+
+  it("leaves the other subscription's own timer of that name, and its time, alone", async () => {
+    const { broker, send, work } = await setUpTwo({ timersInOrder: true });
+    const start = broker.now;
+    const minutes: number[] = [];
+    await send('created');
+    const seen = work(({ timer, timestamp }, step) => {
+      if (timer) minutes.push(Math.round((timestamp - start) / 60_000));
+      else step.setTimer('unpaid', { after: '4m', value: 'own' });
+    }, 'other');
+    await broker.advance('1s');
+    work(sharing);
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'expired', 'own']);
+    expect(minutes).toEqual([1, 4]);
+  });
+});
+
 describe('one record', () => {
   it.each([60, 1_200])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
     const { broker, producer, work } = await setUp();

@@ -168,7 +168,7 @@ class TimerChange(google.protobuf.message.Message):
     shared: builtins.bool
     """For a timer that a step sets: the other subscriptions with steps also get its message, and
     their changes of this name remove it while it is pending. Send it only if the delivery or the
-    task has `can_share_timers`. A cancel and a producer's change ignore it.
+    task has `can_share_timers`. A cancel ignores it, and a producer must leave it out.
     """
     @property
     def message(self) -> global___Message:

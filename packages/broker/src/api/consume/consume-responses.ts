@@ -53,7 +53,13 @@ export class ConsumeResponses {
     this.#onRefused = onRefused;
   }
 
-  deliver(partition: number, delivery: Delivery, generationOffset: number, canReply = false): void {
+  deliver(
+    partition: number,
+    delivery: Delivery,
+    generationOffset: number,
+    canReply = false,
+    canShareTimers = false,
+  ): void {
     const columns = {
       partition,
       runLengths: delivery.runLengths,
@@ -69,6 +75,7 @@ export class ConsumeResponses {
       states: delivery.states,
       timerKeeping: delivery.timerKeeping,
       canReply,
+      canShareTimers,
       generation: delivery.generation + generationOffset,
       tokenEpoch: delivery.tokenEpoch,
       leaseMilliseconds: delivery.leaseMilliseconds,

@@ -160,7 +160,9 @@ export class ConsumeSession implements ConsumerStream {
     this.#counters.delivered += delivery.messages;
     this.#steps?.learnFrom(delivery);
     const canReply = this.#steps?.takesReplies === true;
-    this.#responses.deliver(partition, delivery, this.#context.state.generationOffset ?? 0, canReply);
+    const canShareTimers = this.#steps?.sharesTimers === true;
+    const generationOffset = this.#context.state.generationOffset ?? 0;
+    this.#responses.deliver(partition, delivery, generationOffset, canReply, canShareTimers);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -189,6 +191,7 @@ export class ConsumeSession implements ConsumerStream {
       fillsTasks: true,
       parks: true,
       keepsFailures: true,
+      knowsSharedTimers: true,
     });
   }
 

@@ -23,7 +23,8 @@ import type { Caller } from '../../access/caller.ts';
 import type { Delivery } from '../../contracts/consume.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
-import { REPLIES_LEVEL } from '../../meta/model.ts';
+import { setsSharedTimer } from '../../contracts/timers.ts';
+import { REPLIES_LEVEL, SHARED_TIMERS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
 
 /** The most that a StoredState needs besides the application's state. */
@@ -68,6 +69,11 @@ export class StepChecker {
     return this.#hasDeliveryShownLevel || this.#context.state.featureLevel >= REPLIES_LEVEL;
   }
 
+  /** False at feature level 9. Below it, every timer is shared. */
+  get sharesTimers(): boolean {
+    return this.#context.state.featureLevel >= SHARED_TIMERS_LEVEL || !this.takesReplies;
+  }
+
   /** Replies begin at the level at which the broker keeps the timers of handlers. */
   learnFrom({ timerKeeping }: Delivery): void {
     this.#hasDeliveryShownLevel ||= timerKeeping !== TIMER_KEEPING_CONSUMER;
@@ -95,7 +101,21 @@ export class StepChecker {
       const stored = effects && storedOf(effects);
       const timers = effects?.timers ?? [];
       const replies = given.length > 0 ? repliesOf(given, firstSequence, last) : NONE;
-      return { firstSequence, checksum, stored, sends, timers, replies, listsNoTimers, problem: '' };
+      const needsListedTimers =
+        this.#context.state.featureLevel < SHARED_TIMERS_LEVEL && timers.some(setsSharedTimer);
+      if (needsListedTimers && listsNoTimers)
+        throw new RangeError(`a shared timer needs feature level ${SHARED_TIMERS_LEVEL}`);
+      return {
+        firstSequence,
+        checksum,
+        stored,
+        sends,
+        timers,
+        replies,
+        listsNoTimers,
+        needsListedTimers,
+        problem: '',
+      };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
       const problem = error.message;

@@ -12,7 +12,7 @@ function checkerAt(featureLevel: number) {
     charges.push({ messages, bytes });
     return now + bytes;
   };
-  const context = { state, limits: DEFAULT_LIMITS, clock: { now: () => 5 } };
+  const context = { state, limits: DEFAULT_LIMITS, clock: { now: () => 5, wallTime: () => 5 } };
   return { charges, checker: new StepChecker(context as never, 1 as never, { stepped } as never) };
 }
 
@@ -55,4 +55,19 @@ it.each([
 it('refuses a step with a reply for now, while the node knows only feature level 8', () => {
   expect(() => check([3], 1, 8)).toThrow(expect.objectContaining({ code: 'NOT_READY' }));
   expect(check([], 1, 8)).toMatchObject({ problem: '', replies: [] });
+});
+
+it.each([
+  [8, false, { problem: '', needsListedTimers: true }],
+  [9, false, { problem: '', needsListedTimers: true }],
+  [9, true, { problem: 'a shared timer needs feature level 10', timers: [] }],
+  [10, false, { problem: '', needsListedTimers: false }],
+  [10, true, { problem: '', needsListedTimers: false }],
+])('checks a shared timer at level %d; the step lists no timers: %s', (level, listsNoTimers, expected) => {
+  const { checker } = checkerAt(level);
+  const step = stepOf([], 0);
+  const timer = { group: '', name: 't', afterMs: 1, atMs: 0, cancel: false, timersOnly: false };
+  const effects = { ...step.effects, timers: [{ ...timer, shared: true, message: Buffer.alloc(0) }] };
+  expect(checker.check({ ...step, listsNoTimers, effects }, 42)).toMatchObject(expected);
+  expect(checker.sharesTimers).toBe(level !== 9);
 });

@@ -30,3 +30,18 @@ it.each([
   for (let second = 0; second < 40 && consumer.all.length === 0; second++) await pass(setup, 1_000);
   expect(deliver.mock.calls).toMatchObject([[{ timerKeeping }]]);
 });
+
+it.each([
+  [8, 1],
+  [9, 2],
+])('at level %d, a step that shares a listed timer needs %d deliveries', async (level, deliveries) => {
+  const { setup, done } = await withCalls({}, { featureLevel: () => level });
+  receipt(await done(setup.partition.append(batch([{ group: 'a', values: [':x'] }]), setup.clock.time + 1_000)));
+  await nextLeader(setup);
+  const consumer = new Stepper('two');
+  await done(consumer.attach(setup.partition));
+  for (let second = 0; second < 40 && consumer.all.length === 0; second++) await pass(setup, 1_000);
+  consumer.step('x', [], '', { timers: [{ ...TIMER, shared: true }], needsListedTimers: true });
+  await pass(setup, 1_000);
+  expect(consumer.all).toHaveLength(deliveries);
+});

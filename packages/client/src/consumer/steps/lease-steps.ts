@@ -13,6 +13,17 @@ export interface FinishedStep extends Step {
   readonly firstDue: number;
 }
 
+/**
+ * The step for a node that does not know `TimerChange.shared`. Only a step from below feature level
+ * 9 can meet such a node with a shared timer, and that level shares every timer.
+ */
+export function withoutSharing(step: FinishedStep): FinishedStep {
+  const { effects, listsNoTimers } = step;
+  if (listsNoTimers || !effects?.timers.some(({ shared }) => shared)) return step;
+  const timers = effects.timers.map((change) => ({ ...change, shared: false }));
+  return { ...step, effects: { ...effects, timers } };
+}
+
 /** What a lease keeps in a subscription with steps. */
 export class LeaseSteps {
   /** The encoded StoredState that the next step begins with. */
@@ -21,6 +32,8 @@ export class LeaseSteps {
   timerKeeping: number = TIMER_KEEPING_CONSUMER;
   /** True if the node of the newest delivery takes replies. */
   canReply = false;
+  /** True if the node of the newest delivery takes shared timers. */
+  canShareTimers = false;
   #firstDue = Number.POSITIVE_INFINITY;
   readonly #finished: FinishedStep[] = [];
 

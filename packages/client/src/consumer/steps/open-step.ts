@@ -44,6 +44,9 @@ const FRAMING_BYTES = 160;
 const NO_FIELD = new Uint8Array(0);
 const NO_REPLIES: readonly Reply[] = [];
 
+type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'> &
+  Partial<Pick<LeaseSteps, 'canShareTimers'>>;
+
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements ReplyingStep {
   /**
@@ -66,6 +69,7 @@ export class OpenStep implements ReplyingStep {
   readonly #emits: Emit[] = [];
   #timers: readonly TimerChange[] = [];
   readonly #canReply: boolean;
+  readonly #canShareTimers: boolean;
   /** By the sequence that each one answers. */
   #replies: Map<number, Reply> | null = null;
   /** Of all replies, and of the messages of all emits and timers. */
@@ -73,7 +77,7 @@ export class OpenStep implements ReplyingStep {
   #hasEnded = false;
 
   constructor(
-    { stored, timerKeeping, canReply }: Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'>,
+    { stored, timerKeeping, canReply, canShareTimers = false }: StepStart,
     first: DeliveredMessage,
     lastSequence: number,
     clock: ClientClock,
@@ -87,6 +91,7 @@ export class OpenStep implements ReplyingStep {
     this.#live = timers;
     this.#canReply = canReply;
     this.#listsTimers = timerKeeping === TIMER_KEEPING_CONSUMER;
+    this.#canShareTimers = canShareTimers || this.#listsTimers;
     if (!this.#listsTimers && timers.length === 0) return;
     const setBy = settingStep(first);
     if (setBy === null) return;
@@ -168,6 +173,8 @@ export class OpenStep implements ReplyingStep {
   ): void {
     this.#checkGroup();
     const input = readNamedTimer(name, timer, contentReader(convert));
+    if (input.shared && !this.#canShareTimers)
+      throw new SeriatimError('UNSUPPORTED', 'shared timers need feature level 10; upgrade the cluster');
     const content = withoutStepHeader(input.content ?? { value: '' });
     const headers = content.headers ?? [];
     checkLimit('INVALID_MESSAGE', headers.length, 'headers in a timer', TIMER_HEADERS_MAX - 1);
@@ -220,6 +227,11 @@ export class OpenStep implements ReplyingStep {
   /** Not for applications. */
   get canReply(): boolean {
     return this.#canReply;
+  }
+
+  /** Not for applications. */
+  get canShareTimers(): boolean {
+    return this.#canShareTimers;
   }
 
   checkOpen(): void {
@@ -284,10 +296,11 @@ export class OpenStep implements ReplyingStep {
   }
 
   /** Only the last change of each name is sent. */
-  #changeTimer({ name, afterMs = 0, atMs = 0 }: TimerInput, message: Buffer | null): void {
+  #changeTimer({ name, afterMs = 0, atMs = 0, shared = false }: TimerInput, message: Buffer | null): void {
     const earlier = this.#timers.find((one) => one.name === name);
     this.#reserve(earlier ? 0 : 1, (message?.length ?? 0) - (earlier?.message?.length ?? 0));
-    const change = { group: '', name, afterMs, atMs, cancel: message === null, timersOnly: false, message };
+    const cancel = message === null;
+    const change = { group: '', name, afterMs, atMs, cancel, timersOnly: false, shared, message };
     this.#timers = [...this.#timers.filter((one) => one !== earlier), change];
     this.#unlist(name);
   }

@@ -2,7 +2,7 @@
 import type { Buffer } from 'node:buffer';
 import type { ConsumedMessage } from '../../contracts/consumed-message.ts';
 import type { OrderedMessage } from '../../contracts/message.ts';
-import type { Timer } from '../../contracts/timer.ts';
+import type { Timer, TimerSharing } from '../../contracts/timer.ts';
 import type { MessageOptions, TaskOptions } from '../consumer-config.ts';
 
 /**
@@ -46,8 +46,11 @@ export interface Step {
    * The name can have 128 bytes, and the message 61 headers. One step can set 256 timers, with
    * 128 KiB together.
    */
-  setTimer(name: string, timer: Timer): void;
-  /** Cancels a timer. If a step has set it, the handler never gets it, even if it has fired. */
+  setTimer(name: string, timer: Timer | (Timer & TimerSharing)): void;
+  /**
+   * Cancels a timer. If this subscription has set it, the handler never gets it, even if it has
+   * fired. A producer's timer, or another subscription's shared one, must still be pending.
+   */
   cancelTimer(name: string): void;
 }
 
@@ -89,7 +92,7 @@ export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
    *
    * If the step fails or is postponed, its messages come again at once, one by one. With
    * `timersInOrder`, they also do if the step sets a timer that is due at or before the `timestamp`
-   * of its last message.
+   * of its last message. A {@link Postpone} with `whole` lets all of them wait instead.
    */
   run<Handler extends (messages: [Message, ...Message[]], step: Effects) => unknown>(
     handler: Handler,

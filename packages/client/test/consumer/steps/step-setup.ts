@@ -33,7 +33,7 @@ export function setUpSteps(fake = setUp(1)) {
   let stream: ConsumeListener | undefined;
   let sequence = 1;
   /** Further fields of each delivery. */
-  const delivery: { canReply?: boolean } = {};
+  const delivery: { canReply?: boolean; canShareTimers?: boolean; timerKeeping?: number } = {};
   const say = (response: Response, body: Buffer[] = []) =>
     stream?.response(encodeConsumeResponse(response, body));
   transport.consume = (_address, listener) => {

@@ -180,3 +180,34 @@ it('steps, emits and calls go on while the node to which their leader began to h
     expect([`${reply}`, one.seen]).toEqual(['kept', ['y#1', 'x#1']]);
     expect([shard.status().role, shard.leadsForSure()]).toEqual(['leader', false]);
   }));
+
+it('a task that is postponed as a whole waits, and comes whole from the next leader', () =>
+  withWorkScene(STEPS, async ({ leader, follower, worker, simulation, send, sleep, until }) => {
+    await send(['a1', 'a2']);
+    const one = worker(follower(), { messagesPerTask: 3 });
+    await until(() => one.seen.length === 2);
+    expect(one.tasks).toMatchObject([{ canPostponeWhole: true, canShareTimers: true }]);
+    one.answer(one.tasks[0], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 10_000, postponesWhole: true });
+    await send(['a3']);
+    await sleep(1_000);
+    simulation.world.kill(leader() as NodeId);
+    await sleep(8_000);
+    expect(one.tasks).toHaveLength(1);
+    await until(() => one.tasks.length === 2);
+    expect(one.tasks[1]?.values).toEqual(['a1', 'a2', 'a3']);
+  }));
+
+it("a worker's shared timer reaches another subscription from the next leader", () =>
+  withWorkScene(STEPS, async ({ cluster, leader, follower, worker, simulation, send, sleep, until }) => {
+    await cluster.admin.subscriptions.create({ topic: NAMES.topic, name: 'other', steps: true });
+    await send(['a1']);
+    const one = worker(follower());
+    const other = worker(follower(), { subscription: 'other' }).finishAll();
+    await until(() => one.tasks.length === 1);
+    const timers = [TIMER, { ...TIMER, name: 'both', shared: true }];
+    one.finishAll().answer(one.tasks[0], { effects: { ...NONE, timers } });
+    await sleep(500);
+    simulation.world.kill(leader() as NodeId);
+    await until(() => one.tasks.length === 3 && other.tasks.length >= 2);
+    expect(other.tasks.flatMap(({ sequences }) => sequences)).toEqual([1, 3]);
+  }));

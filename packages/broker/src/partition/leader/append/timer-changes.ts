@@ -87,13 +87,19 @@ function reaches(change: WantedChange, other: Timer, { timersOnly }: RunTimers, 
   if (change.isOwnOnly || ownerOf(other) === ownerOf(change)) return false;
   // A subscription that is created again would otherwise share the limits with its old timers.
   if (ownerOf(other) !== PRODUCER && run.wasDeleted(ownerOf(other))) return true;
-  // A step that runs late must leave the timer of a later message alone.
-  if (change.origin !== undefined)
-    return ownerOf(other) === PRODUCER && (other.origin?.first ?? 0) <= change.origin.last;
+  if (change.origin !== undefined) {
+    const isOpenToSteps =
+      ownerOf(other) === PRODUCER || (other.origin?.isShared === true && isPending(other));
+    // A step that runs late must leave the timer of a later message alone.
+    return isOpenToSteps && setAt(other) <= change.origin.last;
+  }
   // Such a timer comes before this run's messages, even if the leader has not fired it yet.
   const comesFirst = other.origin?.inOrder === true && other.due <= run.timestamp && !timersOnly;
   return isPending(other) && !comesFirst;
 }
+
+/** The earliest sequence at which a timer can have been set. */
+const setAt = ({ origin }: Timer): number => (origin === undefined ? 0 : origin.first || origin.last);
 
 function ownChange(change: WantedChange, run: Run): Timer {
   const { name, cancel, atMs, afterMs, message, place = 0 } = change;

@@ -13,6 +13,8 @@ import { NEVER } from './due-tree.ts';
 
 const FLAG_IN_ORDER = 1;
 const FLAG_FIRED = 2;
+/** Since feature level 10. */
+const FLAG_SHARED = 4;
 
 export const NO_MESSAGE: Uint8Array = new Uint8Array(0);
 
@@ -79,7 +81,8 @@ function writeOrigin(writer: ByteWriter, origin: TimerOrigin, { fired }: Timer):
     return;
   }
   writer.varint(origin.generation).varint(origin.first).varint(origin.last);
-  writer.u8((origin.inOrder ? FLAG_IN_ORDER : 0) | (fired === undefined ? 0 : FLAG_FIRED));
+  const flags = (origin.inOrder ? FLAG_IN_ORDER : 0) | (origin.isShared ? FLAG_SHARED : 0);
+  writer.u8(flags | (fired === undefined ? 0 : FLAG_FIRED));
   if (fired !== undefined) writer.varint(fired.sequence).varint(fired.offset);
 }
 
@@ -106,6 +109,7 @@ function readWithOrigin(reader: ByteReader): Timer {
     const last = reader.varint();
     const flags = reader.u8();
     origin = { subscription, generation, first, last, inOrder: (flags & FLAG_IN_ORDER) !== 0 };
+    if ((flags & FLAG_SHARED) !== 0) origin = { ...origin, isShared: true };
     if ((flags & FLAG_FIRED) !== 0) fired = { sequence: reader.varint(), offset: reader.varint() };
   }
   return { name: reader.string(), due: reader.varint(), message: reader.delimited(), origin, fired };

@@ -20,7 +20,7 @@ export class Stepper extends FakeConsumer {
   }
 
   /** Handles the oldest open message. A send is a target's letter and a value; `T` sets timers. */
-  step(state, sends = [], problem = '') {
+  step(state, sends = [], problem = '', fields = {}) {
     const message = this.open.shift();
     const step = {
       firstSequence: message.sequence,
@@ -29,6 +29,7 @@ export class Stepper extends FakeConsumer {
       sends: sends.map((send) => (typeof send === 'string' ? sendOf(send) : send)),
       timers: [],
       problem,
+      ...fields,
     };
     this.states.set(groupOf(message), state);
     const token = { tokenEpochs: [message.epoch], tokenCounters: [message.counter] };

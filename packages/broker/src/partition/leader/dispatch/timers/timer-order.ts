@@ -5,6 +5,7 @@ import {
   type FiredTimer,
   hasFired,
   removalOf,
+  setsSharedTimer,
   type Timer,
   type TimerOrigin,
   type WantedChange,
@@ -44,7 +45,7 @@ export type Next =
   | { readonly type: 'timer'; readonly name: string }
   /** A timer whose message is stored behind the head. */
   | { readonly type: 'ahead'; readonly timer: FiredTimer }
-  /** Nothing: the head is a stale timer, or that of another subscription. */
+  /** Nothing: the head is a stale timer, or one that another subscription does not share. */
   | { readonly type: 'skip' }
   /** Nothing yet: the timers are not known, or the next one has not fired. */
   | { readonly type: 'wait' };
@@ -111,6 +112,7 @@ export class TimerOrder {
   changesOf(lease: Lease, step: CheckedStep, last: number): readonly WantedChange[] | 'again' | 'split' {
     const { group, ahead } = lease;
     if (!this.isKept) return step.listsNoTimers ? 'again' : step.timers;
+    if (step.needsListedTimers) return 'again';
     if (ahead !== null)
       return this.#withOrigin(step, [ahead.name], this.#options.timers.originOf(0, group.settled));
     const next = this.#next(group, group.inFlight.first, DELIVERED, FULL_WEIGHT);
@@ -137,6 +139,7 @@ export class TimerOrder {
   dueOf(group: ActiveGroup, sequence: number): number | undefined {
     const event = this.#eventsOf(group)[0];
     if (event?.type !== 'fired' || event.sequence !== sequence || !event.origin?.inOrder) return undefined;
+    if (event.origin.subscription !== this.#options.applied.id) return undefined;
     return this.#options.timers.of(group.key)?.find(({ name }) => name === event.name)?.due;
   }
 
@@ -179,8 +182,8 @@ export class TimerOrder {
   #fired(key: GroupKey, event: Fired, stored: Uint8Array | typeof DELIVERED): Next {
     const { applied, settings } = this.#options;
     const { name, origin } = event;
-    if (origin !== undefined)
-      return origin.subscription === applied.id ? this.#own(key, event, origin) : SKIP;
+    if (origin?.subscription === applied.id) return this.#own(key, event, origin);
+    if (origin !== undefined) return origin.isShared ? MESSAGES : SKIP;
     const sequence = settingSequence(event, settings().name);
     if (sequence === null) return MESSAGES;
     if (stored === DELIVERED || isListed(stored, name, sequence)) return { type: 'timer', name };
@@ -253,7 +256,13 @@ export class TimerOrder {
   }
 
   #withOrigin({ timers }: CheckedStep, ended: readonly string[], origin: TimerOrigin): WantedChange[] {
-    return [...ended.map((name) => removalOf(name, origin)), ...timers.map((one) => ({ ...one, origin }))];
+    const changes = timers.map(
+      (one): WantedChange => ({
+        ...one,
+        origin: setsSharedTimer(one) ? { ...origin, isShared: true } : origin,
+      }),
+    );
+    return [...ended.map((name) => removalOf(name, origin)), ...changes];
   }
 
   /** The events of the group's unsettled messages. */
