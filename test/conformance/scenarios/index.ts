@@ -7,6 +7,7 @@ import { CREDENTIAL_SCENARIOS } from './credentials.ts';
 import { ENCODING_SCENARIOS } from './encodings.ts';
 import { FAULT_SCENARIOS } from './faults.ts';
 import { HANDLER_SCENARIOS } from './handlers.ts';
+import { OPTION_SCENARIOS } from './options.ts';
 import { OUTAGE_SCENARIOS } from './outages.ts';
 import { PRODUCER_SCENARIOS } from './producer.ts';
 import { READING_SCENARIOS } from './reading.ts';
@@ -29,6 +30,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...CODEC_SCENARIOS,
   ...VALUE_SCENARIOS,
   ...ADMIN_SCENARIOS,
+  ...OPTION_SCENARIOS,
   ...OUTAGE_SCENARIOS,
   ...STRANGER_SCENARIOS,
   ...ENCODING_SCENARIOS,
@@ -42,4 +44,4 @@ export const SCENARIOS: readonly Scenario[] = [
 export const OPTIONAL_SCENARIOS: readonly Scenario[] = [...OUTAGE_SCENARIOS, ...STRANGER_SCENARIOS];
 
 /** A run plays these only by name, so that such a driver also still passes with `--all`. */
-export const NAMED_SCENARIOS: readonly Scenario[] = VALUE_SCENARIOS;
+export const NAMED_SCENARIOS: readonly Scenario[] = [...OPTION_SCENARIOS, ...VALUE_SCENARIOS];
