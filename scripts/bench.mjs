@@ -23,6 +23,7 @@ const BENCHMARKS = {
   stalls: 'bench/peers/stalls/run-main.ts',
   steps: 'bench/steps/run.ts',
   timers: 'bench/timers.ts',
+  'typed-steps': 'bench/peers/languages/typed-steps/run-main.ts',
 };
 
 const [file, args] = choose('benchmark', BENCHMARKS, process.argv.slice(2));

@@ -73,12 +73,16 @@ export function parseOptions(args: readonly string[]): Options {
   };
 }
 
-function count(option: string, text: string): number {
+export function count(option: string, text: string): number {
   if (!/^[1-9]\d*$/.test(text)) throw new Error(`${option} must be a whole number from 1, not "${text}".`);
   return Number(text);
 }
 
-function chosen<Name extends string>(option: string, all: readonly Name[], list: string | undefined): Name[] {
+export function chosen<Name extends string>(
+  option: string,
+  all: readonly Name[],
+  list: string | undefined,
+): Name[] {
   const words: readonly string[] = list?.split(',') ?? all;
   const unknown = words.find((word) => !all.some((name) => name === word));
   if (unknown !== undefined) throw new Error(`${option}: there is no "${unknown}".`);

@@ -16,7 +16,7 @@ const PRINT_DEPENDENCIES = `import sys, tomllib
 print(*tomllib.load(sys.stdin.buffer)["project"]["dependencies"], sep="\\n")`;
 
 const here = (path: string): string => join(import.meta.dirname, path);
-const library = (path: string): string => join(repository, 'clients', path);
+const library = (path: string, clone: string = repository): string => join(clone, 'clients', path);
 
 /** Each function builds what is missing, and gives the command that the endpoints must follow. */
 export const PROGRAMS: Readonly<Record<Client, () => string[]>> = {
@@ -30,6 +30,22 @@ export const PROGRAMS: Readonly<Record<Client, () => string[]>> = {
   'python-async': () => python(pythonClient(), 'seriatim_asyncio.py'),
   'nats-py': () => python([pip('nats-py', [`nats-py==${NATS_PY_VERSION}`])], 'nats_asyncio.py'),
 };
+
+export const TYPED_CLIENTS = ['typescript', 'go', 'java', 'python', 'pydantic'] as const;
+export type TypedClient = (typeof TYPED_CLIENTS)[number];
+
+/** The programs of `typed-steps`, with the client of any clone. */
+export const TYPED_PROGRAMS: Readonly<Record<TypedClient, (clone: string) => string[]>> = {
+  typescript: (clone) => [process.execPath, '--import', 'tsx', here('typed-steps/typescript-main.ts'), clone],
+  go: (clone) => go('typed-steps', library('go', clone), here('typed-steps/go/main.go')),
+  java: (clone) => java(javaClient(clone), 'TypedSteps.java'),
+  python: (clone) => [...typedPython(clone), 'dataclasses'],
+  pydantic: (clone) => [...typedPython(clone), 'pydantic'],
+};
+
+function typedPython(clone: string): string[] {
+  return python([...pythonClient(clone), pip('pydantic', ['pydantic'])], 'typed_steps.py');
+}
 
 function go(name: string, module: string, file: string): string[] {
   const folder = cached(`${name}-${hashOfSources(module, file)}`, (target) =>
@@ -47,11 +63,11 @@ function java(folder: string, file: string): string[] {
 }
 
 /** Builds a copy, so that it does not disturb a build in the clone. */
-function javaClient(): string {
-  return cached(`java-${hashOfSources(library('java'), join(repository, 'proto'))}`, (target) => {
+function javaClient(clone: string = repository): string {
+  return cached(`java-${hashOfSources(library('java', clone), join(clone, 'proto'))}`, (target) => {
     const copy = join(target, 'copy');
     for (const path of ['clients/java', 'proto']) {
-      cpSync(join(repository, path), join(copy, path), { recursive: true, filter: isSource });
+      cpSync(join(clone, path), join(copy, path), { recursive: true, filter: isSource });
     }
     const libraries = [`${DEPENDENCY_PLUGIN}:copy-dependencies`, '-DincludeScope=runtime'];
     maven(['compile', ...libraries], join(copy, 'clients/java'), target);
@@ -78,13 +94,13 @@ function python(folders: readonly string[], file: string): string[] {
 }
 
 /** The client runs from its sources, with the newest libraries that it allows. */
-function pythonClient(): string[] {
-  const input = readFileSync(library('python/pyproject.toml'));
+function pythonClient(clone: string = repository): string[] {
+  const input = readFileSync(library('python/pyproject.toml', clone));
   const listed = execFileSync(findProgram('python3'), ['-c', PRINT_DEPENDENCIES], {
     input,
     encoding: 'utf8',
   });
-  return [library('python/src'), pip('python', listed.trim().split('\n'))];
+  return [library('python/src', clone), pip('python', listed.trim().split('\n'))];
 }
 
 function pip(name: string, requirements: readonly string[]): string {

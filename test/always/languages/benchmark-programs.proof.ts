@@ -13,6 +13,7 @@ describe("the programs of the clients' benchmark", { timeout: INSTALL_MILLISECON
   it('pass gofmt and go vet', async () => {
     expect(await runWithGo(['gofmt', '-l', programs('.')])).toBe('');
     await runWithGo(['go', 'vet', programs('go/main.go')]);
+    await runWithGo(['go', 'vet', programs('typed-steps/go/main.go')]);
     await runWithGo(['go', 'vet', '.'], programs('nats-go'));
   });
 
