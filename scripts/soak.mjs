@@ -15,6 +15,7 @@ const PROGRAMS = {
   compose: 'scripts/compose-test.mjs',
   crowd: 'test/long/chaos/crowd/run.ts',
   damage: 'test/long/damage/run.ts',
+  dependencies: 'test/long/dependencies/run.ts',
   failover: 'test/long/failover/run.ts',
   floods: 'test/long/aging/floods/run.ts',
   fuzz: 'test/always/slow/fuzz/run.ts',
@@ -33,4 +34,6 @@ if (typeof chosen === 'string') {
   process.exitCode = runSource(chosen, args);
 } else {
   await runSuite({ ...chosen, env: { ...chosen.env, ALL_SEEDS: '1' } }, args);
+  const isWholeSoak = chosen === SUITES['all'] && args.length === 0;
+  if (isWholeSoak && runSource(PROGRAMS.dependencies, []) !== 0) process.exitCode = 1;
 }
