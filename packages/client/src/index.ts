@@ -169,7 +169,7 @@ export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typ
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
 export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts';
 export type { TypedStateListOptions } from './typed/typed-states.ts';
-export type { TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
+export type { TypedReplacingStep, TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 export { type ServeEventsOptions, serveEvents } from './web/serve-events.ts';
 

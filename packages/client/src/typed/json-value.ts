@@ -12,6 +12,7 @@ import {
 } from 'node:util/types';
 import { SeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
+import { mayHaveRoundedNumber } from './rounded-numbers.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
 /** A text names this many issues, and counts the others. */
@@ -19,6 +20,14 @@ const ISSUES_MAX = 5;
 
 /** Wrong bytes are an error. By default they would silently become U+FFFD. */
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
+
+/** Looks for changes that are no reason to refuse a value. */
+export interface ValueObserver {
+  /** Gets JSON that may have a rounded number, and the schema's output for it. */
+  checkRead(json: string, output: unknown): void;
+  /** Gets each part of a value, after its `toJSON`. */
+  checkWritten(holder: object, key: string, value: unknown): void;
+}
 
 /** Throws if the bytes are not UTF-8. */
 export const jsonText = (json: string | Uint8Array): string =>
@@ -28,19 +37,34 @@ export const jsonText = (json: string | Uint8Array): string =>
 export function readValue<Output>(
   schema: StandardSchema<unknown, Output>,
   json: string | Uint8Array,
+  observer?: ValueObserver,
 ): SchemaResult<Output> | Promise<SchemaResult<Output>> {
+  let text: string;
   let value: unknown;
   try {
-    value = JSON.parse(jsonText(json));
+    text = jsonText(json);
+    value = JSON.parse(text);
   } catch {
     // The parser's text quotes the content, so each parked group would have its own cause.
     return { issues: [{ message: 'it is not JSON' }] };
   }
-  return schema['~standard'].validate(value);
+  const result = schema['~standard'].validate(value);
+  if (observer === undefined || !mayHaveRoundedNumber(text)) return result;
+  const observed = (read: SchemaResult<Output>): SchemaResult<Output> => {
+    if (read.issues === undefined) observer.checkRead(text, read.value);
+    return read;
+  };
+  return 'then' in result ? Promise.resolve(result).then(observed) : observed(result);
 }
 
 /** Writes a value as JSON, or says why that is not possible. */
-export function writeValue(value: unknown): SchemaResult<string> {
+export function writeValue(value: unknown, observer?: ValueObserver): SchemaResult<string> {
+  function refuseLoss(this: Record<string, unknown>, key: string, part: unknown): unknown {
+    const loss = lossOf(this[key], part);
+    if (loss !== null) throw new TypeError(`JSON has no ${loss}`);
+    observer?.checkWritten(this, key, part);
+    return part;
+  }
   try {
     const json: string | undefined = JSON.stringify(value, refuseLoss);
     if (json === undefined) throw new TypeError(`JSON has no ${typeof value}`);
@@ -48,12 +72,6 @@ export function writeValue(value: unknown): SchemaResult<string> {
   } catch (error) {
     return { issues: [{ message: `it can't be written as JSON: ${reasonOf(error)}` }] };
   }
-}
-
-function refuseLoss(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  const loss = lossOf(this[key], value);
-  if (loss !== null) throw new TypeError(`JSON has no ${loss}`);
-  return value;
 }
 
 /**

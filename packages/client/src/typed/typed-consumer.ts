@@ -22,7 +22,8 @@ import type { SchemaResult, StandardSchema } from './standard-schema.ts';
 import { StateWarnings } from './state/state-warnings.ts';
 import { StepState } from './state/step-state.ts';
 import { UnfitStates } from './state/unfit-states.ts';
-import { JsonStep, type TypedReplyingStep } from './typed-step.ts';
+import { JsonStep, type TypedReplacingStep } from './typed-step.ts';
+import type { TopicWarnings, ValueWarnings } from './value-warnings.ts';
 
 /**
  * A consumed message whose value fits the schema of its topic.
@@ -44,7 +45,7 @@ export type TypedStepConsumer<
   StateInput = unknown,
   State = StateInput,
   Reply = unknown,
-> = RunsSteps<Identified<TypedMessage<Output>>, TypedReplyingStep<Input, StateInput, State, Reply>> &
+> = RunsSteps<Identified<TypedMessage<Output>>, TypedReplacingStep<Input, StateInput, State, Reply>> &
   TypedConsumer<Output>;
 
 /**
@@ -59,6 +60,7 @@ export class TypedConsumer<Value> {
   readonly #schema: StandardSchema<unknown, Value>;
   readonly #stateSchema: StandardSchema;
   readonly #replySchema: StandardSchema;
+  readonly #warnings: TopicWarnings | undefined;
   readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
   readonly #returned = new ReturnedSignals();
@@ -69,7 +71,9 @@ export class TypedConsumer<Value> {
     schema: StandardSchema<unknown, Value>,
     stateSchema: StandardSchema,
     replySchema: StandardSchema,
+    warnings?: TopicWarnings,
   ) {
+    this.#warnings = warnings;
     this.#replySchema = replySchema;
     this.#stateSchema = stateSchema;
     this.events = consumer.events;
@@ -142,7 +146,7 @@ export class TypedConsumer<Value> {
       if (first.settled) return undefined;
       const task = messages.map((message, at) => stepMessage(message, accepted(values[at] as Result)));
       const stepState = new StepState(step, this.#stateSchema, this.#stateWarnings, state);
-      const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema);
+      const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema, this.#warnings);
       const result = handler(task, typed);
       return isPromise(result)
         ? Promise.resolve(result).then((value) => this.#endStep(typed, value))
@@ -152,12 +156,13 @@ export class TypedConsumer<Value> {
       if (first.settled) return undefined;
       if (result.issues !== undefined) return this.#unfitStates.hasIssues(first, result.issues);
       this.#unfitStates.fits(first);
-      const values = messages.map(({ value }) => read(this.#schema, value));
+      const values = messages.map(({ value }) => read(this.#schema, value, this.#warnings?.messages));
       if (!values.some(isPromise)) return run(result.value, values as Result[]);
       return Promise.all(values).then((all) => run(result.value, all));
     };
     const stored = step.sharedState;
-    const state = stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored);
+    const state =
+      stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored, this.#warnings?.states);
     if (!('then' in state)) return withState(state);
     return Promise.resolve(state).then(withState, (error) => this.#unfitStates.threw(first, error));
   }
@@ -175,7 +180,12 @@ export class TypedConsumer<Value> {
     let failure: { readonly error: unknown } | null = null;
     try {
       for (const message of messages) {
-        task.push(withValue(message, accepted(await readValue(this.#schema, message.value))));
+        task.push(
+          withValue(
+            message,
+            accepted(await readValue(this.#schema, message.value, this.#warnings?.messages)),
+          ),
+        );
       }
     } catch (error) {
       failure = { error };
@@ -189,9 +199,9 @@ export class TypedConsumer<Value> {
 }
 
 /** Never throws, because nobody would then wait for the promises of other values. */
-function read(schema: StandardSchema, json: Uint8Array): Result | Promise<Result> {
+function read(schema: StandardSchema, json: Uint8Array, warnings?: ValueWarnings): Result | Promise<Result> {
   try {
-    return readValue(schema, json);
+    return readValue(schema, json, warnings);
   } catch (error) {
     return Promise.reject(error);
   }

@@ -24,6 +24,7 @@ import {
 import { describeIssues, fitting, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 import { replyReader, type TypedCallOptions, type TypedReplyOptions } from './typed-reply.ts';
+import type { TopicWarnings } from './value-warnings.ts';
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
 
@@ -45,13 +46,20 @@ export class TypedProducer<Value> {
   readonly #core: ProducerCore;
   readonly #topic: string;
   readonly #schema: StandardSchema<Value, unknown>;
+  readonly #warnings: TopicWarnings;
 
   /** @hidden Use {@link TypedTopic.producer} to create one. */
-  constructor(core: ProducerCore, topic: string, schema: StandardSchema<Value, unknown>) {
+  constructor(
+    core: ProducerCore,
+    topic: string,
+    schema: StandardSchema<Value, unknown>,
+    warnings: TopicWarnings,
+  ) {
     this.#core = core;
     this.events = this.#core.events;
     this.#topic = topic;
     this.#schema = schema;
+    this.#warnings = warnings;
   }
 
   /**
@@ -85,7 +93,9 @@ export class TypedProducer<Value> {
     message: Sent<Value>,
     options?: TypedCallOptions<Reply>,
   ): Promise<Reply> {
-    return this.#core.call(this.#arguments([message], options), subscription, replyReader<Reply>);
+    return this.#core.call(this.#arguments([message], options), subscription, (schema) =>
+      replyReader<Reply>(schema, this.#warnings.replies),
+    );
   }
 
   /** As {@link OrderedProducer.reply}. It reads the reply as {@link call} does. */
@@ -95,7 +105,12 @@ export class TypedProducer<Value> {
     options?: TypedReplyOptions<Reply>,
   ): Promise<Reply> {
     return this.#core.reply(
-      { topic: this.#topic, subscription, options, readerFor: replyReader<Reply> },
+      {
+        topic: this.#topic,
+        subscription,
+        options,
+        readerFor: (schema) => replyReader<Reply>(schema, this.#warnings.replies),
+      },
       receipt,
     );
   }
@@ -136,7 +151,8 @@ export class TypedProducer<Value> {
   }
 
   #arguments(messages: unknown, options: unknown, gathers = false): SendArguments {
-    const convert = (value: unknown): string => fitting(writeValue(value), 'the value');
+    const convert = (value: unknown): string =>
+      fitting(writeValue(value, this.#warnings.messages), 'the value');
     const validate: SendArguments['validate'] = (read) => this.#validate(read);
     return { topic: this.#topic, messages, options, gathers, convert, validate };
   }

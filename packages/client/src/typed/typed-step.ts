@@ -3,12 +3,13 @@ import type { ReplyTarget, Step } from '../consumer/steps/step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import type { MessageOverrides } from '../contracts/message-input.ts';
-import type { Timer } from '../contracts/timer.ts';
+import type { Timer, TimerSharing } from '../contracts/timer.ts';
 import { fitting, readValue, writeValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import type { StepState } from './state/step-state.ts';
 import type { TypedOrderedMessage } from './typed-producer.ts';
 import type { TypedTopic } from './typed-topic.ts';
+import type { TopicWarnings, ValueWarnings } from './value-warnings.ts';
 
 /**
  * A {@link Step} whose values are JSON. A method throws INVALID_MESSAGE if its value does not fit
@@ -25,6 +26,7 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
    * Changes the group's state. The broker stores the schema's input, up to 64 KiB of JSON. A field
    * keeps its stored value if you pass it as you have read it, or if the schema does not know it.
    * To remove an unknown field, pass it as `undefined`. After `clear`, `set` keeps nothing.
+   * To change the state's shape, use {@link TypedReplacingStep.replace}.
    *
    * It throws INVALID_MESSAGE for a value that a typed `send` refuses. Other values that JSON
    * changes, such as an instance without `toJSON`, draw the process warning SERIATIM_STATE_CHANGED.
@@ -34,28 +36,55 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
   emit(topic: string, message: OrderedMessage): void;
   emit<Input, Output>(topic: TypedTopic<Input, Output>, message: TypedOrderedMessage<NoInfer<Input>>): void;
   /** See {@link Step.setTimer}. */
-  setTimer(name: string, timer: Timer<Value>): void;
+  setTimer(name: string, timer: Timer<Value> | (Timer<Value> & TimerSharing)): void;
 }
 
-/** The step that a typed consumer gives to its handler. */
+/** A {@link TypedStep} that can answer a call. */
 export interface TypedReplyingStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
   extends TypedStep<Value, StateInput, State> {
   /** Like `reply` of an untyped step. The value is the input of the consumer's schema `reply`. */
   reply(value: Reply, options?: ReplyTarget): void;
 }
 
-/** The schema of each {@link TypedTopic}. */
-export const topicSchemas: WeakMap<object, StandardSchema> = new WeakMap();
+/**
+ * The step that a typed consumer gives to its handler. Programs may implement the types that it
+ * extends, so those can't get further methods.
+ */
+export interface TypedReplacingStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
+  extends TypedReplyingStep<Value, StateInput, State, Reply> {
+  /**
+   * Stores exactly this input of the schema as the group's state. Unlike {@link set}, it keeps
+   * nothing of the stored state: no unknown field, and no digit that JavaScript has rounded.
+   * It refuses the same values as `set`, and then changes nothing.
+   */
+  replace(state: StateInput): void;
+}
+
+interface EmitTarget {
+  readonly schema: StandardSchema;
+  readonly warnings: ValueWarnings;
+}
+
+/** What an emit needs of each {@link TypedTopic}. */
+export const emitTargets: WeakMap<object, EmitTarget> = new WeakMap();
 
 /** Checks values as their readers will see them, and passes their JSON to a step. */
-export class JsonStep implements TypedReplyingStep<unknown> {
+export class JsonStep implements TypedReplacingStep<unknown> {
   readonly #step: OpenStep;
   readonly #valueSchema: StandardSchema;
   readonly #replySchema: StandardSchema;
   readonly #state: StepState;
+  readonly #warnings: TopicWarnings | undefined;
   readonly #checks: Promise<unknown>[] = [];
 
-  constructor(step: OpenStep, valueSchema: StandardSchema, state: StepState, replySchema: StandardSchema) {
+  constructor(
+    step: OpenStep,
+    valueSchema: StandardSchema,
+    state: StepState,
+    replySchema: StandardSchema,
+    warnings: TopicWarnings | undefined,
+  ) {
+    this.#warnings = warnings;
     this.#replySchema = replySchema;
     this.#step = step;
     this.#valueSchema = valueSchema;
@@ -71,23 +100,36 @@ export class JsonStep implements TypedReplyingStep<unknown> {
     if (check !== undefined) this.#checks.push(check);
   }
 
+  replace(state: unknown): void {
+    const check = this.#state.replace(state);
+    if (check !== undefined) this.#checks.push(check);
+  }
+
   clear(): void {
     this.#state.clear();
   }
 
   emit(topic: string | { readonly name: string }, message: unknown): void {
-    const schema = topicSchemas.get(topic as object);
+    const target = emitTargets.get(topic as object);
     if (typeof topic === 'string') this.#step.emit(topic, message);
-    else if (schema === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
-    else this.#step.emit(topic.name, message, this.#asJson(schema, 'the emitted value'));
+    else if (target === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
+    else this.#step.emit(topic.name, message, this.#asJson(target, 'the emitted value'));
   }
 
   setTimer(name: string, timer: unknown): void {
-    this.#step.setTimer(name, timer, this.#asCheckedJson(this.#valueSchema, "the timer's value"));
+    this.#step.setTimer(
+      name,
+      timer,
+      this.#asCheckedJson(this.#valueSchema, "the timer's value", this.#warnings?.messages),
+    );
   }
 
   reply(value: unknown, options?: unknown): void {
-    this.#step.reply(value, options, this.#asCheckedJson(this.#replySchema, 'the reply'));
+    this.#step.reply(
+      value,
+      options,
+      this.#asCheckedJson(this.#replySchema, 'the reply', this.#warnings?.replies),
+    );
   }
 
   cancelTimer(name: string): void {
@@ -97,20 +139,22 @@ export class JsonStep implements TypedReplyingStep<unknown> {
   /** Ends the step. The result is a promise if asynchronous schemas still have to agree. */
   end(): Promise<unknown> | undefined {
     this.#step.end();
-    return this.#checks.length === 0 ? undefined : Promise.all(this.#checks);
+    if (this.#checks.length > 0) return Promise.all(this.#checks).then(() => this.#state.end());
+    this.#state.end();
+    return undefined;
   }
 
   /** The schema sees no entry of the message's field `timers`, which might be the program's own. */
-  #asJson(schema: StandardSchema, subject: string): MessageOverrides {
+  #asJson({ schema, warnings }: EmitTarget, subject: string): MessageOverrides {
     return {
-      convert: (value) => fitting(writeValue(value), subject),
+      convert: (value) => fitting(writeValue(value, warnings), subject),
       check: (json) => this.#check(schema, json, subject),
     };
   }
 
-  #asCheckedJson(schema: StandardSchema, subject: string): MessageOverrides {
+  #asCheckedJson(schema: StandardSchema, subject: string, warnings?: ValueWarnings): MessageOverrides {
     const convert = (value: unknown): string => {
-      const json = fitting(writeValue(value), subject);
+      const json = fitting(writeValue(value, warnings), subject);
       this.#check(schema, json, subject);
       return json;
     };

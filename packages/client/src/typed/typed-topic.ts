@@ -28,7 +28,8 @@ import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { type Sent, TypedProducer } from './typed-producer.ts';
 import type { TypedCallOptions, TypedReplyOptions } from './typed-reply.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
-import { topicSchemas } from './typed-step.ts';
+import { emitTargets } from './typed-step.ts';
+import { type TopicWarnings, warningsOf } from './value-warnings.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {
@@ -59,6 +60,9 @@ const statesOptions = optionsReader<TypedStateListOptions>({
  * A topic whose values are JSON and fit a schema. Producers send the schema's input; consumers and
  * readers get its output. Only the client checks values: the broker does not know the schema.
  *
+ * Numbers are of type `number`. One that JavaScript rounds, such as a 64-bit id, draws the process
+ * warning SERIATIM_NUMBER_ROUNDED.
+ *
  * @example
  * ```ts
  * const orders = cluster.topic('orders', { schema: z.object({ cents: z.number() }) });
@@ -72,12 +76,14 @@ export class TypedTopic<Input, Output = Input> {
   readonly name: string;
   readonly #cluster: Cluster;
   readonly #schema: StandardSchema<Input, Output>;
+  readonly #warnings: TopicWarnings;
 
   /** @hidden Use `cluster.topic()` to create one. */
   constructor(cluster: Cluster, name: string, schema: StandardSchema<Input, Output>) {
     this.name = plainName(name, 'topic');
     checkSchema(schema, 'schema');
-    topicSchemas.set(this, schema);
+    this.#warnings = warningsOf(cluster, this.name);
+    emitTargets.set(this, { schema, warnings: this.#warnings.messages });
     this.#cluster = cluster;
     this.#schema = schema;
   }
@@ -106,6 +112,7 @@ export class TypedTopic<Input, Output = Input> {
       new ProducerCore(this.#cluster, producerConfigOf(config ?? {}), false),
       this.name,
       this.#schema,
+      this.#warnings,
     );
   }
 
@@ -136,7 +143,7 @@ export class TypedTopic<Input, Output = Input> {
       core = new ProducerCore(this.#cluster, DEFAULT_PRODUCER_CONFIG, false);
       callProducers.set(this.#cluster, core);
     }
-    return new TypedProducer(core, this.name, this.#schema);
+    return new TypedProducer(core, this.name, this.#schema, this.#warnings);
   }
 
   /**
@@ -166,6 +173,7 @@ export class TypedTopic<Input, Output = Input> {
       this.#schema,
       state,
       reply,
+      this.#warnings,
     );
   }
 
@@ -180,7 +188,10 @@ export class TypedTopic<Input, Output = Input> {
   ): Promise<State | undefined> {
     checkSchema(schema, 'schema');
     const stored = await this.#cluster.admin.subscriptions.state(this.name, subscription, group);
-    return stored && fitting(await readValue(schema, stored), `the state of group "${group}"`);
+    return (
+      stored &&
+      fitting(await readValue(schema, stored, this.#warnings.states), `the state of group "${group}"`)
+    );
   }
 
   /**
@@ -198,7 +209,13 @@ export class TypedTopic<Input, Output = Input> {
       const { schema = ANY_JSON, ...others } = statesOptions(options);
       checkSchema(schema, 'schema');
       const stored = this.#cluster.admin.subscriptions.listStates(this.name, subscription, others);
-      return typedStates(stored, this.name, schema as StandardSchema<unknown, State>, others.onError);
+      return typedStates(
+        stored,
+        this.name,
+        schema as StandardSchema<unknown, State>,
+        others.onError,
+        this.#warnings.states,
+      );
     });
   }
 
@@ -228,7 +245,7 @@ export class TypedTopic<Input, Output = Input> {
   async parse(stored: Omit<StoredMessage, 'life'>): Promise<Output> {
     object(stored, 'message');
     const { value, group, sequence, partition, offset } = stored;
-    const result = await readValue(this.#schema, textOrBytes(value, 'value'));
+    const result = await readValue(this.#schema, textOrBytes(value, 'value'), this.#warnings.messages);
     if (result.issues === undefined) return result.value;
     const { issues } = result;
     const message = `message ${sequence} of group "${group}" in topic ${this.name}: ${describeIssues(issues)}`;

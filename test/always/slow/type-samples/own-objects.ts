@@ -12,6 +12,7 @@ import {
   type StoredMessage,
   type TimerReceipt,
   type TypedMessage,
+  type TypedReplacingStep,
   type TypedReplyingStep,
   type TypedStep,
 } from '@seriatim/client';
@@ -39,8 +40,12 @@ const typed = cluster
   .consumer({ subscription: 's', state: z.number(), reply: z.string() });
 await typed.run(typedHandler);
 await typed.run((_message, step) => {
-  expectTypeOf(step).toEqualTypeOf<TypedReplyingStep<number, number, number, string>>();
+  expectTypeOf(step).toEqualTypeOf<TypedReplacingStep<number, number, number, string>>();
 });
+const replyingHandler = (_message: unknown, step: TypedReplyingStep<number, number, number, string>) =>
+  step.reply('done');
+replyingHandler(typedMessage, { ...methods, state: 1, reply() {} });
+await typed.run(replyingHandler);
 
 // Code that takes any runner of steps takes a consumer, and a fake may give it a plain step.
 expectTypeOf(consumer).toExtend<RunsSteps>();

@@ -1,3 +1,4 @@
+import { isRounded } from '../rounded-numbers.ts';
 import { byUniqueKey, idOf, type Origin, unknownFieldsOf } from './origins.ts';
 import { contentOf, isEqual, type Snapshot } from './snapshot.ts';
 
@@ -170,10 +171,14 @@ function byValue(origins: readonly Origin[], forms: string[][]): Map<string, Ori
   return found;
 }
 
-/** The names of the fields in `origin` that the schema strips or changes. */
+const isChanged = ({ read, stored }: Origin): boolean =>
+  stored !== undefined &&
+  (stored.text !== read.text || (typeof read.source === 'number' && isRounded(stored.json)));
+
+/** The names of the fields in `origin` that are stripped, changed or rounded. */
 function hiddenFieldsOf(origin: Origin): string[] {
   return containersOf(origin).flatMap((one) => {
-    const changed = [...one.parts].filter(([, { read, stored }]) => stored && stored.text !== read.text);
+    const changed = [...one.parts].filter(([, part]) => isChanged(part));
     return [...unknownFieldsOf(one), ...(one.read.shape === 'object' ? changed : [])].map(([name]) => name);
   });
 }

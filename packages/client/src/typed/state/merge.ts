@@ -22,6 +22,8 @@ export interface Merged {
   readonly kept: ReadonlySet<Piece>;
   /** The pieces that it lacks only because of the size limit. */
   readonly tooLarge?: ReadonlySet<Piece>;
+  /** The handler's value, if there were further pieces to keep. */
+  readonly meant?: Merged;
 }
 
 /** Yields each text that the schema must read, and gets the result or the schema's exception. */
@@ -45,7 +47,7 @@ export function* merge(plain: SchemaResult<string>, draft: Draft | null): Merge 
   if (optional.length === 0) return meant;
   const tooLarge = beyondLimit(draft, meant, optional);
   const pieces = optional.filter((one) => !tooLarge.has(one));
-  return { ...(pieces.length === 0 ? meant : yield* withPieces(draft, meant, pieces)), tooLarge };
+  return { ...(pieces.length === 0 ? meant : yield* withPieces(draft, meant, pieces)), tooLarge, meant };
 }
 
 /**

@@ -1,8 +1,10 @@
 import { isDate } from 'node:util/types';
 import { emitWarning } from '../../contracts/standard-error.ts';
 import { hasToJson, isInstance, lossOf } from '../json-value.ts';
+import type { StandardSchema } from '../standard-schema.ts';
 import type { Draft } from './draft.ts';
 import type { Merged } from './merge.ts';
+import { MixedShapes } from './mixed-shapes.ts';
 import { DEPTH_MAX } from './snapshot.ts';
 
 /** Warnings with one code that one consumer emits. It ignores further ones silently. */
@@ -18,6 +20,7 @@ const describe = (instance: object): string => `an instance of ${instance.constr
 /** Warns of states that the next step will read differently: once for each kind of problem. */
 export class StateWarnings {
   readonly #shown = new Map<string, Set<string>>();
+  readonly #mixedShapes = new MixedShapes();
 
   /** Looks for values in `state` that JSON changes. `output` is what the schema reads back. */
   check(state: unknown, output: unknown): void {
@@ -40,6 +43,14 @@ export class StateWarnings {
         'the stored value is kept, so changes to private fields are lost; give the class a toJSON()';
       this.#changed(piece.name === '' ? [] : [piece.name], describe(instance as object), effect);
     }
+  }
+
+  /** Warns if the new state of `group` keeps a field of a shape that the schema converts. */
+  checkShape(schema: StandardSchema, draft: Draft, merged: Merged, group: string): void {
+    this.#mixedShapes.find(schema, draft, merged, (name) => {
+      const problem = `a step of group "${group}" stores a mix of two shapes: set() has kept the stored field "${name}", which the schema converts`;
+      this.#warn('SERIATIM_STATE_MIXED', '', `${problem}; use step.replace() to store exactly the new value`);
+    });
   }
 
   #check(value: unknown, output: unknown, path: (string | number)[], ancestors: object[]): void {

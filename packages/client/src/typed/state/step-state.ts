@@ -28,6 +28,8 @@ export class StepState {
   /** The last state in `#readings`. It gets there on first use, which many steps never make. */
   #noted: Current = NONE;
   #wasRead = false;
+  /** Of the state that the step will store. */
+  #lastMerge: { readonly draft: Draft; readonly merged: Merged } | null = null;
 
   /** `output` is what the schema has made of the step's stored state. */
   constructor(step: OpenStep, schema: StandardSchema, warnings: StateWarnings, output: unknown) {
@@ -54,22 +56,44 @@ export class StepState {
   /** Gives a promise if the schema is asynchronous. The step must not finish before it resolves. */
   set(state: unknown): Promise<void> | undefined {
     this.#noteBase();
-    const draft = this.#readings.draftOf(state, this.#wasRead);
+    return this.#store(state, this.#readings.draftOf(state, this.#wasRead));
+  }
+
+  /** Like {@link set}, but neither this call nor a later one keeps anything of earlier states. */
+  replace(state: unknown): Promise<void> | undefined {
+    const check = this.#store(state, null);
+    this.#forget();
+    return check;
+  }
+
+  clear(): void {
+    this.#step.clear();
+    this.#current = NONE;
+    this.#forget();
+  }
+
+  /** Call it when the state is final. */
+  end(): void {
+    const last = this.#lastMerge;
+    if (last !== null) this.#warnings.checkShape(this.#schema, last.draft, last.merged, this.#step.group);
+  }
+
+  #store(state: unknown, draft: Draft | null): Promise<void> | undefined {
     const texts = merge(writeValue(state), draft);
     const first = texts.next();
     const merged = this.#follow(texts, first);
     if (!(merged instanceof Promise)) {
       this.#step.set(merged.json);
       this.#current = { type: 'known', json: merged.json, output: merged.output };
-      this.#warn(state, draft, merged);
+      this.#review(state, draft, merged);
       return undefined;
     }
     const pending: Current = { type: 'pending' };
     const done = merged.then((late) => {
-      // A later `set` or `clear` counts instead.
+      // A later `set`, `replace` or `clear` counts instead.
       if (this.#current !== pending) return;
       this.#step.amend(late.json);
-      this.#warn(state, draft, late);
+      this.#review(state, draft, late);
     });
     // If the handler throws, nobody waits for it.
     done.catch(() => {});
@@ -80,9 +104,8 @@ export class StepState {
     return done;
   }
 
-  clear(): void {
-    this.#step.clear();
-    this.#current = NONE;
+  #forget(): void {
+    this.#lastMerge = null;
     this.#base = NONE;
     this.#readings = new StateReadings();
   }
@@ -94,7 +117,8 @@ export class StepState {
     this.#noted = base;
   }
 
-  #warn(state: unknown, draft: Draft | null, merged: Merged): void {
+  #review(state: unknown, draft: Draft | null, merged: Merged): void {
+    this.#lastMerge = draft && { draft, merged };
     if (draft !== null) this.#warnings.checkMerge(draft, merged, this.#step.group);
     this.#warnings.check(state, merged.output);
   }
