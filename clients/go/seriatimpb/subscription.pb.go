@@ -52,31 +52,40 @@ const (
 	// As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
 	// with `keeps_failures`; otherwise send POSTPONE.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES SettlementKind = 8
+	// As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
+	// one by one. Send it only after an ATTACHED event with `postpones_whole`.
+	SettlementKind_SETTLEMENT_KIND_POSTPONE_WHOLE SettlementKind = 9
+	// As POSTPONE_WHOLE, but the head's failures stay as they are.
+	SettlementKind_SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES SettlementKind = 10
 )
 
 // Enum value maps for SettlementKind.
 var (
 	SettlementKind_name = map[int32]string{
-		0: "SETTLEMENT_KIND_ACK",
-		1: "SETTLEMENT_KIND_NACK",
-		2: "SETTLEMENT_KIND_REJECT",
-		3: "SETTLEMENT_KIND_EXTEND",
-		4: "SETTLEMENT_KIND_BEGIN",
-		5: "SETTLEMENT_KIND_RELEASE",
-		6: "SETTLEMENT_KIND_POSTPONE",
-		7: "SETTLEMENT_KIND_PARK",
-		8: "SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES",
+		0:  "SETTLEMENT_KIND_ACK",
+		1:  "SETTLEMENT_KIND_NACK",
+		2:  "SETTLEMENT_KIND_REJECT",
+		3:  "SETTLEMENT_KIND_EXTEND",
+		4:  "SETTLEMENT_KIND_BEGIN",
+		5:  "SETTLEMENT_KIND_RELEASE",
+		6:  "SETTLEMENT_KIND_POSTPONE",
+		7:  "SETTLEMENT_KIND_PARK",
+		8:  "SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES",
+		9:  "SETTLEMENT_KIND_POSTPONE_WHOLE",
+		10: "SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES",
 	}
 	SettlementKind_value = map[string]int32{
-		"SETTLEMENT_KIND_ACK":                       0,
-		"SETTLEMENT_KIND_NACK":                      1,
-		"SETTLEMENT_KIND_REJECT":                    2,
-		"SETTLEMENT_KIND_EXTEND":                    3,
-		"SETTLEMENT_KIND_BEGIN":                     4,
-		"SETTLEMENT_KIND_RELEASE":                   5,
-		"SETTLEMENT_KIND_POSTPONE":                  6,
-		"SETTLEMENT_KIND_PARK":                      7,
-		"SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES": 8,
+		"SETTLEMENT_KIND_ACK":                             0,
+		"SETTLEMENT_KIND_NACK":                            1,
+		"SETTLEMENT_KIND_REJECT":                          2,
+		"SETTLEMENT_KIND_EXTEND":                          3,
+		"SETTLEMENT_KIND_BEGIN":                           4,
+		"SETTLEMENT_KIND_RELEASE":                         5,
+		"SETTLEMENT_KIND_POSTPONE":                        6,
+		"SETTLEMENT_KIND_PARK":                            7,
+		"SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES":       8,
+		"SETTLEMENT_KIND_POSTPONE_WHOLE":                  9,
+		"SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES": 10,
 	}
 )
 
@@ -1366,8 +1375,10 @@ type ConsumeEvent struct {
 	// With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
 	// that you send again after a change of the leader.
 	KnowsSharedTimers bool `protobuf:"varint,19,opt,name=knows_shared_timers,json=knowsSharedTimers,proto3" json:"knows_shared_timers,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE.
+	PostponesWhole bool `protobuf:"varint,20,opt,name=postpones_whole,json=postponesWhole,proto3" json:"postpones_whole,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConsumeEvent) Reset() {
@@ -1529,6 +1540,13 @@ func (x *ConsumeEvent) GetKeepsFailures() bool {
 func (x *ConsumeEvent) GetKnowsSharedTimers() bool {
 	if x != nil {
 		return x.KnowsSharedTimers
+	}
+	return false
+}
+
+func (x *ConsumeEvent) GetPostponesWhole() bool {
+	if x != nil {
+		return x.PostponesWhole
 	}
 	return false
 }
@@ -5968,7 +5986,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
 	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\x12(\n" +
-	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\"\x9e\x05\n" +
+	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\"\xc7\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -5994,7 +6012,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\fdecided_rows\x18\x10 \x01(\x04R\vdecidedRows\x12\x14\n" +
 	"\x05parks\x18\x11 \x01(\bR\x05parks\x12%\n" +
 	"\x0ekeeps_failures\x18\x12 \x01(\bR\rkeepsFailures\x12.\n" +
-	"\x13knows_shared_timers\x18\x13 \x01(\bR\x11knowsSharedTimers\"\xd5\x04\n" +
+	"\x13knows_shared_timers\x18\x13 \x01(\bR\x11knowsSharedTimers\x12'\n" +
+	"\x0fpostpones_whole\x18\x14 \x01(\bR\x0epostponesWhole\"\xd5\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -6353,7 +6372,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rhead_sequence\x18\x05 \x01(\x04R\fheadSequence\x12\x10\n" +
 	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\a \x01(\tR\x03why\"\x12\n" +
-	"\x10SetStateResponse*\x9a\x02\n" +
+	"\x10SetStateResponse*\xf3\x02\n" +
 	"\x0eSettlementKind\x12\x17\n" +
 	"\x13SETTLEMENT_KIND_ACK\x10\x00\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_NACK\x10\x01\x12\x1a\n" +
@@ -6363,7 +6382,10 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x17SETTLEMENT_KIND_RELEASE\x10\x05\x12\x1c\n" +
 	"\x18SETTLEMENT_KIND_POSTPONE\x10\x06\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_PARK\x10\a\x12-\n" +
-	")SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES\x10\b*`\n" +
+	")SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES\x10\b\x12\"\n" +
+	"\x1eSETTLEMENT_KIND_POSTPONE_WHOLE\x10\t\x123\n" +
+	"/SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES\x10\n" +
+	"*`\n" +
 	"\fTimerKeeping\x12\x1a\n" +
 	"\x16TIMER_KEEPING_CONSUMER\x10\x00\x12\x18\n" +
 	"\x14TIMER_KEEPING_BROKER\x10\x01\x12\x1a\n" +

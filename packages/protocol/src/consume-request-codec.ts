@@ -6,8 +6,7 @@ import {
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
+  SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
 } from './generated/api.ts';
 import { readConsumeRequest, writeConsumeRequest } from './generated/codecs.ts';
@@ -21,11 +20,9 @@ import {
   TASK_MESSAGES_MAX,
 } from './limits.ts';
 import { encode, type Fields } from './message-fields.ts';
+import { postpones } from './postpone-kinds.ts';
 import { strictDecoder } from './strict-decode.ts';
 import { WireReader } from './wire.ts';
-
-const postpones = (kind: number): boolean =>
-  kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
 
 /** True for the kinds of settlement that take one entry of `settle_reasons`. */
 export const hasSettleReason = (kind: number): boolean =>
@@ -89,7 +86,7 @@ function checkSettlements(request: ConsumeRequest): void {
   for (let row = 0; row < settleKinds.length; row++) {
     const kind = settleKinds[row] as number;
     const milliseconds = settleMilliseconds[row] as number;
-    atMost('settle_kinds', kind, SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES);
+    atMost('settle_kinds', kind, SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES);
     if (hasSettleReason(kind)) reasons++;
     if (postpones(kind) && milliseconds === 0)
       throw new RangeError('delay of a POSTPONE is 0, the minimum is 1');

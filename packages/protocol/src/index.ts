@@ -23,6 +23,7 @@ export { bytesField, messageField, type StoredMessages } from './message-fields.
 export * from './message-id.ts';
 export * from './message-layout.ts';
 export type { Decoded } from './method-definition.ts';
+export { postponeKind, postpones, postponesKeepingFailures, postponesWhole } from './postpone-kinds.ts';
 export * from './produce-stream-codec.ts';
 export { parsePosition, positionText, type ReadPosition } from './read-position.ts';
 export * from './sequence-gap.ts';

@@ -48,6 +48,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       fillsTasks: fc.boolean(),
       parks: fc.boolean(),
       keepsFailures: fc.boolean(),
+      postponesWhole: fc.boolean(),
       knowsSharedTimers: fc.boolean(),
       leaderNode: fc.nat(),
       firstSequence: natural,

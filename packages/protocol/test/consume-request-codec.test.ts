@@ -207,7 +207,7 @@ describe('consume request codec', () => {
       expect(refused(oneRow(6, delay, ['']))).toContain('delay of a POSTPONE');
     expect(refused(oneRow(8, 1, ['']))).toBe('accepted');
     expect(refused(oneRow(8, 0, ['']))).toContain('delay of a POSTPONE');
-    expect(refused({ ...oneRow(9, 0) })).toContain('settle_kinds');
+    expect(refused({ ...oneRow(11, 0) })).toContain('settle_kinds');
     expect(refused({ ...oneRow(1, 86_400_001, ['']) })).toContain('delay of a NACK');
     expect(refused({ ...oneRow(3, 3_600_001) })).toContain('length of an EXTEND');
     expect(refused({ ...oneRow(0, 1) })).toContain('another settlement');

@@ -174,7 +174,7 @@ export class OpenTasks {
     else if (outcome === TASK_OUTCOME_POSTPONED) {
       // A step can't end early, so only a task of one message shows which message has to wait.
       if (task.step !== null && !postponesWhole) this.#split(task);
-      next.postpone(postponeMs, reason, { keepFailures: keepsFailures });
+      next.postpone(postponeMs, reason, { keepFailures: keepsFailures, whole: postponesWhole });
     } else {
       this.#split(task);
       if (!next.settled) next.reject(reason);

@@ -34,6 +34,13 @@ async function wholePostponement(trial: Trial): Promise<void> {
       return postponed;
     });
   }
+
+  // The option also counts for a task of one message.
+  handlers.rule = ({ messages }) => (messages.length > 1 ? DONE : { ...later, postponeMs: 100, whole: true });
+  await handlers.send(['growing']);
+  await trial.until('a task of one message', () => handlers.begun.some(({ group }) => group === 'growing'));
+  await handlers.send(['growing']);
+  await handlers.untilHandled(['growing']);
   await handlers.endWorker();
 }
 

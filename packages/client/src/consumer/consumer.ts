@@ -461,6 +461,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       stepRefused: (event) => this.#stepRefused(event),
       unreadable: (event) => this.#reporter.tell('failed', event),
       failuresNotKept: (address) => this.#reporter.failuresNotKept(address),
+      taskNotWhole: (address) => this.#reporter.taskNotWhole(address),
       streamError: (address, error) => {
         this.#reporter.tell('streamError', { topic, address, error });
         streamErrorChannel.publish({ topic, address, error });

@@ -12,10 +12,9 @@ import {
   MESSAGE_GROUP_TAG,
   messageIdOf,
   NACK_BACKOFF,
+  postponeKind,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
   varintSize,
   WireReader,
@@ -337,9 +336,8 @@ export class DeliveredMessage implements ConsumedMessage {
 
   postpone(delay: Duration, reason: unknown = '', options?: PostponeOptions): boolean {
     const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
-    const kind = readPostponeOptions(reason, options).keepFailures
-      ? SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
-      : SETTLEMENT_KIND_POSTPONE;
+    const { keepFailures = false, whole = false } = readPostponeOptions(reason, options);
+    const kind = postponeKind(keepFailures, whole && this.#run.lease.steps !== null);
     return this.#fail('nack', { kind, ...row });
   }
 

@@ -40,7 +40,7 @@ export class EventReporter {
   readonly #consumer: string;
   #periodEnds = 0;
   #lines = 0;
-  #hasWarnedOfFailures = false;
+  readonly #warnedCodes = new Set<string>();
 
   constructor(emitter: EventEmitter<ConsumerEvents>, clock: ClientClock, consumer: string) {
     this.#emitter = emitter;
@@ -61,12 +61,21 @@ export class EventReporter {
 
   /** Warns once that a node ignores the option `keepFailures`. */
   failuresNotKept(address: string): void {
-    if (this.#hasWarnedOfFailures || this.isQuiet) return;
-    this.#hasWarnedOfFailures = true;
-    emitWarning(
-      `${this.#consumer}: the node ${address} does not know keepFailures, so a postponed message might lose its failures; upgrade the cluster`,
-      { type: 'SeriatimWarning', code: 'SERIATIM_FAILURES_NOT_KEPT' },
-    );
+    const what = 'keepFailures, so a postponed message might lose its failures';
+    this.#warnOfOldNode('SERIATIM_FAILURES_NOT_KEPT', address, what);
+  }
+
+  /** Warns once that a node ignores the option `whole`. */
+  taskNotWhole(address: string): void {
+    const what = 'whole, so the messages of a postponed step might come one by one after the delay';
+    this.#warnOfOldNode('SERIATIM_TASK_NOT_WHOLE', address, what);
+  }
+
+  #warnOfOldNode(code: string, address: string, what: string): void {
+    if (this.#warnedCodes.has(code) || this.isQuiet) return;
+    this.#warnedCodes.add(code);
+    const text = `${this.#consumer}: the node ${address} does not know ${what}; upgrade the cluster`;
+    emitWarning(text, { type: 'SeriatimWarning', code });
   }
 
   /** Above the limit, it says once how many lines it has left out. */

@@ -349,8 +349,8 @@ export class HandlerPool {
     if (isPostpone(error)) {
       // A step can't end early, so only a task of one message shows which message has to wait.
       if (group.step !== null && !error.whole) task[0].splitTask(lastOf(task));
-      const { delayMilliseconds, keepFailures } = error;
-      if (!message.settled) message.postpone(delayMilliseconds, error, { keepFailures });
+      const { delayMilliseconds, keepFailures, whole } = error;
+      if (!message.settled) message.postpone(delayMilliseconds, error, { keepFailures, whole });
       return;
     }
     const { topic, partition, sequence, attempt } = message;

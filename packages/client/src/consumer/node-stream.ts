@@ -11,6 +11,10 @@ import {
   decodeConsumeResponse,
   encodeConsumeRequest,
   NACK_BACKOFF,
+  postponeKind,
+  postpones,
+  postponesKeepingFailures,
+  postponesWhole,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
@@ -60,6 +64,8 @@ export interface DeliveryListener {
   unreadable(event: FailedEvent): void;
   /** The node at this address gets a plain postponement in place of one that keeps failures. */
   failuresNotKept(address: string): void;
+  /** The node at this address gets a postponement without the option `whole`. */
+  taskNotWhole(address: string): void;
 }
 
 /** What a stream tells the part that opened it. */
@@ -107,6 +113,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #knowsPark = false;
   /** The same for a POSTPONE_KEEPING_FAILURES row. */
   #keepsFailures = false;
+  /** The same for the POSTPONE_WHOLE rows. */
+  #postponesWhole = false;
   /** The events RECALLED that the next request confirms. */
   #recallsObeyed = 0;
   #cancelTimer: (() => void) | null = null;
@@ -256,6 +264,10 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   /** The nearest settlement that the node knows. */
   #known(failure: Failure): Failure {
+    if (postponesWhole(failure.kind) && !this.#postponesWhole) {
+      this.#options.listener.taskNotWhole(this.address);
+      return this.#known({ ...failure, kind: postponeKind(postponesKeepingFailures(failure.kind), false) });
+    }
     if (failure.kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES && !this.#keepsFailures) {
       this.#options.listener.failuresNotKept(this.address);
       // With a NACK, a rate limit could park a healthy group.
@@ -277,6 +289,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.parks) this.#knowsPark = true;
     if (event.keepsFailures) this.#keepsFailures = true;
+    if (event.postponesWhole) this.#postponesWhole = true;
     if (event.knowsSharedTimers) this.#ledger.knowsSharedTimers = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
@@ -342,8 +355,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     // loss was reported.
     const gone = lease.stream !== this && (kind === SETTLEMENT_KIND_ACK || !settles(kind));
     if (gone || code === 'NOT_LEADER') return;
-    const postpones = kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
-    if (code === 'UNSUPPORTED' && postpones && lease.stream === this) {
+    if (code === 'UNSUPPORTED' && postpones(kind) && lease.stream === this) {
       this.failed(lease, { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds, reason });
       return;
     }

@@ -17,9 +17,11 @@ export interface PostponeOptions {
    */
   readonly keepFailures?: boolean | undefined;
   /**
-   * For a {@link Postpone} in a step of several messages: all of them wait for the delay, and can
-   * come again in one task. Otherwise they come again at once, one by one. Without steps, and with
-   * {@link ConsumedMessage.postpone}, the rest of a task always waits.
+   * With steps and `messagesPerTask`: all messages of the task wait for the delay, and can then
+   * come in one task, with newer ones. A message that keeps failures still comes alone.
+   *
+   * A node of a release before feature level 10 keeps the delay, but might then deliver one by one.
+   * The consumer emits one process warning with the code SERIATIM_TASK_NOT_WHOLE.
    * @defaultValue false
    */
   readonly whole?: boolean | undefined;

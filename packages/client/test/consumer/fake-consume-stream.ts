@@ -176,5 +176,6 @@ export const EVENT = {
   decidedRows: 0,
   parks: false,
   keepsFailures: false,
+  postponesWhole: false,
   knowsSharedTimers: false,
 };

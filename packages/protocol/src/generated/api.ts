@@ -972,6 +972,13 @@ export const SETTLEMENT_KIND_PARK = 7;
  * `keeps_failures`; otherwise send POSTPONE.
  */
 export const SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES = 8;
+/**
+ * As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come one
+ * by one. Send it only after an ATTACHED event with `postpones_whole`.
+ */
+export const SETTLEMENT_KIND_POSTPONE_WHOLE = 9;
+/** As POSTPONE_WHOLE, but the head's failures stay as they are. */
+export const SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES = 10;
 
 // TimerKeeping
 
@@ -2518,6 +2525,8 @@ export interface ConsumeEvent {
    * that you send again after a change of the leader.
    */
   readonly knowsSharedTimers: boolean;
+  /** With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE. */
+  readonly postponesWhole: boolean;
 }
 
 export interface CreateSubscriptionRequest {

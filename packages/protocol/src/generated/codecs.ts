@@ -776,6 +776,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(17, from.parks ? 1 : 0);
   writer.varintField(18, from.keepsFailures ? 1 : 0);
   writer.varintField(19, from.knowsSharedTimers ? 1 : 0);
+  writer.varintField(20, from.postponesWhole ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -799,6 +800,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let parks: boolean = false;
   let keepsFailures: boolean = false;
   let knowsSharedTimers: boolean = false;
+  let postponesWhole: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -821,10 +823,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 136: parks = reader.varint() !== 0; break;
       case 144: keepsFailures = reader.varint() !== 0; break;
       case 152: knowsSharedTimers = reader.varint() !== 0; break;
+      case 160: postponesWhole = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures, knowsSharedTimers };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures, knowsSharedTimers, postponesWhole };
 }
 
 /** Appends the fields of Step. */

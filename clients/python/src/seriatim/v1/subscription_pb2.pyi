@@ -62,6 +62,12 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     """As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
     with `keeps_failures`; otherwise send POSTPONE.
     """
+    SETTLEMENT_KIND_POSTPONE_WHOLE: _SettlementKind.ValueType  # 9
+    """As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
+    one by one. Send it only after an ATTACHED event with `postpones_whole`.
+    """
+    SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES: _SettlementKind.ValueType  # 10
+    """As POSTPONE_WHOLE, but the head's failures stay as they are."""
 
 class SettlementKind(_SettlementKind, metaclass=_SettlementKindEnumTypeWrapper): ...
 
@@ -101,6 +107,12 @@ SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: SettlementKind.ValueType  # 8
 """As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
 with `keeps_failures`; otherwise send POSTPONE.
 """
+SETTLEMENT_KIND_POSTPONE_WHOLE: SettlementKind.ValueType  # 9
+"""As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
+one by one. Send it only after an ATTACHED event with `postpones_whole`.
+"""
+SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES: SettlementKind.ValueType  # 10
+"""As POSTPONE_WHOLE, but the head's failures stay as they are."""
 global___SettlementKind = SettlementKind
 
 class _TimerKeeping:
@@ -839,6 +851,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     PARKS_FIELD_NUMBER: builtins.int
     KEEPS_FAILURES_FIELD_NUMBER: builtins.int
     KNOWS_SHARED_TIMERS_FIELD_NUMBER: builtins.int
+    POSTPONES_WHOLE_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
@@ -891,6 +904,8 @@ class ConsumeEvent(google.protobuf.message.Message):
     """With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
     that you send again after a change of the leader.
     """
+    postpones_whole: builtins.bool
+    """With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE."""
     def __init__(
         self,
         *,
@@ -913,8 +928,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         parks: builtins.bool = ...,
         keeps_failures: builtins.bool = ...,
         knows_shared_timers: builtins.bool = ...,
+        postpones_whole: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "knows_shared_timers", b"knows_shared_timers", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "knows_shared_timers", b"knows_shared_timers", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "postpones_whole", b"postpones_whole", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 

@@ -10,10 +10,9 @@ import {
   decodeConsumeRequest,
   type ErrorCode,
   hasSettleReason,
+  postpones,
   RefusalError,
   SETTLEMENT_KIND_ACK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   TOPIC_NAME,
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
@@ -192,6 +191,7 @@ export class ConsumeSession implements ConsumerStream {
       parks: true,
       keepsFailures: true,
       knowsSharedTimers: true,
+      postponesWhole: true,
     });
   }
 
@@ -373,9 +373,7 @@ export class ConsumeSession implements ConsumerStream {
         this.#responses.answers.refuseNext('NOT_LEADER');
         continue;
       }
-      const postpones =
-        kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
-      if (postpones && this.#context.state.featureLevel < TIMERS_LEVEL) {
+      if (postpones(kind) && this.#context.state.featureLevel < TIMERS_LEVEL) {
         this.#responses.answers.refuseNext('UNSUPPORTED');
         continue;
       }

@@ -85,20 +85,6 @@ it.each<[string, (message: ConsumedMessage) => unknown, string]>([
   expect(() => kept?.emit('t', LARGE)).toThrow('has ended with its handler');
 });
 
-const WHOLE = new Postpone('1s', 'not full', { whole: true });
-
-it.each([
-  ['without whole', new Postpone('1s'), 'release 2'],
-  ['with whole', WHOLE, 'nack 1'],
-  ['with whole in a cause', new Error('outer', { cause: WHOLE }), 'nack 1'],
-  ['with whole beside a longer delay', new AggregateError([new Postpone('1h'), WHOLE]), 'nack 1'],
-])('settles a step of two messages that is postponed %s', async (_name, error, row) => {
-  const { consumer, deliver, rows } = setUpSteps();
-  void consumer().run(() => Promise.reject(error), { messagesPerTask: 2 });
-  await deliver(stored(), ['a', 'b']);
-  expect(rows()).toEqual([row]);
-});
-
 it('sends no step of a lost lease', async () => {
   const { consumer, deliver, say, rows } = setUpSteps();
   void consumer().run(() => say({ events: [LOST] }));

@@ -211,3 +211,19 @@ it("a worker's shared timer reaches another subscription from the next leader", 
     await until(() => one.tasks.length === 3 && other.tasks.length >= 2);
     expect(other.tasks.flatMap(({ sequences }) => sequences)).toEqual([1, 3]);
   }));
+
+it.each([
+  [{}, ['a1']],
+  [{ postponesWhole: true }, ['a1', 'a2']],
+  [{ postponesWhole: true, keepsFailures: true }, ['a1', 'a2']],
+])('after a postponement with %j, the next task has %j', (options, values) =>
+  withWorkScene(STEPS, async ({ worker, send, until }) => {
+    await send(['a1']);
+    const one = worker(1, { messagesPerTask: 2 });
+    await until(() => one.tasks.length === 1);
+    one.answer(one.tasks[0], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 1_000, ...options });
+    await send(['a2']);
+    await until(() => one.tasks.length === 2);
+    expect(one.tasks[1]?.values).toEqual(values);
+  }),
+);

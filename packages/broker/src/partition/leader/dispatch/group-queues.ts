@@ -46,7 +46,10 @@ export class GroupQueues {
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
-  /** Postponed groups whose task had failed. Their messages must still come one by one. */
+  /**
+   * Postponed groups whose messages must come one by one after the delay. A new leader does not
+   * know them. It delivers a full task, which its next failure or postponement splits again.
+   */
   readonly split: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
@@ -403,9 +406,7 @@ export class GroupQueues {
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
-      // A step can't end early, so the same task could be postponed at the same place for ever.
-      if (this.split.delete(key) || this.#options.settings().steps)
-        lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
+      if (this.split.delete(key)) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

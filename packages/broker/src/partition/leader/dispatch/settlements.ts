@@ -1,6 +1,9 @@
 import {
   type ErrorCode,
   NACK_BACKOFF,
+  postpones,
+  postponesKeepingFailures,
+  postponesWhole,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
@@ -8,6 +11,8 @@ import {
   SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
+  SETTLEMENT_KIND_POSTPONE_WHOLE,
+  SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
@@ -102,6 +107,8 @@ export class Settlements {
       case SETTLEMENT_KIND_REJECT:
       case SETTLEMENT_KIND_POSTPONE:
       case SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES:
+      case SETTLEMENT_KIND_POSTPONE_WHOLE:
+      case SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES:
       case SETTLEMENT_KIND_PARK:
         return this.#stopAtHead(lease, settlement);
       case SETTLEMENT_KIND_EXTEND:
@@ -305,11 +312,7 @@ export class Settlements {
     }
     if (settlement.sequence !== this.#headOf(lease)) return 'SETTLEMENT_OUT_OF_ORDER';
     if (lease.ahead === null) timers?.applyCancels(group);
-    if (
-      settlement.kind === SETTLEMENT_KIND_POSTPONE ||
-      settlement.kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
-    )
-      return this.#postpone(group, settlement);
+    if (postpones(settlement.kind)) return this.#postpone(group, settlement);
     if (settlement.kind === SETTLEMENT_KIND_PARK) {
       this.failures++;
       this.park(group, cutText(settlement.reason, this.#options.limits.reasonBytesMax));
@@ -333,12 +336,16 @@ export class Settlements {
     const isUnhandled = lease?.suspect === 'given' && lease.holder.identity.announces;
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
-    const asksToKeep = kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
+    const asksToKeep = postponesKeepingFailures(kind);
     const cleared = asksToKeep ? 0 : FLAG_SUSPECT;
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
     // The failure of a whole task does not count, so the next attempt must not be one again.
-    if (asksToKeep && group.singleMessages > 0) groups.split.add(key);
+    const staysSplit = asksToKeep && group.singleMessages > 0;
+    // A step can't end early, so the same task could be postponed at the same place for ever.
+    const splits = this.#options.settings().steps ? !postponesWhole(kind) : staysSplit;
+    if (splits) groups.split.add(key);
+    else groups.split.delete(key);
     rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);
     // The error is the cause of the trouble, so a rate limit must not hide it.
     const error = asksToKeep && rows.isRetrying(row) ? rows.details.get(key)?.reason : '';
