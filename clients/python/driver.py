@@ -16,6 +16,7 @@ from typing import Any
 
 import grpc
 
+import driver_values
 from seriatim import (
     FOREVER,
     AsyncClient,
@@ -214,16 +215,20 @@ def record_effects(client: Any, step: AnyStep, finish: Command, is_json: bool) -
             check(b"", 10)
     step.mark_done(finish.get("doneMessages", 0))
     if "state" in finish:
-        step.set_state(value_of(finish["state"], is_json) if finish["state"] else None)
+        store = step.replace_state if finish.get("replaces") else step.set_state
+        store(value_of(finish["state"], is_json) if finish["state"] else None)
     if "reply" in finish:
         step.reply(value_of(finish["reply"], is_json))
     for emit in finish.get("emits", []):
         step.emit(client.topic(emit["topic"]), emit["group"], emit["value"].encode())
-    for timer in map(timer_of, finish.get("timers", [])):
+    for change in finish.get("timers", []):
+        timer, shared = timer_of(change), change.get("shared", False)
         if isinstance(timer, CancelTimer):
             step.cancel_timer(timer.name)
         else:
-            step.set_timer(timer.name, timer.value, after=timer.after, at=timer.at, headers=timer.headers)
+            step.set_timer(
+                timer.name, timer.value, after=timer.after, at=timer.at, headers=timer.headers, shared=shared
+            )
 
 
 def end_as(finish: Command) -> None:
@@ -232,7 +237,12 @@ def end_as(finish: Command) -> None:
         return
     error: Exception = Reject(reason) if outcome == "reject" else RuntimeError(reason)
     if outcome == "postpone":
-        error = Postpone(finish["postponeMs"] * MILLISECOND, reason, keep_failures="keepFailures" in finish)
+        error = Postpone(
+            finish["postponeMs"] * MILLISECOND,
+            reason,
+            keep_failures="keepFailures" in finish,
+            whole=finish.get("whole", False),
+        )
     if finish.get("wrapped"):
         inner = RuntimeError("a wrapper")
         inner.__cause__ = error
@@ -269,6 +279,9 @@ class Driver:
                 assert self.worker
                 status = self.worker.status
                 write(id=command["id"], ok=True, state=status.state, missingPartitions=status.missing_partitions)
+            case "writeValue" | "readValue" | "deposit":
+                run = driver_values.run_async if ASYNCIO else driver_values.run
+                self.ask(command, lambda: run(self.client, command), dict)
             case "close":
                 self.is_closing = True
                 self.ask(command, self.close_producer, lambda lost: {"lost": lost})

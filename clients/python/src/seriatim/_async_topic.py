@@ -107,19 +107,23 @@ class AsyncTopic(Generic[V]):
 
     @overload
     def subscription(
-        self, name: str, *, state: type[S] | Codec[S], reply: type[R] | Codec[R]
+        self, name: str, *, state: type[S] | Codec[S], reply: type[R] | Codec[R], keep_unknown_fields: bool = False
     ) -> AsyncSubscription[V, S, R]: ...
     @overload
     def subscription(
-        self, name: str, *, state: type[S] | Codec[S], reply: object = None
+        self, name: str, *, state: type[S] | Codec[S], reply: object = None, keep_unknown_fields: bool = False
     ) -> AsyncSubscription[V, S, Any]: ...
     @overload
     def subscription(
-        self, name: str, *, state: object = None, reply: object = None
+        self, name: str, *, state: object = None, reply: object = None, keep_unknown_fields: bool = False
     ) -> AsyncSubscription[V, Any, Any]: ...
-    def subscription(self, name: str, *, state: object = None, reply: object = None) -> AsyncSubscription[V, Any, Any]:
-        """Names a subscription. For steps, give the types or codecs of its state and replies."""
-        return AsyncSubscription(self._blocking.subscription(name, state=state, reply=reply))
+    def subscription(
+        self, name: str, *, state: object = None, reply: object = None, keep_unknown_fields: bool = False
+    ) -> AsyncSubscription[V, Any, Any]:
+        """Names a subscription. `Topic.subscription` describes the keywords."""
+        return AsyncSubscription(
+            self._blocking.subscription(name, state=state, reply=reply, keep_unknown_fields=keep_unknown_fields)
+        )
 
 
 def _future() -> LoopFuture:

@@ -1,11 +1,22 @@
 """Turns values into bytes and back."""
 
+import contextlib
 import functools
 import json
+from abc import abstractmethod
 from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
 
 from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
-from ._json_types import check_classes, check_finite, has_part, is_pydantic_model, parser_of, plain_of, validated
+from ._json.annotated_shapes import shape_of
+from ._json.changes import Changes
+from ._json.exact import compact, read_exactly, write_exactly
+from ._json.models import has_part, is_pydantic_model, validated
+from ._json.parsers import parser_of
+from ._json.plain import check_classes, check_finite, plain_of
+from ._json.pydantic_shapes import shape_of_schema
+from ._json.set_order import sort_sets
+from ._json.shapes import Link, Shape
+from ._json.spellings import Spellings
 from ._wire import bytes_of
 
 V = TypeVar("V")
@@ -26,14 +37,75 @@ class Codec(Protocol[V]):
         """Gives the value of bytes."""
 
 
-class JsonCodec(Generic[V]):
+class TypedJson(Generic[V]):
+    """What both JSON codecs do: read other languages' spellings, and warn if a value changes."""
+
+    def __init__(self, kind: object, shape: Shape):
+        self._type_name = kind.__name__ if isinstance(kind, type) else "value"
+        self._shape = shape
+
+    def encode(self, value: V, /) -> bytes:
+        """Raises TypeError or ValueError if the value does not fit the type."""
+        return self._write(value, is_state=False)
+
+    def decode(self, data: bytes, /) -> V:
+        """Raises ValueError if the bytes do not fit the type."""
+        if type(data) is not bytes:
+            data = bytes_of(data)
+        value: V = self._read(data, may_misread=True)
+        self._changes.check_read(data, value)
+        return value
+
+    @abstractmethod
+    def _write(self, value: V, *, is_state: bool) -> bytes: ...
+
+    @abstractmethod
+    def _read_as_spelled(self, data: bytes) -> Any: ...
+
+    def _read(self, data: bytes, *, may_misread: bool) -> Any:
+        """Leniency comes second, so that it can't change how a union reads what fits already."""
+        spellings = self._spellings
+        is_rewritten = spellings.may_be_misread(data)
+        try:
+            return self._read_as_spelled(spellings.rewrite(data, is_lenient=False) if is_rewritten else data)
+        except ValueError:
+            pass
+        try:
+            return self._read_as_spelled(spellings.rewrite(data, is_lenient=True))
+        except ValueError:
+            if is_rewritten and may_misread:
+                with contextlib.suppress(ValueError):
+                    value = self._read_as_spelled(data)
+                    self._changes.warn(" fits only without a field that has an alias, or with a rounded decimal")
+                    return value
+            raise
+
+    def _read_back(self, data: bytes, is_state: bool) -> Any:
+        """A field with its own serializer can be meant for other readers only."""
+        return self._read(data, may_misread=not is_state or self._has_writers)
+
+    # These wait for the first value, because a model can refer to one that is declared later.
+    @functools.cached_property
+    def _spellings(self) -> Spellings:
+        return Spellings(self._shape)
+
+    @functools.cached_property
+    def _changes(self) -> Changes:
+        return Changes(self._type_name, self._shape)
+
+    @functools.cached_property
+    def _has_writers(self) -> bool:
+        return any(isinstance(one, Link) and one.has_writer for one in self._shape.reach)
+
+
+class JsonCodec(TypedJson[V]):
     """JSON, checked against a type in both directions. Without a type, it takes any JSON.
 
-    The type can have dataclasses, Pydantic models, TypedDicts, unions, literals, enums, lists,
-    tuples, sets, dicts with text keys, datetime, date, UUID and Decimal. Decoding ignores unknown
-    fields, and takes the first member of a union that fits. So give each dataclass of a union a
-    field such as `type: Literal["pay"] = "pay"`. A type checker needs an annotation for such a
-    topic: `events: Topic[Pay | Refund]`.
+    The type can have dataclasses, Pydantic models, TypedDicts, NamedTuples, generics, unions,
+    literals, enums, lists, tuples, sets, dicts, datetime, date, time, UUID and Decimal. Decoding
+    ignores unknown fields, and takes the first member of a union that fits. So give each dataclass
+    of a union a field such as `type: Literal["pay"] = "pay"`. A type checker needs an annotation
+    for such a topic: `events: Topic[Pay | Refund]`.
     """
 
     @overload
@@ -41,22 +113,27 @@ class JsonCodec(Generic[V]):
     @overload
     def __init__(self: "JsonCodec[Any]", kind: object = ...) -> None: ...
     def __init__(self, kind: object = Any) -> None:
-        self._parse = parser_of(kind)
+        super().__init__(kind, shape_of(kind))
+        self._parse = parser_of(self._shape)
 
-    def encode(self, value: V, /) -> bytes:
-        """Raises TypeError or ValueError if the value does not fit the type."""
+    def _write(self, value: V, *, is_state: bool) -> bytes:
         plain = plain_of(value)
-        check_classes(value, self._parse(plain))
-        return json.dumps(plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+        data = compact(plain).encode()
+        read = self._read_back(data, is_state) if self._spellings.has_renamed else self._parse(plain)
+        check_classes(value, read)
+        self._changes.check_written(value, read)
+        return data
 
-    def decode(self, data: bytes, /) -> V:
-        """Raises ValueError if the bytes do not fit the type."""
-        value: V = self._parse(json.loads(data))
-        return value
+    def _read_as_spelled(self, data: bytes) -> Any:
+        return self._parse(json.loads(data))
 
 
-class PydanticCodec(Generic[V]):
-    """JSON, for any type that Pydantic 2 can validate. It needs the extra `seriatim[pydantic]`."""
+class PydanticCodec(TypedJson[V]):
+    """JSON, for any type that Pydantic 2 can validate. It needs the extra `seriatim[pydantic]`.
+
+    It reads back what it writes, so validators also run then. It warns once if a value would come
+    back changed, as a secret does. A step fails if its state would not come back at all.
+    """
 
     @overload
     def __init__(self, kind: type[V]) -> None: ...
@@ -66,18 +143,27 @@ class PydanticCodec(Generic[V]):
         from pydantic import TypeAdapter
 
         self._adapter: TypeAdapter[V] = TypeAdapter(kind)
+        super().__init__(kind, Link(lambda: shape_of_schema(self._adapter.core_schema)))
 
-    def encode(self, value: V, /) -> bytes:
-        """Raises ValueError if the value does not fit the type."""
+    def _write(self, value: V, *, is_state: bool) -> bytes:
         data = self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
         if self._may_have_floats and b"null" in data:
-            check_finite(self._adapter.dump_python(value, round_trip=True))
+            check_finite(self._adapter.dump_python, value)
+        if self._shape.may_have_sets and b"[" in data and sort_sets(self._shape, value, plain := read_exactly(data)):
+            data = write_exactly(plain)
+        try:
+            read = self._read_back(data, is_state)
+        except Exception as error:
+            if is_state and isinstance(error, ValueError):
+                raise ValueError(f"the next step could not read this state: {error}") from None
+            # A message's reader can have another type. The error stays out, because it names keys.
+            self._changes.warn(" can't read a value that it has written; check its constraints and serializers")
+        else:
+            self._changes.check_written(value, read)
         return data
 
-    def decode(self, data: bytes, /) -> V:
-        """Raises ValueError if the bytes do not fit the type."""
-        value: V = validated(self._adapter.validate_json, data)
-        return value
+    def _read_as_spelled(self, data: bytes) -> Any:
+        return validated(self._adapter.validate_json, data)
 
     @functools.cached_property
     def _may_have_floats(self) -> bool:

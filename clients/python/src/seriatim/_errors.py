@@ -126,16 +126,23 @@ class Postpone(Exception):
     The broker also forgets the message's earlier failures, unless you set `keep_failures`. Set it
     if the handler has not tried, for example behind a circuit breaker. A node of an earlier release
     forgets them anyway, and the worker then warns once.
+
+    The messages of a step with several come again at once, one by one. With `whole`, they all wait,
+    and can come again in one step.
     """
 
     seconds: float
     reason: str = ""
     keep_failures = False  # As a field, it would shift the arguments of a derived dataclass.
+    whole = False
 
-    def __init__(self, seconds: float | timedelta, reason: str = "", *, keep_failures: bool = False):
+    def __init__(
+        self, seconds: float | timedelta, reason: str = "", *, keep_failures: bool = False, whole: bool = False
+    ):
         self.seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else seconds
         self.reason = reason
         self.keep_failures = keep_failures
+        self.whole = whole
 
 
 def require(condition: object, text: str, code: str = "INVALID_ARGUMENT") -> None:

@@ -19,6 +19,7 @@ from ._sending.producer_name import ProducerName
 from ._sending.send import Options, Receipts, Send
 from ._time import Duration, seconds_of
 from ._timers import CancelTimer
+from ._trace_headers import parent_only
 from ._wire import Value, check_group, is_name
 
 if TYPE_CHECKING:
@@ -201,8 +202,14 @@ class Producer:
         try:
             if not (tracing and values):
                 return Send(topic, group, values, options, future)
-            headers, end_span = tracing.start_send(topic, group, len(values), options.get("headers") or {})
-            send = Send(topic, group, values, {**options, "headers": headers}, future)
+            own = options.get("headers") or {}
+            traced, end_span = tracing.start_send(topic, group, len(values), own)
+            if timers := options.get("timers"):  # Each try reads them.
+                options = {**options, "timers": list(timers)}
+            for headers in (traced, {**parent_only(traced), **own}, own):
+                send = Send(topic, group, values, {**options, "headers": headers}, future)
+                if send.fits(self._link.limits or DEFAULT_LIMITS):
+                    break
         except Exception as error:
             if end_span:
                 end_span(error)

@@ -7,8 +7,10 @@ from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
 from ._codecs import Codec
 from ._errors import Park, Reject, require
+from ._json.unknown_fields import Unknown
 from ._message_id import timer_parts
 from ._record import Record
+from ._state_fields import StateFields
 from ._task import Task
 from ._time import Duration
 from ._timers import CancelTimer, Timer, change_of
@@ -24,6 +26,7 @@ class Codecs(NamedTuple):
     message: Codec[Any]
     state: Codec[Any]
     reply: Codec[Any]
+    state_fields: StateFields | None = None
 
 
 class Target(Protocol[V]):
@@ -96,11 +99,15 @@ class Step(Delivery[V], Generic[V, S, R]):
     together with the acknowledgement. If the handler raises, none of them takes effect.
     """
 
+    _unknown: Unknown | None = None
+
     def __init__(self, task: Task, codecs: Codecs):
         try:
             self._state: S | None = codecs.state.decode(task.state) if task.state else None
         except ValueError as error:
             raise Park(f"the group's state can't be decoded: {error}") from error
+        if task.state and codecs.state_fields:
+            self._unknown = codecs.state_fields.unknown_in(self._state, task.state)
         super().__init__(task, codecs)
 
     @property
@@ -109,11 +116,24 @@ class Step(Delivery[V], Generic[V, S, R]):
         return self._state
 
     def set_state(self, state: S | None) -> None:
-        """Stores the state as it is now, up to 64 KiB. None removes it."""
-        effects = self._task.effects
-        effects.state = b"" if state is None else self._codecs.state.encode(state)
+        """Stores the state as it is now, up to 64 KiB. None removes it.
+
+        With `keep_unknown_fields`, the stored fields that the type does not declare remain.
+        """
+        self._store(state, None if state is None else self._unknown)
+
+    def replace_state(self, state: S | None) -> None:
+        """Stores exactly this state, and drops unknown fields without a warning. For migrations."""
+        self._store(state, None)
+
+    def _store(self, state: S | None, unknown: Unknown | None) -> None:
+        effects, fields = self._task.effects, self._codecs.state_fields
+        if state is None:
+            effects.state = b""
+        else:
+            effects.state = fields.encode(state, unknown) if fields else self._codecs.state.encode(state)
         effects.clears_state = not effects.state
-        self._state = state
+        self._state, self._unknown = state, unknown
 
     def emit(
         self,
@@ -138,10 +158,26 @@ class Step(Delivery[V], Generic[V, S, R]):
         at: datetime | None = None,
         key: Value | None = None,
         headers: Mapping[str, str] | None = None,
+        shared: bool = False,
     ) -> None:
-        """Sets or replaces a timer, which sends `value` to this group. Give `after` or `at`."""
+        """Sets or replaces a timer, which sends `value` to this group. Give `after` or `at`.
+
+        With `shared`, other subscriptions with steps also get the message, and can cancel the
+        timer. A cluster that can't share timers gives UNSUPPORTED.
+        """
         timer = Timer(name, value, after=after, at=at, key=key, headers=headers)
-        self._task.effects.timers.append(change_of(timer, self._codecs.message.encode))
+        change = change_of(timer, self._codecs.message.encode)
+        if shared:
+            change.shared = self._must_ask_to_share()
+        self._task.effects.timers.append(change)
+
+    def _must_ask_to_share(self) -> bool:
+        """A cluster from before replies shares every timer, and refuses the field."""
+        source = self._task._source
+        if source is None or source.can_share_timers:
+            return True
+        require(not source.can_reply, "shared timers need feature level 10; upgrade the cluster", "UNSUPPORTED")
+        return False
 
     def cancel_timer(self, name: str) -> None:
         """Removes a timer, if the group has one of this name."""

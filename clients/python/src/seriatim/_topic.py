@@ -22,6 +22,7 @@ from ._receipt import Receipt
 from ._record import Position, Record
 from ._sending.futures import SendFuture, ThreadFuture
 from ._sending.send import Send
+from ._state_fields import state_fields_for
 from ._step import Codecs
 from ._subscription import Subscription
 from ._time import timestamp_ms_of
@@ -186,17 +187,28 @@ class Topic(Generic[V]):
 
     @overload
     def subscription(
-        self, name: str, *, state: type[S] | Codec[S], reply: type[R] | Codec[R]
+        self, name: str, *, state: type[S] | Codec[S], reply: type[R] | Codec[R], keep_unknown_fields: bool = False
     ) -> Subscription[V, S, R]: ...
     @overload
     def subscription(
-        self, name: str, *, state: type[S] | Codec[S], reply: object = None
+        self, name: str, *, state: type[S] | Codec[S], reply: object = None, keep_unknown_fields: bool = False
     ) -> Subscription[V, S, Any]: ...
     @overload
-    def subscription(self, name: str, *, state: object = None, reply: object = None) -> Subscription[V, Any, Any]: ...
-    def subscription(self, name: str, *, state: object = None, reply: object = None) -> Subscription[V, Any, Any]:
-        """Names a subscription. For steps, give the types or codecs of its state and replies."""
-        codecs = Codecs(self.codec, codec_for(state), codec_for(reply))
+    def subscription(
+        self, name: str, *, state: object = None, reply: object = None, keep_unknown_fields: bool = False
+    ) -> Subscription[V, Any, Any]: ...
+    def subscription(
+        self, name: str, *, state: object = None, reply: object = None, keep_unknown_fields: bool = False
+    ) -> Subscription[V, Any, Any]:
+        """Names a subscription. For steps, give the types or codecs of its state and replies.
+
+        With `keep_unknown_fields`, a step keeps the fields of a JSON state that its type does not
+        declare, while their object remains and has the same type. It keeps nothing inside arrays.
+        The subscription warns once when a step loses such a field.
+        """
+        state_codec = codec_for(state)
+        fields = state_fields_for(f"{self.name}/{name}", state_codec, keep_unknown_fields)
+        codecs = Codecs(self.codec, state_codec, codec_for(reply), fields)
         has_steps = state is not None or reply is not None
         return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)
 

@@ -15,7 +15,8 @@ from opentelemetry.trace import Link, SpanKind, StatusCode
 from ._errors import Postpone, SeriatimError
 from ._receipt import Receipt
 from ._task import Task
-from ._wire import HEADERS_MAX, headers_of
+from ._trace_headers import add_to_effects
+from ._wire import HEADERS_MAX
 from ._working.outcomes import signal_in
 from .v1.message_pb2 import Effects
 
@@ -91,7 +92,7 @@ class OpenTelemetry:
 
         def end(error: BaseException | None) -> None:
             if error is None and isinstance(effects := vars(task).get("effects"), Effects):
-                _continue_in(effects, inside)
+                add_to_effects(effects, subscription, _headers_for(inside), _links_to)
             is_postponed = error is not None and isinstance(signal_in(error), Postpone)
             operation.end(span, self._process_seconds, None if is_postponed else error)
 
@@ -171,14 +172,3 @@ def _headers_for(inside: Context) -> dict[str, str]:
     headers: dict[str, str] = {}
     propagate.inject(headers, inside)
     return headers
-
-
-def _continue_in(effects: Effects, inside: Context) -> None:
-    """Makes a step's span the creation context of its emits and timers that have none."""
-    added = _headers_for(inside)
-    timers = [timer.message for timer in effects.timers if not timer.cancel]
-    for message in (*(emit.message for emit in effects.emits), *timers):
-        own = headers_of(message)
-        if not _links_to(own) and len(message.headers) + len(added) <= HEADERS_MAX - 2:
-            for name in added.keys() - own.keys():
-                message.headers.add(name=name, value=added[name].encode())

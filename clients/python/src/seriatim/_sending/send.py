@@ -83,6 +83,9 @@ class Send:
         self.size = sum(sizes) + MESSAGE_FRAME_BYTES * len(sizes) + len(self.id.encode())
         self.memory = self.size + MESSAGE_OBJECT_BYTES * len(sizes)
 
+    def fits(self, limits: GetCapabilitiesResponse) -> bool:
+        return self.largest <= limits.message_bytes_max and self.size + REQUEST_FRAME_BYTES <= limits.request_bytes_max
+
     def check(self, limits: GetCapabilitiesResponse) -> None:
         if self.largest > limits.message_bytes_max:
             raise _too_large("MESSAGE_TOO_LARGE", f"{self.largest} bytes", limits.message_bytes_max)

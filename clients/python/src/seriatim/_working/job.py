@@ -49,6 +49,7 @@ class Setup:
     runs_on_loop: bool
     is_stopping: bool = False
     has_warned_of_failures: bool = False  # It has logged that a node can't keep failures.
+    has_warned_of_whole: bool = False  # It has logged that a node can't postpone a whole step.
     has_warned_of_return: bool = False  # It has logged that a handler returned a signal.
 
 
@@ -159,6 +160,7 @@ class Job:
         task.token = self._token
         task.partition = partition
         task.state = source.state
+        task._source = source
         return task
 
     def _hands_over(self, value: object, context: contextvars.Context) -> bool:
@@ -250,6 +252,9 @@ class Job:
         if result.keeps_failures and not self._source.can_keep_failures:
             result.keeps_failures = False  # The node would end the stream.
             self._warn_of_failures()
+        if result.postpones_whole and not self._source.can_postpone_whole:
+            result.postpones_whole = False
+            self._warn_of_whole()
         if task:
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
@@ -271,6 +276,12 @@ class Job:
         if not self._setup.has_warned_of_failures:
             self._setup.has_warned_of_failures = True
             text = "%s: the node can't keep failures, so this postponement forgets them; upgrade the cluster"
+            log.warning(text, self._setup.name)
+
+    def _warn_of_whole(self) -> None:
+        if self._source.can_park and len(self._source.messages) > 1 and not self._setup.has_warned_of_whole:
+            self._setup.has_warned_of_whole = True
+            text = "%s: the node does not know `whole`, so the messages may come again at once, one by one; upgrade it"
             log.warning(text, self._setup.name)
 
     def _finish_span(self, error: BaseException | None) -> None:

@@ -24,12 +24,13 @@ def describe_failure(result: api.TaskResult, error: BaseException, can_park: boo
             result.postpone_ms = max(1, round(min(signal.seconds, POSTPONE_SECONDS_MAX) * 1000))
             result.outcome = api.TASK_OUTCOME_POSTPONED
             result.keeps_failures = bool(signal.keep_failures)
+            result.postpones_whole = bool(signal.whole)
 
 
 def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Reject | Postpone | None:
     """The outermost signal counts. A group is a signal only if all its members are.
 
-    Among those, a rejection wins, or else the longest delay. It keeps the failures if any does.
+    Among those, a rejection wins, or else the longest delay. It has each option that any has.
     """
     if error is None or isinstance(error, Reject | Postpone):
         return error
@@ -44,8 +45,10 @@ def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Rejec
 
 def _strongest(signals: list[Reject | Postpone]) -> Reject | Postpone:
     winner = max(signals, key=_strength)
-    if isinstance(winner, Postpone) and any(isinstance(one, Postpone) and one.keep_failures for one in signals):
-        return Postpone(winner.seconds, winner.reason, keep_failures=True)
+    keep_failures = any(isinstance(one, Postpone) and one.keep_failures for one in signals)
+    whole = any(isinstance(one, Postpone) and one.whole for one in signals)
+    if isinstance(winner, Postpone) and (keep_failures or whole):
+        return Postpone(winner.seconds, winner.reason, keep_failures=keep_failures, whole=whole)
     return winner
 
 

@@ -1,0 +1,86 @@
+"""Warns when JSON changes a value. A warning names fields and types, but no values or keys."""
+
+import re
+from collections.abc import Iterator, Mapping
+from datetime import datetime, time
+from decimal import Decimal
+from typing import Any
+
+from .._errors import log
+from .contents import attributes_of, extras_of, leaves_of
+from .shapes import COLLECTIONS, Shape
+
+WARNINGS_MAX = 20
+# With all digits alike, a search for a fixed text finds the few values that need a closer look.
+_DIGITS_ALIKE = bytes.maketrans(b"123456789", b"000000000")
+_LONG_NUMBER = re.compile(rb"(?<![\w.\"-])(?=-?[\d.]{16})-?\d+(?:\.\d+)?(?:[eE][-+]?\d{1,3})?")
+_NANOSECONDS = re.compile(rb":\d\d\.(\d{6})0*[1-9]")
+
+
+class Changes:
+    """Logs each warning of one codec once."""
+
+    def __init__(self, name: str, shape: Shape):
+        self._name = name
+        self._has_fractions = not shape.scalars.isdisjoint((float, Decimal, Any))
+        self._has_times = not shape.scalars.isdisjoint((datetime, time))
+        self._warnings: set[str] = set()
+
+    def warn(self, text: str) -> None:
+        if text not in self._warnings and len(self._warnings) < WARNINGS_MAX:
+            self._warnings.add(text)
+            log.warning("%s%s", self._name, text)
+
+    def check_written(self, value: Any, read: Any) -> None:
+        try:
+            if value != read:
+                for text in _differences(value, read, ""):
+                    self.warn(text)
+        except Exception:  # The application's `==` can raise, as that of an array does.
+            log.debug("%s can't be compared", self._name)
+
+    def check_read(self, data: bytes, value: Any) -> None:
+        has_long_number = self._has_fractions and b"0" * 16 in data.translate(_DIGITS_ALIKE, b".")
+        if has_long_number and _has_rounded_number(data, value):
+            self._has_fractions = False
+            self.warn(": a number was rounded to fit a float; declare its field as Decimal or int")
+        if self._has_times and b":00.0000000" in data.translate(_DIGITS_ALIKE) and _has_cut_time(data, value):
+            self._has_times = False
+            self.warn(": a time has lost its nanoseconds; declare its field as str, or write microseconds")
+
+
+def _differences(value: Any, read: Any, path: str) -> Iterator[str]:
+    if value == read or (isinstance(value, datetime) and isinstance(read, datetime) and str(value) == str(read)):
+        return
+    if hasattr(value, "get_secret_value"):
+        yield f"{path} is a secret, so it is stored as asterisks; to store it, declare it as str"
+    elif (fields := attributes_of(value)) is not None and isinstance(read, type(value)):
+        for name, item in fields.items():
+            yield from _differences(item, getattr(read, name, None), f"{path}.{name}")
+        yield from _differences(extras_of(value), extras_of(read), path)
+    elif isinstance(value, Mapping) and isinstance(read, Mapping) and value.keys() == read.keys():
+        for key, item in value.items():
+            yield from _differences(item, read[key], f"{path}.*")
+    elif isinstance(value, (list, tuple)) and isinstance(read, COLLECTIONS) and len(value) == len(read):
+        for pair in zip(value, read, strict=True):
+            yield from _differences(*pair, f"{path}[]")
+    elif type(value) is type(read):
+        yield f"{path} will be read as another value; check its type, validators and serializers"
+    else:
+        yield f"{path} has the type {type(value).__name__}, but will be read as {type(read).__name__}"
+
+
+def _has_rounded_number(data: bytes, value: Any) -> bool:
+    rounded: set[object] = set()
+    for text in map(bytes.decode, _LONG_NUMBER.findall(data)):
+        nearest = float(text)
+        # Some languages write each float with 17 digits.
+        if repr(nearest) != text and Decimal(text) not in (Decimal(repr(nearest)), Decimal(f"{nearest:.17g}")):
+            rounded |= {nearest, Decimal(repr(nearest))} - {Decimal(text)}
+    numbers = (one for one in leaves_of(value) if isinstance(one, float) or (type(one) is Decimal and one.is_finite()))
+    return bool(rounded) and not rounded.isdisjoint(numbers)
+
+
+def _has_cut_time(data: bytes, value: Any) -> bool:
+    microseconds = set(map(int, _NANOSECONDS.findall(data)))
+    return any(isinstance(leaf, (datetime, time)) and leaf.microsecond in microseconds for leaf in leaves_of(value))

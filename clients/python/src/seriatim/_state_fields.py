@@ -1,0 +1,52 @@
+"""What the steps of a subscription do with the stored fields that their type does not declare."""
+
+from typing import Any
+
+from ._codecs import Codec, TypedJson
+from ._errors import log, require
+from ._json.exact import read_exactly, write_exactly
+from ._json.unknown_fields import Unknown, find_unknown, put_back
+
+WARNING_PATHS_MAX = 10
+
+
+class StateFields:
+    """Keeps the unknown fields of a JSON state, or warns once that a step loses some."""
+
+    def __init__(self, name: str, codec: TypedJson[Any], keeps: bool):
+        self._name = name
+        self._codec = codec
+        self._keeps = keeps
+        self._has_warned = False
+
+    def unknown_in(self, state: Any, data: bytes) -> Unknown | None:
+        """Call it before the handler can change the state."""
+        shape = self._codec._shape
+        if not shape.has_structs or (self._has_warned and not self._keeps):
+            return None
+        return find_unknown(shape, state, read_exactly(data))
+
+    def encode(self, state: Any, unknown: Unknown | None) -> bytes:
+        data = self._codec._write(state, is_state=True)
+        if unknown is None:
+            return data
+        plain = read_exactly(data)
+        members = put_back(unknown, self._codec._shape, state, plain, "state")
+        lost = {path for path, is_back in members if not (is_back and self._keeps)}
+        if lost and not self._has_warned:
+            self._warn(sorted(lost)[:WARNING_PATHS_MAX])
+        return write_exactly(plain) if self._keeps else data
+
+    def _warn(self, paths: list[str]) -> None:
+        self._has_warned = True
+        text = "%s: a step drops the stored fields %r, which its type does not declare; "
+        log.warning(text + "keep_unknown_fields=True keeps such fields, except inside arrays", self._name, paths)
+
+
+def state_fields_for(name: str, codec: Codec[Any], keeps: bool) -> StateFields | None:
+    """Gives None unless the bytes are JSON. A subclass of a codec might compress them."""
+    kind: Any = type(codec)
+    if isinstance(codec, TypedJson) and (kind.encode, kind.decode) == (TypedJson.encode, TypedJson.decode):
+        return StateFields(name, codec, keeps)
+    require(not keeps, "`keep_unknown_fields` needs a `state` that JsonCodec or PydanticCodec stores")
+    return None
