@@ -17,6 +17,7 @@
     <grpc.version>1.76.0</grpc.version>
     <!-- The version that grpc-protobuf depends on. -->
     <protobuf.version>3.25.8</protobuf.version>
+    <jackson.version>2.21.4</jackson.version>
     <junit.version>5.13.4</junit.version>
     <opentelemetry.version>1.58.0</opentelemetry.version>
     <!-- All releases before 0.2.0 had this version, so users' projects depend on it. -->
@@ -45,7 +46,7 @@
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>2.21.4</version>
+      <version>${jackson.version}</version>
       <optional>true</optional>
     </dependency>
     <!-- For OpenTelemetrySupport. -->
@@ -78,6 +79,18 @@
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-sdk-testing</artifactId>
       <version>${opentelemetry.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jsr310</artifactId>
+      <version>${jackson.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jdk8</artifactId>
+      <version>${jackson.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- For the conformance driver. -->
