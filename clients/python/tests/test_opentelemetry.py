@@ -1,15 +1,17 @@
 import asyncio
+import contextvars
 
 import pytest
 from conftest import WAIT
-from opentelemetry import trace
+from opentelemetry import context, trace
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 
-from seriatim import Client, SeriatimError
-from seriatim.opentelemetry import OpenTelemetry
+from seriatim import Client, Message, SeriatimError, Task
+from seriatim.opentelemetry import OpenTelemetry, context_of
 from seriatim.v1 import subscription_pb2, work_pb2
+from seriatim.v1.message_pb2 import Effects
 
 
 @pytest.fixture
@@ -65,3 +67,41 @@ def test_a_message_keeps_its_own_context_and_a_failure_marks_the_span(node, clie
 def test_the_package_imports_no_optional_library(program):
     child = program("import seriatim.testing; print({'opentelemetry', 'pydantic', 'pytest'} & sys.modules.keys())")
     assert child.communicate(timeout=WAIT)[0] == b"set()\n"
+
+
+TRACE = {"traceparent": f"00-{'a1' * 16}-{'b2' * 8}-01", "baggage": "k=" + "v" * 1000}
+FITTING = [(1500, ["baggage", "traceparent"]), (500, ["traceparent"]), (60, [])]
+
+
+@pytest.mark.parametrize(("free_bytes", "names"), FITTING)
+def test_a_send_gets_only_the_headers_that_fit(node, client, free_bytes, names):
+    topic = client.topic("t")
+    topic.send("g", b"")  # The client learns the node's limits.
+    token = context.attach(context_of(TRACE))
+    try:
+        topic.send("g", bytes(client._link.limits.message_bytes_max - free_bytes))
+    finally:
+        context.detach(token)
+    assert sorted(header.name for header in node.requests[-1].messages[0].headers) == names
+
+
+def traced_effects(**effects):
+    task = Task("g", [Message(b"", 1, headers=TRACE)], effects=Effects(**effects))
+    contextvars.Context().run(OpenTelemetry().start_process, "t", "s", task)(None)
+    return task.effects
+
+
+@pytest.mark.parametrize(("free_bytes", "names"), FITTING)
+def test_an_emit_and_a_timer_get_only_the_headers_that_fit(free_bytes, names):
+    emit, timer = ({"message": {"value": bytes(limit - free_bytes)}} for limit in (1 << 20, 2 << 10))
+    effects = traced_effects(emits=[emit], timers=[timer])
+    for one in (*effects.emits, *effects.timers):
+        assert sorted(header.name for header in one.message.headers) == names
+
+
+@pytest.mark.parametrize(
+    ("kind", "count", "size", "limit"), [("emits", 64, 32_000, 2 << 20), ("timers", 200, 1, 128 << 10)]
+)
+def test_the_headers_of_a_step_fit_together(kind, count, size, limit):
+    effects = traced_effects(**{kind: [{"message": {"value": bytes(size)}}] * count})
+    assert 0.9 * limit < sum(one.message.ByteSize() for one in getattr(effects, kind)) <= limit

@@ -3,7 +3,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from seriatim import SeriatimError, Step, WorkerState
+from seriatim import Postpone, SeriatimError, Step, WorkerState
 from seriatim.v1 import work_pb2 as api
 from seriatim.v1.message_pb2 import Effects
 
@@ -82,3 +82,29 @@ def test_a_passing_error_of_a_codec_is_an_ordinary_failure(node, client, start):
     with pytest.raises(SeriatimError, match="UNKNOWN_SUBSCRIPTION"):
         worker.wait()
     assert worker.status.state == WorkerState.STOPPED
+
+
+def test_postpones_a_whole_step_if_the_node_can_and_otherwise_warns_once(node, client, start, caplog):
+    def handle(_step):
+        raise ExceptionGroup("", [Postpone(1, whole=True), Postpone(2)])
+
+    start(client.topic("t").subscription("s", state=bytes).worker(handle, messages_per_task=2).run)
+    stream, seen = node.stream(), []
+    for number, (can, count) in enumerate([(True, 2), (False, 1), (False, 2), (False, 2)], 1):
+        stream.give(number, "g", *[b"a"] * count, can_park=True, can_postpone_whole=can)
+        seen.append((stream.result().postpones_whole, caplog.text.count("`whole`")))
+    assert seen == [(True, 0), (False, 0), (False, 1), (False, 1)]
+
+
+@pytest.mark.parametrize(
+    ("abilities", "shared"),
+    [({"can_share_timers": True, "can_reply": True}, [True]), ({"can_reply": True}, []), ({}, [False])],
+)
+def test_shares_a_timer_as_far_as_the_cluster_can(node, client, start, abilities, shared):
+    steps = client.topic("t").subscription("s", state=bytes)
+    start(steps.worker(lambda step: step.set_timer("a", b"", after=1, shared=True)).run)
+    stream = node.stream()
+    stream.give(1, "g", b"a", **abilities)
+    result = stream.result()
+    assert [timer.shared for timer in result.effects.timers] == shared
+    assert ("UNSUPPORTED" in result.reason) == (not shared)

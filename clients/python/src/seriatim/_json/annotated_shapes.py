@@ -61,7 +61,9 @@ class _Shapes:
             return Entries(_MAPS[origin], *(parts or [ANY, ANY]))
         if origin is Counter:
             return Entries(Counter, parts[0] if parts else ANY, Scalar(int))
-        key = (origin, repr(arguments), *(variables.get(one) for one in getattr(kind, "__parameters__", ())))
+        # An argument might not be hashable, and unions in different orders are equal.
+        given = [one if isinstance(one, type) else repr(one) for one in arguments]
+        key = (origin, *given, *(variables.get(one) for one in getattr(kind, "__parameters__", ())))
         return self._links.setdefault(key, Link(lambda: self._named(origin, parts)))
 
     def _named(self, kind: Any, parts: list[Shape]) -> Shape:
