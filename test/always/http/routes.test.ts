@@ -84,6 +84,13 @@ describe('a send', () => {
     ]);
   });
 
+  test('leaves out a trace that would make the message too large', async () => {
+    const headers = { ...BYTES, traceparent: `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01` };
+    const answer = await post('t/messages?group=full', Buffer.alloc(1024 * 1024 - 60), headers);
+    expect(answer.status).toBe(200);
+    expect((await stored('full')).map((message) => message.headers)).toEqual([[]]);
+  });
+
   test('with a key is stored once, through any node and through the SDK', async () => {
     const answers = await Promise.all([1, 2, 3].map((node) => send('once', 'paid', 'k', node)));
     expect(answers.map(({ duplicate }) => duplicate).sort()).toEqual([false, true, true]);

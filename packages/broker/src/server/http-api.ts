@@ -118,7 +118,8 @@ export class HttpApi {
     try {
       if (this.#isFinishing) throw shuttingDown();
       const target = readTarget(match, request, response);
-      const exchange = { ...target, api, clock, caller, request, response, signal: controller.signal };
+      const { signal } = controller;
+      const exchange = { ...target, api, clock, messageBytesMax, caller, request, response, signal };
       const size = method === 'POST' ? valueSizeOf(request, messageBytesMax) : null;
       await this.#holding(action, exchange, size, (body) => this.#route(match.name, exchange, body));
     } catch (error) {

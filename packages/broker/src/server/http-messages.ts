@@ -150,12 +150,16 @@ function timeoutOf(text: string | undefined): number {
   throw invalid(`the timeout is ${quoted(text)}; give a whole number with its unit, ${range}`);
 }
 
-function messageOf({ group, request }: HttpExchange, value: Buffer): Message {
+function messageOf({ group, request, messageBytesMax }: HttpExchange, value: Buffer): Message {
   const headers = TRACE_HEADERS.flatMap((name) => {
     const text = request.headers[name];
     return typeof text === 'string' ? [{ name, value: Buffer.from(text, 'latin1') }] : [];
   });
-  return { key: Buffer.alloc(0), value, messageGroup: group, producerTimestampMs: 0, headers };
+  const message = { key: Buffer.alloc(0), value, messageGroup: group, producerTimestampMs: 0, headers };
+  // A trace must not make a valid message too large.
+  const isTooLarge =
+    headers.length > 0 && messageSize(message, encodeGroupField(group).length) > messageBytesMax;
+  return isTooLarge ? { ...message, headers: [] } : message;
 }
 
 function produceRequest(topic: string, message: Message, id: string | null): Buffer {

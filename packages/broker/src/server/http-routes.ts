@@ -71,6 +71,7 @@ export interface HttpTarget {
 export interface HttpExchange extends HttpTarget {
   readonly api: Api;
   readonly clock: Clock;
+  readonly messageBytesMax: number;
   readonly caller: Caller;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
