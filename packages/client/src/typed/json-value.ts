@@ -12,7 +12,7 @@ import {
 } from 'node:util/types';
 import { SeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
-import { mayHaveRoundedNumber } from './rounded-numbers.ts';
+import { markRoundedNumbers } from './rounded-numbers.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
 /** A text names this many issues, and counts the others. */
@@ -23,8 +23,8 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Looks for changes that are no reason to refuse a value. */
 export interface ValueObserver {
-  /** Gets JSON that may have a rounded number, and the schema's output for it. */
-  checkRead(json: string, output: unknown): void;
+  /** Gets the result of {@link markRoundedNumbers}, and the schema's output. */
+  checkRead(marked: string, output: unknown): void;
   /** Gets each part of a value, after its `toJSON`. */
   checkWritten(holder: object, key: string, value: unknown): void;
 }
@@ -49,9 +49,10 @@ export function readValue<Output>(
     return { issues: [{ message: 'it is not JSON' }] };
   }
   const result = schema['~standard'].validate(value);
-  if (observer === undefined || !mayHaveRoundedNumber(text)) return result;
+  const marked = observer && markRoundedNumbers(text);
+  if (!marked) return result;
   const observed = (read: SchemaResult<Output>): SchemaResult<Output> => {
-    if (read.issues === undefined) observer.checkRead(text, read.value);
+    if (read.issues === undefined) observer.checkRead(marked, read.value);
     return read;
   };
   return 'then' in result ? Promise.resolve(result).then(observed) : observed(result);

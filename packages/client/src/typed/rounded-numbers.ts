@@ -1,31 +1,39 @@
 /** Finds the numbers of a JSON text that JavaScript rounds. Node 20's parser does not tell. */
 
-/** A double holds any other number. It can also match inside a string, which only costs time. */
+/** A double holds any other number. */
 const LONG_NUMBER = /(?:^|[:,[\s])(-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})[\d.eE+-]*)/g;
-const ESCAPE_QUOTE_OR_NUMBER = /\\.|"|-?\d[\d.eE+-]*/g;
+/** JavaScript writes no number with more digits. */
+const DIGITS_MAX = 17;
 /** A path names this many keys, so that the walk can't overflow the stack. */
 const PATH_KEYS_MAX = 200;
 
 /** True if JavaScript writes this JSON number back with another value. `1.50` keeps its value. */
 export function isRounded(number: string): boolean {
+  if (number.length > DIGITS_MAX && significantDigits(number).length > DIGITS_MAX) return true;
   const written = `${Number(number)}`;
   // Rounding never changes only the exponent.
   return written !== number && significantDigits(written) !== significantDigits(number);
 }
 
-/** A quick test. It can say true for digits in a string. */
-export function mayHaveRoundedNumber(json: string): boolean {
+/**
+ * Valid JSON with each rounded number written as infinity. Null: it has none. It can also change
+ * digits in a string, which stays a string.
+ */
+export function markRoundedNumbers(json: string): string | null {
+  let marked = '';
+  let end = 0;
   LONG_NUMBER.lastIndex = 0;
-  for (let match = LONG_NUMBER.exec(json); match !== null; match = LONG_NUMBER.exec(json))
-    if (isRounded(match[1] as string)) return true;
-  return false;
+  for (let match = LONG_NUMBER.exec(json); match !== null; match = LONG_NUMBER.exec(json)) {
+    const number = match[1] as string;
+    if (!isRounded(number)) continue;
+    marked += `${json.slice(end, LONG_NUMBER.lastIndex - number.length)}1e999`;
+    end = LONG_NUMBER.lastIndex;
+  }
+  return end === 0 ? null : marked + json.slice(end);
 }
 
-/**
- * Reports the path of each rounded number of valid JSON, unless the schema has left its field out
- * of `output`.
- */
-export function findRoundedNumbers(json: string, output: unknown, report: (path: string[]) => void): void {
+/** Reports the path of each marked number, unless the schema has left its field out of `output`. */
+export function findRoundedNumbers(marked: string, output: unknown, report: (path: string[]) => void): void {
   const path: string[] = [];
   const visit = (value: unknown, read: unknown): void => {
     if (value === Number.POSITIVE_INFINITY || path.length === PATH_KEYS_MAX) {
@@ -37,22 +45,14 @@ export function findRoundedNumbers(json: string, output: unknown, report: (path:
     const isSubset = isPlain(read) && Object.keys(read).every((key) => Object.hasOwn(value, key));
     const isInPlace = isSubset || (Array.isArray(read) && read.length === (value as unknown[]).length);
     for (const key of Object.keys(isSubset ? read : value)) {
+      const part: unknown = (value as Record<string, unknown>)[key];
+      if (typeof part !== 'object' && part !== Number.POSITIVE_INFINITY) continue;
       path.push(key);
-      visit(Reflect.get(value, key), isInPlace ? Object.getOwnPropertyDescriptor(read, key)?.value : null);
+      visit(part, isInPlace ? Object.getOwnPropertyDescriptor(read, key)?.value : null);
       path.pop();
     }
   };
-  visit(JSON.parse(roundedAsInfinity(json)), output);
-}
-
-/** A pattern for a whole string could overflow the stack, so it follows the quotes. */
-function roundedAsInfinity(json: string): string {
-  let isInString = false;
-  return json.replace(ESCAPE_QUOTE_OR_NUMBER, (token) => {
-    if (token === '"') isInString = !isInString;
-    else if (!isInString && isRounded(token)) return '1e999';
-    return token;
-  });
+  visit(JSON.parse(marked), output);
 }
 
 const isPlain = (value: unknown): value is object =>

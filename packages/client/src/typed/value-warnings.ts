@@ -20,8 +20,8 @@ export class ValueWarnings implements ValueObserver {
     this.#subject = subject;
   }
 
-  checkRead(json: string, output: unknown): void {
-    findRoundedNumbers(json, output, (path) =>
+  checkRead(marked: string, output: unknown): void {
+    findRoundedNumbers(marked, output, (path) =>
       this.#warn(
         ROUNDED,
         path,
