@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { sentBy, setUpSteps, stored } from '../../client/test/consumer/steps/step-setup.ts';
+import { TIMER_KEEPING_BROKER } from '../../protocol/src/index.ts';
 import { idsOf, setUpTelemetry } from './telemetry-setup.ts';
 
 it("passes the handler's span to emits and timers that have room and no context", async () => {
@@ -19,4 +20,23 @@ it("passes the handler's span to emits and timers that have room and no context"
       .flatMap(sentBy)
       .map(({ headers }) => headers),
   ).toEqual([[parent], [`traceparent=${own}`], [parent, 'seriatim-step=s:1'], ['seriatim-step=s:1']]);
+});
+
+it('leaves out the context where it would exceed a limit of the whole step', async () => {
+  setUpTelemetry();
+  const { consumer, deliver, delivery, steps, rows } = setUpSteps();
+  delivery.timerKeeping = TIMER_KEEPING_BROKER;
+  void consumer().run(({ value }, step) => {
+    for (let count = 0; count < 64; count++) {
+      if (`${value}` === 'emits') step.emit('t', { group: 'h', value: 'x'.repeat(32 * 1024 - 40) });
+      else step.setTimer(`${count}`.padEnd(128), { after: 1, value: 'x'.repeat(1_870) });
+    }
+  });
+  await deliver(stored(), ['timers', 'emits']);
+  expect(rows().at(-1)).toBe('ack 2');
+  const [timers, emits] = steps().map((step) =>
+    sentBy(step).map(({ headers }) => `${headers}`.includes('traceparent')),
+  );
+  expect(timers).toEqual(Array(64).fill(false));
+  expect([emits?.[0], emits?.[63]]).toEqual([true, false]);
 });

@@ -8,6 +8,7 @@ import {
   encodeStoredState,
   GROUP_TIMER_BYTES_MAX,
   GROUP_TIMERS_MAX,
+  type MessageContent,
   REPLY_BYTES_MAX,
   type Reply,
   STATE_BYTES_MAX,
@@ -38,6 +39,7 @@ import { withTimer } from './listed-timers.ts';
 import { repliedSequence } from './reply-target.ts';
 import type { ReplyingStep } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
+import { TracedMessages } from './traced-messages.ts';
 
 /** More than an emit, a timer change or a reply needs in a request besides its content. */
 const FRAMING_BYTES = 160;
@@ -74,6 +76,7 @@ export class OpenStep implements ReplyingStep {
   #replies: Map<number, Reply> | null = null;
   /** Of all replies, and of the messages of all emits and timers. */
   #bytes = 0;
+  #traced: TracedMessages | null = null;
   #hasEnded = false;
 
   constructor(
@@ -154,7 +157,7 @@ export class OpenStep implements ReplyingStep {
     const group = encodeGroupField(input.group as string);
     const fields = timestamp.length === 0 ? group : Buffer.concat([group, timestamp]);
     const room = Math.min(messageBytesMax, STEP_BYTES_MAX - this.#bytes) - fields.length;
-    this.emitEncoded(topic, encoded(traced(withoutStepHeader(input), room, headersMax), fields));
+    this.emitEncoded(topic, this.#encode(withoutStepHeader(input), fields, room, headersMax));
   }
 
   /** Keeps `message` without a copy. The leader checks its content. */
@@ -181,7 +184,7 @@ export class OpenStep implements ReplyingStep {
     const stepHeader = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
     const marked = this.#listsTimers ? { ...content, headers: [...headers, stepHeader] } : content;
     const room = STEP_TIMER_BYTES_MAX - timestampField.length;
-    const message = encoded(traced(marked, room, TIMER_HEADERS_MAX), timestampField);
+    const message = this.#encode(marked, timestampField, room, TIMER_HEADERS_MAX);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
     const { sequence, timestamp } = this.#first;
     const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);
@@ -252,6 +255,8 @@ export class OpenStep implements ReplyingStep {
     const state = this.#hasChanged ? encodeStoredState(stored) : NO_STATE;
     const clearsState = this.#hasChanged && state.length === 0;
     const replies = this.#replies === null ? NO_REPLIES : [...this.#replies.values()];
+    const plain = { emits: this.#emits, timers: this.#timers, bytes: this.#bytes };
+    const { emits, timers, bytes } = this.#traced?.applyTo(plain) ?? plain;
     const parts = 1 + this.#emits.length + this.#timers.length + replies.length;
     return {
       firstSequence: this.#first.sequence,
@@ -260,9 +265,20 @@ export class OpenStep implements ReplyingStep {
       checksum: this.#checksum,
       listsNoTimers: !this.#listsTimers,
       firstDue: this.#firstDue,
-      effects: { state, clearsState, emits: this.#emits, timers: this.#timers, replies },
-      bytes: state.length + this.#bytes + FRAMING_BYTES * parts,
+      effects: { state, clearsState, emits, timers, replies },
+      bytes: state.length + bytes + FRAMING_BYTES * parts,
     };
+  }
+
+  /** Gives the message without trace headers, and keeps one with them for {@link finish}. */
+  #encode(content: MessageContent, fields: Uint8Array, bytesMax: number, headersMax: number): Buffer {
+    const plain = encoded(content, fields);
+    const longer = traced(content, bytesMax, headersMax);
+    if (longer !== content) {
+      this.#traced ??= new TracedMessages();
+      this.#traced.add(plain, encoded(longer, fields));
+    }
+    return plain;
   }
 
   #checkGroup(): void {
