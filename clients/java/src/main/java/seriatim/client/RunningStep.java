@@ -21,11 +21,8 @@ final class RunningStep {
   /** Warns once for each worker. */
   static void warnOfCall() {
     WorkerSettings worker = WORKER.get();
-    if (worker != null && !worker.warnedOfCall().getAndSet(true)) {
-      Log.LOGGER.log(
-          Level.WARNING,
-          worker.describe()
-              + ": a call from inside a step is not part of the step: each retry of the step calls"
+    if (worker != null) {
+ worker.warnOnce("a call from inside a step is not part of the step: each retry of the step calls"
               + " again, and groups that call each other wait until they time out; use task.emit"
               + " to send the message with the step");
     }

@@ -105,12 +105,12 @@ public final class SendRequest {
 
   /** Sets or replaces a timer, which appends its message to the group after this delay. */
   public SendRequest withTimer(String name, Duration delay, Message message) {
-    return withChange(TimerChanges.after(name, delay, message));
+    return withChange(TimerChanges.after(name, delay, message.toWire("")));
   }
 
   /** Sets or replaces a timer, which appends its message to the group at this time. */
   public SendRequest withTimer(String name, Instant due, Message message) {
-    return withChange(TimerChanges.at(name, due, message));
+    return withChange(TimerChanges.at(name, due, message.toWire("")));
   }
 
   /** Cancels a timer. See {@link SendResult#timerCancelled}. */

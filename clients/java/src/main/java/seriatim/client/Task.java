@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import seriatim.client.internal.StateSerde;
 import seriatim.client.internal.Values;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.Serializer;
@@ -31,10 +33,6 @@ public final class Task {
 
   private static final int SENDS_MAX = 1_024;
 
-  // The limits of a message, less the space for its group.
-  private static final int TIMER_BYTES_MAX = (2 << 10) - 260;
-  private static final int EMIT_BYTES_MAX = (1 << 20) - 260;
-
   final seriatim.proto.v1.Task wire;
   volatile int doneMessages;
   volatile PostponeException postponement;
@@ -50,6 +48,11 @@ public final class Task {
   /** Null until the handler records an effect. */
   private Effects.Builder effects;
 
+  private final StepTraces traces;
+
+  /** The JSON serdes that have read or written the present state, one for each type. */
+  private List<StateSerde> stateReaders = List.of();
+
   /** The handler has the builder, so any of its texts can be malformed. */
   private boolean hasRawEffects;
 
@@ -58,6 +61,7 @@ public final class Task {
     this.delivery = delivery;
     this.settings = settings;
     this.first = first;
+ this.traces = new StepTraces(settings.telemetry());
     var all = new Message[count];
     for (int i = 0; i < count; i++) {
       all[i] = Message.fromWire(wire.getMessages(first + i));
@@ -180,29 +184,44 @@ public final class Task {
     postponement = new PostponeException(delay, why, keepFailures);
   }
 
+  /** Takes a postponement with any options, such as {@link PostponeException#whole}. */
+  public void postpone(PostponeException how) { postponement = Objects.requireNonNull(how, "how"); }
+
   /**
    * Returns the group's state, if it has one, with the changes of this task. If the bytes are
    * invalid, this method throws, and the worker parks the group.
    */
   public <S> Optional<S> state(Deserializer<S> deserializer) {
-    boolean isChanged =
-        effects != null && (effects.getClearsState() || !effects.getState().isEmpty());
-    ByteString bytes = isChanged ? effects.getState() : wire.getState();
+    ByteString bytes = stateBytes();
     if (bytes.isEmpty()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(Values.decode(deserializer, bytes.toByteArray()));
+      S state = Values.decode(deserializer, bytes.toByteArray());
+if (deserializer instanceof StateSerde reader && !hasReadAs(reader)) {
+  stateReaders = stateReaders.isEmpty() ? List.of(reader) : Stream.concat(Stream.of(reader), stateReaders.stream()).toList();
+}
+return Optional.of(state);
     } catch (SeriatimException error) {
-      throw isChanged ? error : new UnreadableStateException(error);
+      throw isStateChanged() ? error : new UnreadableStateException(error);
     }
   }
 
-  /** Replaces the group's state with up to 64 KiB. No bytes mean no state. */
+  /**
+   * Sets the group's state, with up to 64 KiB. No bytes mean no state. A serde from {@link seriatim.client.serde.JsonSerde#keepUnknownFields(Class)}
+   * keeps the stored fields that its type does not declare. Other JSON serdes drop them, and the worker warns once.
+   */
   public <S> void setState(Serializer<? super S> serializer, S state) {
     ByteString bytes = Values.encode(serializer, state);
-    recorded().setState(bytes).setClearsState(bytes.isEmpty());
+    if (serializer instanceof StateSerde writer && !stateBytes().isEmpty()) {
+      StateSerde reader = stateReaders.isEmpty() || hasReadAs(writer) ? writer : stateReaders.get(0);
+      bytes = reader.carryOver(stateBytes(), bytes, writer, settings::warnOfState);
+    }
+    store(serializer, bytes);
   }
+
+  /** Stores exactly this state. It keeps no unknown field, and warns of none. */
+  public <S> void replaceState(Serializer<? super S> serializer, S state) { store(serializer, Values.encode(serializer, state)); }
 
   /** Removes the group's state. */
   public void clearState() {
@@ -215,7 +234,7 @@ public final class Task {
         .addEmits(
             Emit.newBuilder()
                 .setTopic(topic)
-                .setMessage(traced(message, EMIT_BYTES_MAX).toWire(group)));
+                .setMessage(traces.ofEmit(message, group)));
   }
 
   /** Sends a value once, to a topic that the subscription names in {@code emitsTo}. */
@@ -225,7 +244,7 @@ public final class Task {
 
   /** Sets or replaces a timer, which appends its message to this group after the delay. */
   public void setTimer(String name, Duration delay, Message message) {
-    recorded().addTimers(TimerChanges.after(name, delay, traced(message, TIMER_BYTES_MAX)));
+    recorded().addTimers(TimerChanges.after(name, delay, traces.ofTimer(message)));
   }
 
   /**
@@ -233,8 +252,18 @@ public final class Task {
    * from {@link StoredMessage#timestamp}, so that a backlog does not change the result.
    */
   public void setTimer(String name, Instant due, Message message) {
-    recorded().addTimers(TimerChanges.at(name, due, traced(message, TIMER_BYTES_MAX)));
+    recorded().addTimers(TimerChanges.at(name, due, traces.ofTimer(message)));
   }
+
+  /**
+   * Sets a timer whose message also reaches the other subscriptions with steps. They can cancel or replace it too.
+   *
+   * @throws SeriatimException with {@link ErrorCode#UNSUPPORTED} if the cluster needs an upgrade for it
+   */
+  public void setSharedTimer(String name, Duration delay, Message message) { share(TimerChanges.after(name, delay, traces.ofTimer(message))); }
+
+  /** Does what {@link #setSharedTimer(String, Duration, Message)} does, for a time. */
+  public void setSharedTimer(String name, Instant due, Message message) { share(TimerChanges.at(name, due, traces.ofTimer(message))); }
 
   /** Cancels a timer of this group, if it is pending. */
   public void cancelTimer(String name) {
@@ -300,7 +329,7 @@ public final class Task {
       effects.clearReplies();
     }
 
-    Effects all = effects.build();
+    Effects all = traces.fit(effects.build());
     Checks.requireArgument(
         all.getSerializedSize() <= EFFECTS_BYTES_MAX
             && all.getEmitsCount() + all.getTimersCount() <= SENDS_MAX,
@@ -334,13 +363,24 @@ public final class Task {
     message.getHeadersList().forEach(header -> Checks.requireWellFormed(header.getName()));
   }
 
-  /** Leaves the trace out if it might make a valid message too large. */
-  private Message traced(Message message, int bytesMax) {
-    Message traced = settings.telemetry().emit(message);
-    if (traced == message || traced.headers().size() > SendEncoder.HEADERS_MAX) {
-      return message;
-    }
-    return traced.toWire("").getSerializedSize() <= bytesMax ? traced : message;
+  /** A cluster without replies shares every timer, and refuses the field. */
+  private void share(TimerChange timer) {
+    Checks.require(wire.getCanShareTimers() || !wire.getCanReply(), ErrorCode.UNSUPPORTED, "shared timers need feature level 10; upgrade the cluster");
+    recorded().addTimers(timer.toBuilder().setShared(wire.getCanShareTimers()));
+  }
+
+  private boolean isStateChanged() { return effects != null && (effects.getClearsState() || !effects.getState().isEmpty()); }
+
+  private ByteString stateBytes() { return isStateChanged() ? effects.getState() : wire.getState(); }
+
+  private boolean hasReadAs(StateSerde serde) {
+    for (StateSerde reader : stateReaders) { if (reader.type().equals(serde.type())) { return true; } }
+    return false;
+  }
+
+  private void store(Serializer<?> serializer, ByteString state) {
+    recorded().setState(state).setClearsState(state.isEmpty());
+    stateReaders = serializer instanceof StateSerde writer ? List.of(writer) : List.of();
   }
 
   private Effects.Builder recorded() {

@@ -2,6 +2,7 @@ package seriatim.client;
 
 import java.time.Duration;
 import java.time.Instant;
+import seriatim.proto.v1.Message;
 import seriatim.proto.v1.TimerChange;
 
 /** Creates the timer changes of sends and steps. The node checks their limits. */
@@ -22,7 +23,7 @@ final class TimerChanges {
         delay);
     return named(name)
         .setAfterMs(delay.isNegative() ? 0 : delay.toMillis())
-        .setMessage(message.toWire(""))
+        .setMessage(message)
         .build();
   }
 
@@ -32,7 +33,7 @@ final class TimerChanges {
         ErrorCode.INVALID_TIMER,
         "the time %s is out of range",
         due);
-    return named(name).setAtMs(due.toEpochMilli()).setMessage(message.toWire("")).build();
+    return named(name).setAtMs(due.toEpochMilli()).setMessage(message).build();
   }
 
   static TimerChange cancel(String name) {

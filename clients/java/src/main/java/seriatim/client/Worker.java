@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import seriatim.client.internal.Warnings;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -169,9 +170,7 @@ public final class Worker implements AutoCloseable {
               Objects.requireNonNull(handler),
               executor,
               client.telemetry,
-              stuckAfterMs,
-              new AtomicBoolean(),
-              new AtomicBoolean());
+              stuckAfterMs, new Warnings(), new Warnings());
       return new Worker(client.connections, settings, listener);
     }
 

@@ -2,6 +2,7 @@ package seriatim.client;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import seriatim.client.internal.Warnings;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -10,8 +11,8 @@ import seriatim.proto.v1.WorkOpen;
  * @param open the first request of each stream
  * @param executor runs the handlers; null for the worker's own threads
  * @param stuckAfterMs how long a cancelled handler may run without a warning
- * @param warnedOfFailures whether the worker has logged that a node can't keep failures
- * @param warnedOfCall whether the worker has logged a call from inside a step
+ * @param warnings what the worker has warned of
+ * @param stateWarnings the same for states, which can reach the limit of texts
  */
 record WorkerSettings(
     WorkOpen open,
@@ -19,14 +20,17 @@ record WorkerSettings(
     Executor executor,
     Telemetry telemetry,
     long stuckAfterMs,
-    AtomicBoolean warnedOfFailures,
-    AtomicBoolean warnedOfCall) {
+    Warnings warnings, Warnings stateWarnings) {
   private static final long START_WAIT_MS_MAX = 1_000;
 
   /** Names the subscription in a log line. */
   String describe() {
     return open.getTopic() + "/" + open.getSubscription();
   }
+
+  void warnOnce(String text) { warnings.warnOnce(describe() + ": " + text); }
+
+  void warnOfState(String text) { stateWarnings.warnOnce(describe() + ": " + text); }
 
   int concurrency() {
     return Math.max(1, open.getConcurrency());

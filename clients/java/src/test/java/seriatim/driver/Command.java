@@ -63,7 +63,7 @@ record Command(
     String resolution,
     boolean withRetrying,
     String retryFor,
-    long sequence) {
+    long sequence, boolean whole, boolean replaces, String name, String shape, boolean keepUnknownFields) {
   Command {
     headers = Objects.requireNonNullElse(headers, Map.of());
     timers = Objects.requireNonNullElse(timers, List.of());
@@ -76,7 +76,7 @@ record Command(
 
   record Change(
       String name,
-      boolean cancel,
+      boolean cancel, boolean shared,
       long afterMs,
       long atMs,
       String value,

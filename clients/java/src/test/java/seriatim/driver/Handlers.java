@@ -30,6 +30,7 @@ import seriatim.client.SendRequest;
 import seriatim.client.StoredMessage;
 import seriatim.client.Task;
 import seriatim.client.Worker;
+import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
 
 /** The handler of one {@code work} command. */
@@ -110,11 +111,8 @@ final class Handlers implements Worker.Handler {
     RuntimeException thrown =
         switch (command.outcome()) {
           case "reject" -> new RejectException(command.reason());
-          case "postpone" ->
-              new PostponeException(
-                  Duration.ofMillis(command.postponeMs()),
-                  command.reason(),
-                  command.keepFailures());
+case "postpone" -> { var postponement = new PostponeException(Duration.ofMillis(command.postponeMs()), command.reason(), command.keepFailures());
+yield command.whole() ? postponement.whole() : postponement; }
           case "fail" -> new IllegalStateException(command.reason());
           default -> null;
         };
@@ -128,7 +126,9 @@ final class Handlers implements Worker.Handler {
   private void recordEffects(Task task, Command command) {
     if ("".equals(command.state())) {
       task.clearState();
-    } else if (command.state() != null) {
+    } else if (command.replaces()) {
+task.replaceState(JsonSerde.keepUnknownFields(Command.Counter.class), Lines.JSON.fromJson(command.state(), Command.Counter.class));
+} else if (command.state() != null) {
       task.setState(serde, command.state());
     }
     if (command.reply() != null) {
@@ -140,7 +140,11 @@ final class Handlers implements Worker.Handler {
     for (Command.Change change : command.timers()) {
       if (change.cancel()) {
         task.cancelTimer(change.name());
-      } else if (change.atMs() > 0) {
+      } else if (change.shared() && change.atMs() > 0) {
+task.setSharedTimer(change.name(), Instant.ofEpochMilli(change.atMs()), change.message());
+} else if (change.shared()) {
+task.setSharedTimer(change.name(), Duration.ofMillis(change.afterMs()), change.message());
+} else if (change.atMs() > 0) {
         task.setTimer(change.name(), Instant.ofEpochMilli(change.atMs()), change.message());
       } else {
         task.setTimer(change.name(), Duration.ofMillis(change.afterMs()), change.message());
