@@ -46,11 +46,13 @@ export class GroupQueues {
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
-  /**
-   * Postponed groups whose messages must come one by one after the delay. A new leader does not
-   * know them. It delivers a full task, which its next failure or postponement splits again.
-   */
+  /** Postponed groups whose task had failed. Their messages must still come one by one. */
   readonly split: Set<GroupKey> = new Set();
+  /**
+   * Groups whose step was postponed with `whole`. A new leader does not know them. It delivers the
+   * task's messages one by one, until the handler postpones with `whole` again.
+   */
+  readonly whole: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
@@ -406,7 +408,10 @@ export class GroupQueues {
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
-      if (this.split.delete(key)) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
+      const isWhole = this.whole.delete(key);
+      // A step can't end early, so the same task could be postponed at the same place for ever.
+      const splits = this.split.delete(key) || this.#options.settings().steps;
+      if (splits && !isWhole) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

@@ -341,11 +341,9 @@ export class Settlements {
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
     // The failure of a whole task does not count, so the next attempt must not be one again.
-    const staysSplit = asksToKeep && group.singleMessages > 0;
-    // A step can't end early, so the same task could be postponed at the same place for ever.
-    const splits = this.#options.settings().steps ? !postponesWhole(kind) : staysSplit;
-    if (splits) groups.split.add(key);
-    else groups.split.delete(key);
+    if (asksToKeep && group.singleMessages > 0) groups.split.add(key);
+    if (postponesWhole(kind) && this.#options.settings().steps) groups.whole.add(key);
+    else groups.whole.delete(key);
     rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);
     // The error is the cause of the trouble, so a rate limit must not hide it.
     const error = asksToKeep && rows.isRetrying(row) ? rows.details.get(key)?.reason : '';
