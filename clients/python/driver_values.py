@@ -88,7 +88,8 @@ def declare(command: Command, title: str, /, **fields: Any) -> Any:
         import pydantic
 
         return pydantic.create_model(title, **definitions(pydantic.Field))
-    return dataclasses.make_dataclass(title, [(name, *one) for name, one in definitions(dataclasses.field).items()])
+    members = [(name, kind, field) for name, (kind, field) in definitions(dataclasses.field).items()]
+    return dataclasses.make_dataclass(title, members)
 
 
 def renamed_record(command: Command) -> tuple[Any, Any]:

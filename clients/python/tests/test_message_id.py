@@ -53,7 +53,7 @@ def test_a_test_can_give_its_record_an_id():
 def test_a_subclass_keeps_its_own_post_init_and_message_id(base, fields):
     seen = []
 
-    @dataclasses.dataclass(frozen=base is Message, kw_only=True)
+    @dataclasses.dataclass(frozen=base is Message, kw_only=True)  # type: ignore[literal-required]
     class Own(base):
         message_id: str
 

@@ -37,11 +37,13 @@ SCALARS = {
     float: lambda random: random.uniform(-1, 1) * 10.0 ** random.randint(-30, 30),
     Decimal: lambda random: Decimal(f"{random.randint(-(10**30), 10**30)}e{random.randint(-35, 3)}"),
 }
-DECLARATIONS = [
-    lambda name, fields: make_dataclass(name, fields.items()),
-    lambda name, fields: pydantic.create_model(name, **{field: (kind, ...) for field, kind in fields.items()}),
-    TypedDict,
-]
+
+
+def make_model(name, fields):
+    return pydantic.create_model(name, **{field: (kind, ...) for field, kind in fields.items()})
+
+
+DECLARATIONS = [lambda name, fields: make_dataclass(name, fields.items()), make_model, TypedDict]
 
 
 def record_types(random, depth):

@@ -69,6 +69,10 @@ class Tag(BaseModel, frozen=True):
     weight: float | None = None
 
 
+class OwnedTag(Tag, frozen=True):
+    owner: str
+
+
 def model_of(kind, field=..., **config):
     return pydantic.create_model("Box", v=(kind, field), __config__=config)
 
@@ -171,6 +175,7 @@ def test_reads_a_field_under_the_name_that_it_writes(codec, extra, aliases, data
     [
         (dict[str, SecretStr], ..., {"private": "private"}, "Box.v.* is a secret"),
         (str, Field("", exclude=True), "private", "Box.v will be read as another value"),
+        (list[Tag], ..., [OwnedTag(name="a", owner="private")], "OwnedTag, but will be read as Tag"),
         (list[Any], ..., [date(2030, 1, 1)], "Box.v[] has the type date, but will be read as str"),
     ],
 )
@@ -181,6 +186,10 @@ def test_warns_once_if_a_value_will_come_back_changed(codec, kind, field, value,
     assert warning in text
     assert "private" not in text
     assert b':"private"' not in data
+
+
+def test_reads_a_model_that_pydantic_builds_late():
+    assert PydanticCodec(model_of(Decimal, defer_build=True)).decode(b'{"v":1.5}').v == Decimal("1.5")
 
 
 def test_sends_a_message_that_only_another_type_can_read(caplog):

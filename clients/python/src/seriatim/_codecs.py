@@ -10,12 +10,12 @@ from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
 from ._json.annotated_shapes import shape_of
 from ._json.changes import Changes
 from ._json.exact import compact, read_exactly, write_exactly
-from ._json.models import has_part, is_pydantic_model, validated
+from ._json.models import has_part, is_pydantic_model, is_verbatim, validated
 from ._json.parsers import parser_of
 from ._json.plain import check_classes, check_finite, plain_of
 from ._json.pydantic_shapes import shape_of_schema
 from ._json.set_order import sort_sets
-from ._json.shapes import Link, Shape
+from ._json.shapes import Link, Shape, Struct
 from ._json.spellings import Spellings
 from ._wire import bytes_of
 
@@ -61,6 +61,10 @@ class TypedJson(Generic[V]):
 
     @abstractmethod
     def _read_as_spelled(self, data: bytes) -> Any: ...
+
+    def _writes_again(self, value: V, data: bytes) -> bool:
+        """True if a quick check shows that the value holds all of the bytes that it came from."""
+        return False
 
     def _read(self, data: bytes, *, may_misread: bool) -> Any:
         """Leniency comes second, so that it can't change how a union reads what fits already."""
@@ -149,6 +153,8 @@ class PydanticCodec(TypedJson[V]):
         data = self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
         if self._may_have_floats and b"null" in data:
             check_finite(self._adapter.dump_python, value)
+        if self._is_verbatim and self._comes_back(value, data):
+            return data
         if self._shape.may_have_sets and b"[" in data and sort_sets(self._shape, value, plain := read_exactly(data)):
             data = write_exactly(plain)
         try:
@@ -163,7 +169,35 @@ class PydanticCodec(TypedJson[V]):
         return data
 
     def _read_as_spelled(self, data: bytes) -> Any:
-        return validated(self._adapter.validate_json, data)
+        return validated(self._adapter.validator.validate_json, data)
+
+    def _comes_back(self, value: V, data: bytes) -> bool:
+        """Much faster than `==` on models. Writing by class reveals the fields of a subclass."""
+        try:
+            self._adapter.validator.validate_json(data)
+            return data == self._adapter.serializer.to_json(
+                value, by_alias=True, round_trip=True, serialize_as_any=True
+            )
+        except Exception:  # The full check reports it.
+            return False
+
+    def _writes_again(self, value: V, data: bytes) -> bool:
+        if self._has_writers or self._has_iterators:
+            return False
+        try:
+            return data == self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings=False)
+        except ValueError:
+            return False
+
+    @functools.cached_property
+    def _is_verbatim(self) -> bool:
+        fields = (field for one in self._shape.reach if isinstance(one, Struct) for field in one.fields)
+        return is_verbatim(self._adapter.core_schema) and all(field.paths[0] == [field.name] for field in fields)
+
+    @functools.cached_property
+    def _has_iterators(self) -> bool:
+        """Writing would use them up."""
+        return "'generator'" in repr(dict(self._adapter.core_schema))
 
     @functools.cached_property
     def _may_have_floats(self) -> bool:

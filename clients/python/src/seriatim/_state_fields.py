@@ -22,7 +22,7 @@ class StateFields:
     def unknown_in(self, state: Any, data: bytes) -> Unknown | None:
         """Call it before the handler can change the state."""
         shape = self._codec._shape
-        if not shape.has_structs or (self._has_warned and not self._keeps):
+        if not shape.has_structs or (self._has_warned and not self._keeps) or self._codec._writes_again(state, data):
             return None
         return find_unknown(shape, state, read_exactly(data))
 

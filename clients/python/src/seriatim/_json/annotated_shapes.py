@@ -86,7 +86,7 @@ class _Shapes:
     def _variables_for(self, name: str, kind: Any, variables: Variables) -> Variables:
         """An inherited field has the type variables of the base that declares it."""
         hint = _hints_of(kind).get(name) if hasattr(kind, "__orig_bases__") else None
-        if not (isinstance(hint, TypeVar) or getattr(hint, "__parameters__", ())):
+        if not (isinstance(hint, TypeVar) or getattr(hint, "__parameters__", None)):
             return variables
         for base in vars(kind).get("__orig_bases__", kind.__bases__):
             origin = typing.get_origin(base) or base

@@ -1,8 +1,18 @@
 """Calls into Pydantic, which is an optional dependency."""
 
+import re
 import sys
 from collections.abc import Callable, Mapping
 from typing import Any
+
+_VERBATIM_KINDS = {
+    *("definitions", "definition-ref", "model", "model-fields", "model-field", "default", "nullable", "list", "dict"),
+    *("none", "bool", "int", "float", "str", "literal", "enum", "decimal", "uuid", "date", "datetime"),
+}
+_CONVERTING_OPTION = re.compile(
+    r"'(?:serialization(?:_exclude\w*)?|\w+_init|on_error|ser_json\w+|(?:str_)?(?:strip_whitespace|to_lower|to_upper))'"
+    r": (?!False|None)"
+)
 
 
 def is_pydantic_model(kind: object) -> bool:
@@ -17,13 +27,22 @@ def has_part(schema: Mapping[str, Any], *kinds: str) -> bool:
     return any(repr(kind) in text for kind in (*kinds, "any", "allow", "function-plain"))
 
 
+def is_verbatim(schema: Mapping[str, Any]) -> bool:
+    """True if a schema only checks values, and changes none in either direction."""
+    text = repr(dict(schema))
+    kinds = set(re.findall(r"'type': '([\w-]+)'", text))
+    return kinds <= _VERBATIM_KINDS and "'allow'" not in text and not _CONVERTING_OPTION.search(text)
+
+
 def validated(validate: Callable[[Any], Any], data: Any) -> Any:
     """Calls Pydantic. Its errors quote the input, so only their places and kinds remain."""
-    from pydantic import ValidationError
-
     try:
         return validate(data)
-    except ValidationError as error:
+    except ValueError as error:
+        from pydantic import ValidationError
+
+        if not isinstance(error, ValidationError):
+            raise
         problems = (f"{'.'.join([error.title, *map(str, one['loc'])])}: {one['type']}" for one in error.errors())
         text = "; ".join(problems)
     raise ValueError(text)
