@@ -64,10 +64,12 @@ func (p *Producer) submit(
 		option(s.Future)
 	}
 	messages = s.decorate(messages)
+	var err error
 	if p.client.tracer != nil && len(messages) > 0 {
-		messages = s.startTrace(ctx, p.client.tracer, messages)
+		err = s.encodeWithTrace(ctx, messages)
+	} else {
+		err = s.encode(messages, int(p.limits.MessageBytesMax))
 	}
-	err := s.encode(messages, int(p.limits.MessageBytesMax))
 	if err == nil {
 		err = p.admit(ctx, s)
 	}
@@ -98,6 +100,24 @@ func (p *Producer) refused(
 		}
 	}
 	return &failure
+}
+
+// encodeWithTrace leaves out the trace's headers if the send as a whole is too large with them.
+func (s *submission) encodeWithTrace(ctx context.Context, messages []Message) error {
+	timers, messageBytesMax := slices.Clone(s.timers), int(s.producer.limits.MessageBytesMax)
+	err := s.encode(s.startTrace(ctx, s.producer.client.tracer, messages), messageBytesMax)
+	if err != nil || !s.isTooLarge() && fitGroup(s.timers) {
+		return err
+	}
+	s.timers, s.bytes = timers, 0
+	return s.encode(messages, messageBytesMax)
+}
+
+func (s *submission) isTooLarge() bool {
+	p := s.producer
+	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) &&
+		s.bytes <= int(p.limits.RequestBytesMax)
+	return s.bufferBytes() > p.config.BufferBytesMax || s.ownRun() && !fitsRequest
 }
 
 // startTrace gives the messages with the tracer's headers. The messages of timers get them too.
@@ -241,9 +261,7 @@ func (p *Producer) reasonToRefuse(s *submission) *Error {
 	if err := p.earlierFailure(s); err != nil {
 		return err
 	}
-	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) &&
-		s.bytes <= int(p.limits.RequestBytesMax)
-	if s.bufferBytes() > p.config.BufferBytesMax || s.ownRun() && !fitsRequest {
+	if s.isTooLarge() {
 		return refusal(ErrBatchTooLarge, "split this send of %d messages and %d bytes", len(s.entries),
 			s.bytes)
 	}

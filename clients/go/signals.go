@@ -42,6 +42,17 @@ type keptFailures struct{ error }
 
 func (k keptFailures) Unwrap() error { return k.error }
 
+// Whole gives a postponement for all messages of a step: they wait for the delay, and can then come
+// in one batch. After a plain one, they come again at once, one by one. A node of an earlier
+// release ignores it, and the worker then warns once. To keep the failures too, return
+// errors.Join(p.Whole(), p.KeepFailures()).
+func (p Postpone) Whole() error { return wholeStep{p} }
+
+// wholeStep wraps a Postpone.
+type wholeStep struct{ error }
+
+func (w wholeStep) Unwrap() error { return w.error }
+
 // postponement finds a Postpone in an error. A pointer to one is an error too.
 func postponement(err error) (time.Duration, bool) {
 	if delay, ok := errors.AsType[Postpone](err); ok {

@@ -44,6 +44,7 @@ type Worker struct {
 	pool           handlerPool
 
 	warnedOfFailures atomic.Bool // It has logged that a node can't keep failures.
+	warnedOfWhole    atomic.Bool // It has logged that a node can't postpone a whole step.
 
 	started  atomic.Bool
 	caller   context.Context // Of Run or Start. Its end begins the stop.

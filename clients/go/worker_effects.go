@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -14,6 +15,9 @@ const effectsBytesMax, effectsCountMax = 4 << 20, 1024
 
 // A trace leaves out its headers if a message would then be larger than a node allows by default.
 const stepTimerBytesMax, emitBytesMax = 2 << 10, 1 << 20
+
+// It leaves out all of them if the step's messages, or its timers, would be too large together.
+const stepBytesMax, groupTimersBytesMax = 2 << 20, 128 << 10
 
 const fieldEffects = 6 // Of TaskResult.
 
@@ -32,11 +36,22 @@ func (j *job) attachEffects(ctx context.Context, in *invocation, tracer Tracer) 
 		effects = proto.CloneOf(effects) // Handlers might share them.
 		effects.Replies = nil
 	}
+	if !j.task.CanShareTimers && slices.ContainsFunc(effects.Timers, (*pb.TimerChange).GetShared) {
+		if j.task.CanReply {
+			return refusal(ErrUnsupported, "shared timers need feature level 10; upgrade the cluster")
+		}
+		effects = proto.CloneOf(effects)
+		for _, change := range effects.Timers {
+			change.Shared = false // Below level 9, every timer is shared, and nodes refuse the field.
+		}
+	}
 	if err := checkEffects(effects); err != nil {
 		return err
 	}
 	if tracer != nil {
-		effects = withTrace(ctx, effects, tracer)
+		if traced := withTrace(ctx, effects, tracer); fitsStep(traced) {
+			effects = traced
+		}
 	}
 	wire, err := proto.Marshal(effects)
 	if err != nil {
@@ -91,6 +106,18 @@ func withTrace(ctx context.Context, effects *pb.Effects, tracer Tracer) *pb.Effe
 		}
 	}
 	return effects
+}
+
+func fitsStep(effects *pb.Effects) bool {
+	return fitGroup(effects.Timers) && proto.Size(effects) <= stepBytesMax
+}
+
+func fitGroup(timers []*pb.TimerChange) bool {
+	bytes := 0
+	for _, change := range timers {
+		bytes += proto.Size(change)
+	}
+	return bytes <= groupTimersBytesMax
 }
 
 func messagesOf(effects *pb.Effects) []*pb.Message {

@@ -151,6 +151,7 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 	if err != nil {
 		j.fail(in, err) // The error's methods can panic too.
 		w.keepFailures(j, err)
+		w.postponeWhole(j, err)
 		return
 	}
 	j.result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
@@ -167,6 +168,23 @@ func (w *Worker) keepFailures(j *job, err error) {
 	if !j.task.CanKeepFailures && !w.warnedOfFailures.Swap(true) {
 		w.client.log.Warn(
 			"seriatim: the node can't keep failures, so this postponement forgets them; upgrade the cluster",
+			"topic", w.config.Topic, "subscription", w.config.Subscription)
+	}
+}
+
+// postponeWhole is like keepFailures, for the mark of [Postpone.Whole].
+func (w *Worker) postponeWhole(j *job, err error) {
+	_, isAsked := errors.AsType[wholeStep](err)
+	if !isAsked || j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
+		return
+	}
+	j.result.PostponesWhole = j.task.CanPostponeWhole
+	// Only a step has CanPark. A node without that field always postpones the whole step.
+	isSplit := j.task.CanPark && len(j.task.Messages) > 1 && !j.task.CanPostponeWhole
+	if isSplit && !w.warnedOfWhole.Swap(true) {
+		w.client.log.Warn(
+			"seriatim: the node can't postpone a whole step, so its messages may come again at once, "+
+				"one by one; upgrade the cluster",
 			"topic", w.config.Topic, "subscription", w.config.Subscription)
 	}
 }
