@@ -25,6 +25,7 @@ type Client struct {
 
 	losses             *unseenLosses
 	warnedOfCallInStep atomic.Bool
+	findings           loggedFindings
 
 	sharedMu contextLock // Held while a goroutine creates the shared producer.
 

@@ -28,7 +28,11 @@ var ErrCodecUnavailable = errors.New("the codec is unavailable")
 // JSON gives the codec of [encoding/json]. If T or *T has a method `Validate() error`, the codec
 // calls it before it encodes a value, and after it has decoded one. The call then fails with
 // [ErrInvalidMessage] or [ErrDecode], which wraps the method's error.
-func JSON[T any]() Codec[T] { return jsonCodec[T]{} }
+//
+// It also reads what other languages write for the same value, such as 3.0 or "3" for an integer.
+// If T changes a value, for example by rounding, the client logs one warning. For states, see
+// [Steps.KeepUnknownFields].
+func JSON[T any]() Codec[T] { return jsonCodec[T]{jsonType: jsonTypeOf(reflect.TypeFor[T]())} }
 
 // Text gives the codec that stores a string as it is.
 func Text() Codec[string] { return textCodec{} }
@@ -41,38 +45,6 @@ func None() Codec[struct{}] { return noneCodec{} }
 
 // Protobuf gives the codec for a generated message type, such as Protobuf[*shoppb.Order]().
 func Protobuf[T proto.Message]() Codec[T] { return protobufCodec[T]{} }
-
-type jsonCodec[T any] struct{}
-
-func (jsonCodec[T]) Encode(value T) ([]byte, error) {
-	if err := validate(&value); err != nil {
-		return nil, err
-	}
-	return json.Marshal(&value)
-}
-
-func (jsonCodec[T]) Decode(data []byte) (T, error) {
-	var value T
-	if err := json.Unmarshal(data, &value); err != nil {
-		return value, err
-	}
-	return value, validate(&value)
-}
-
-func validate[T any](value *T) error {
-	type validator interface{ Validate() error }
-	if v, ok := any(value).(validator); ok {
-		return v.Validate()
-	}
-	v, ok := any(*value).(validator) // T is a pointer or an interface.
-	if !ok {
-		return nil
-	}
-	if pointer := reflect.ValueOf(v); pointer.Kind() == reflect.Pointer && pointer.IsNil() {
-		return errors.New("the value is null")
-	}
-	return v.Validate()
-}
 
 type textCodec struct{}
 
@@ -115,9 +87,13 @@ func decode[T any](codec Codec[T], what string, data []byte) (T, error) {
 	value, err := codec.Decode(data)
 	if err != nil {
 		var zero T
-		return zero, refusal(ErrDecode, "the %s can't be decoded: %w", what, err)
+		return zero, decodeError(what, err)
 	}
 	return value, nil
+}
+
+func decodeError(what string, cause error) error {
+	return refusal(ErrDecode, "the %s can't be decoded: %w", what, cause)
 }
 
 // undecodable gives a handler's error for an error of decode. The signal is Reject or Park.

@@ -14,6 +14,7 @@ type Step[T, S, R any] struct {
 	steps    *Steps[T, S, R]
 	state    S
 	hasState bool
+	rest     *remainder // Of the stored state.
 	effects  pb.Effects
 	err      error // The first one.
 }
@@ -25,11 +26,19 @@ type Emitter interface {
 
 func (s *Steps[T, S, R]) newStep(in *invocation) (*Step[T, S, R], error) {
 	step := &Step[T, S, R]{steps: s, hasState: len(in.task.State) > 0}
-	var err error
-	if step.hasState {
-		step.state, err = decode(s.states, "state", in.task.State)
+	if !step.hasState {
+		return step, nil
 	}
-	return step, err
+	var err error
+	if codec, isJSON := s.states.(jsonCodec[S]); isJSON {
+		step.state, step.rest, err = codec.read(in.task.State, true)
+	} else {
+		step.state, err = s.states.Decode(in.task.State)
+	}
+	if err != nil {
+		return nil, decodeError("state", err)
+	}
+	return step, nil
 }
 
 // State gives the group's state. If it has none, the state is the zero value and ok is false. A
@@ -37,26 +46,45 @@ func (s *Steps[T, S, R]) newStep(in *invocation) (*Step[T, S, R], error) {
 func (s *Step[T, S, R]) State() (state S, ok bool) { return s.state, s.hasState }
 
 // SetState sets the group's state, up to 64 KiB. A state whose encoding is empty counts as none.
+// [Steps.KeepUnknownFields] says what happens to the stored fields that S does not declare.
 func (s *Step[T, S, R]) SetState(state S) {
 	data, err := encode(s.steps.states, "state", state)
 	if !s.accepts(err) {
 		return
 	}
+	if codec, isJSON := s.steps.states.(jsonCodec[S]); isJSON {
+		codec.log.warnOnce(codec.unread...)
+	}
 	s.state, s.hasState = state, len(data) > 0
 	s.effects.State, s.effects.ClearsState = slices.Clone(data), len(data) == 0
+}
+
+// ReplaceState is like [Step.SetState], but stores exactly this value. It drops the unknown fields
+// without a warning, so use it to migrate a state.
+func (s *Step[T, S, R]) ReplaceState(state S) {
+	s.rest = nil
+	s.SetState(state)
 }
 
 // ClearState removes the group's state.
 func (s *Step[T, S, R]) ClearState() {
 	var none S
-	s.state, s.hasState = none, false
+	s.state, s.hasState, s.rest = none, false, nil
 	s.effects.State, s.effects.ClearsState = nil, true
 }
 
 // SetTimer sets or replaces a timer of the group. Count its At from the message's Timestamp, so
 // that a backlog gives the same result as live messages.
-func (s *Step[T, S, R]) SetTimer(name string, timer Timer[T]) {
+func (s *Step[T, S, R]) SetTimer(name string, timer Timer[T]) { s.setTimer(name, timer, false) }
+
+// SetSharedTimer is like [Step.SetTimer], but the topic's other subscriptions with steps also get
+// the message, and can cancel or replace the timer. If the cluster can't share timers, the step
+// fails with [ErrUnsupported].
+func (s *Step[T, S, R]) SetSharedTimer(name string, timer Timer[T]) { s.setTimer(name, timer, true) }
+
+func (s *Step[T, S, R]) setTimer(name string, timer Timer[T], isShared bool) {
 	if change, err := timer.change(s.steps.topic.codec, name); s.accepts(err) {
+		change.Shared = isShared
 		s.effects.Timers = append(s.effects.Timers, change)
 	}
 }
@@ -123,6 +151,9 @@ func (s *Step[T, S, R]) accepts(err error) bool {
 func (s *Step[T, S, R]) end(in *invocation, handlerErr error) error {
 	if handlerErr != nil {
 		return handlerErr
+	}
+	if s.err == nil && s.rest != nil && len(s.effects.State) > 0 {
+		s.effects.State = mergeState(s.effects.State, s.rest, s.steps.keepsUnknownFields, s.steps.valueLog())
 	}
 	in.effects = &s.effects
 	return s.err

@@ -14,12 +14,39 @@ type Steps[T, S, R any] struct {
 	subscription[T]
 	states  Codec[S]
 	replies Codec[R]
+
+	keepsUnknownFields bool
 }
 
 // NewSteps gives the handle of a subscription with steps. It makes no call; [Steps.Create] creates
 // the subscription. If you need no states or no replies, pass [None] as their codec.
 func NewSteps[T, S, R any](topic *Topic[T], name string, states Codec[S], replies Codec[R]) *Steps[T, S, R] {
-	return &Steps[T, S, R]{subscription[T]{topic, name}, states, replies}
+	s := &Steps[T, S, R]{subscription: subscription[T]{topic, name}}
+	s.states, s.replies = withLog(states, s.valueLog()), withLog(replies, s.valueLog())
+	return s
+}
+
+func (s *Steps[T, S, R]) valueLog() valueLog {
+	if s.topic == nil {
+		return valueLog{}
+	}
+	return valueLog{s.topic.client, s.topic.name, s.name}
+}
+
+// KeepUnknownFields gives a handle whose steps keep the stored fields that S does not declare. So
+// an old worker does not erase what a newer one has added. The states' codec must be [JSON].
+//
+// [Step.SetState] puts each such field back exactly, if the new state still has its object at the
+// same path of fields and map keys. A declared field or a removed map key never returns. Nothing
+// returns inside an array, or inside a type with its own UnmarshalJSON. With or without this
+// option, the client warns once when a step loses a field.
+func (s *Steps[T, S, R]) KeepUnknownFields() *Steps[T, S, R] {
+	if _, isJSON := s.states.(jsonCodec[S]); !isJSON {
+		s.valueLog().warnOnce(finding{warning: warnOtherCodec})
+	}
+	keeping := *s
+	keeping.keepsUnknownFields = true
+	return &keeping
 }
 
 // Create creates the subscription with steps. A subscription that exists stays as it is, and the
@@ -135,7 +162,8 @@ type StateCorrection[S any] struct {
 	Audit Audit
 }
 
-// CorrectState changes the state of a group from outside a step. A parked group stays parked.
+// CorrectState changes the state of a group from outside a step. A parked group stays parked. Like
+// [Step.ReplaceState], it keeps no unknown fields.
 func (s *Steps[T, S, R]) CorrectState(
 	ctx context.Context, group string, correction StateCorrection[S],
 ) error {
