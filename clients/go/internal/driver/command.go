@@ -47,6 +47,11 @@ type command struct {
 	State, Reply                 *string
 	Emits                        []struct{ Topic, Group, Value string }
 	Wrapped, KeepFailures        bool
+	Whole, Replaces              bool
+
+	// Values.
+	Name, Shape       string
+	KeepUnknownFields bool
 
 	// Reading.
 	From, Position string
@@ -74,10 +79,10 @@ type receipt struct {
 }
 
 type timer struct {
-	Name, Value   string
-	AfterMs, AtMs int64
-	Cancel        bool
-	Headers       map[string]string
+	Name, Value    string
+	AfterMs, AtMs  int64
+	Cancel, Shared bool
+	Headers        map[string]string
 }
 
 func (t timer) typed() seriatim.Timer[string] {

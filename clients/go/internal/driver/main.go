@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"log"
+	"log/slog"
 	"os"
 	"sync"
 	"time"
@@ -73,6 +74,8 @@ func (d *driver) start(c command) {
 		d.answer(c.ID, object{"state": status.State, "missingPartitions": status.MissingPartitions}, nil)
 	case "reply":
 		d.inBackground(c, func(ctx context.Context) (object, error) { return d.awaitReply(ctx, c) })
+	case "writeValue", "readValue", "deposit":
+		d.inBackground(c, func(ctx context.Context) (object, error) { return d.useValues(ctx, c) })
 	case "read":
 		d.inBackground(c, func(ctx context.Context) (object, error) { return nil, d.read(ctx, c) })
 	default:
@@ -80,7 +83,7 @@ func (d *driver) start(c command) {
 	}
 }
 
-func (d *driver) connect(c command) error {
+func open(c command, logger *slog.Logger) (*seriatim.Client, error) {
 	var options []seriatim.ClientOption
 	if c.CAFile != "" {
 		options = append(options, seriatim.WithTLSFiles(seriatim.TLSFiles{CAFile: c.CAFile}))
@@ -91,9 +94,13 @@ func (d *driver) connect(c command) error {
 			return string(token), err
 		}))
 	}
+	return seriatim.Open(seriatim.Config{Endpoints: c.Endpoints, Token: c.Token, Logger: logger}, options...)
+}
+
+func (d *driver) connect(c command) error {
 	var err error
 	d.settings = c
-	d.client, err = seriatim.Open(seriatim.Config{Endpoints: c.Endpoints, Token: c.Token}, options...)
+	d.client, err = open(c, slog.Default())
 	if err != nil {
 		return err
 	}

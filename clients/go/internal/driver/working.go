@@ -116,6 +116,8 @@ func describe(topic *seriatim.Topic[string], records []seriatim.Record[string]) 
 func (d *driver) recordEffects(c command, s *step) {
 	if c.State != nil && *c.State == "" {
 		s.ClearState()
+	} else if c.State != nil && c.Replaces {
+		s.ReplaceState(*c.State)
 	} else if c.State != nil {
 		s.SetState(*c.State)
 	}
@@ -125,6 +127,8 @@ func (d *driver) recordEffects(c command, s *step) {
 	for _, t := range c.Timers {
 		if t.Cancel {
 			s.CancelTimer(t.Name)
+		} else if t.Shared {
+			s.SetSharedTimer(t.Name, t.typed())
 		} else {
 			s.SetTimer(t.Name, t.typed())
 		}
@@ -144,6 +148,9 @@ func (c command) handlerError() error {
 		err = delay
 		if c.KeepFailures {
 			err = delay.KeepFailures()
+		}
+		if c.Whole {
+			err = errors.Join(err, delay.Whole())
 		}
 		err = fmt.Errorf("%s: %w", c.Reason, err)
 	case "reject":
