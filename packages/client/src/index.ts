@@ -135,7 +135,15 @@ export { Postpone, type PostponeOptions } from './contracts/postpone.ts';
 export type { Identified, StoredMessage } from './contracts/record.ts';
 export { RejectMessage } from './contracts/reject-message.ts';
 export type { SendId } from './contracts/send-id.ts';
-export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers, WithTimers } from './contracts/timer.ts';
+export type {
+  FiredTimer,
+  ScheduledMessage,
+  Timer,
+  TimerKey,
+  TimerSharing,
+  Timers,
+  WithTimers,
+} from './contracts/timer.ts';
 export type {
   CallStart,
   ConsumeStep,
@@ -169,7 +177,7 @@ export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typ
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
 export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts';
 export type { TypedStateListOptions } from './typed/typed-states.ts';
-export type { TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
+export type { TypedReplacingStep, TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 export { type ServeEventsOptions, serveEvents } from './web/serve-events.ts';
 
