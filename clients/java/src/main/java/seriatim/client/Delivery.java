@@ -201,13 +201,20 @@ final class Delivery {
             : postponement.delay();
     int delayMs = delay.isNegative() ? 1 : (int) Math.max(1, delay.toMillis());
     if (postponement.keepsFailures() && !wire.getCanKeepFailures()) {
-      settings.warnOnce("the node can't keep failures, so this postponement forgets them; upgrade the cluster");
+      settings.warnOnce(
+          "the node can't keep failures, so this postponement forgets them; upgrade the cluster");
     }
-    if (postponement.isWhole() && !wire.getCanPostponeWhole() && wire.getCanPark() && wire.getMessagesCount() > 1) {
-      settings.warnOnce("the node does not know whole, so the messages may come again at once, one by one;" + " upgrade the cluster");
+    if (postponement.isWhole()
+        && !wire.getCanPostponeWhole()
+        && wire.getCanPark()
+        && wire.getMessagesCount() > 1) {
+      settings.warnOnce(
+          "the node does not know whole, so the messages may come again at once, one by one;"
+              + " upgrade the cluster");
     }
     return notDone(task, TaskOutcome.TASK_OUTCOME_POSTPONED, postponement.getMessage())
-        .setPostponeMs(delayMs).setPostponesWhole(postponement.isWhole() && wire.getCanPostponeWhole())
+        .setPostponeMs(delayMs)
+        .setPostponesWhole(postponement.isWhole() && wire.getCanPostponeWhole())
         .setKeepsFailures(postponement.keepsFailures() && wire.getCanKeepFailures())
         .build();
   }

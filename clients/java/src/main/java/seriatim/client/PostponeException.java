@@ -12,7 +12,7 @@ public class PostponeException extends RuntimeException {
 
   private final Duration delay;
   private final boolean keepFailures;
- private boolean whole;
+  private boolean whole;
 
   /** Takes a delay of 1 ms to a day, and the reason that operators see. Other delays are cut. */
   public PostponeException(Duration delay, String reason) {
@@ -31,12 +31,18 @@ public class PostponeException extends RuntimeException {
   }
 
   /**
-   * Lets a step of several messages wait as a whole, and returns this exception. Otherwise its messages
-   * come again at once, one by one. A node of an earlier release ignores this, and the worker then warns once.
+   * Lets a step of several messages wait as a whole, and returns this exception. Otherwise its
+   * messages come again at once, one by one. A node of an earlier release ignores this, and the
+   * worker then warns once.
    */
-  public PostponeException whole() { whole = true; return this; }
+  public PostponeException whole() {
+    whole = true;
+    return this;
+  }
 
-  boolean isWhole() { return whole; }
+  boolean isWhole() {
+    return whole;
+  }
 
   /** Returns how long the group waits. */
   public Duration delay() {

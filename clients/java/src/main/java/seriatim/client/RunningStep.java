@@ -1,7 +1,5 @@
 package seriatim.client;
 
-import java.lang.System.Logger.Level;
-
 /** Knows whether the current thread runs the handler of a step, to warn of a call from there. */
 final class RunningStep {
   private static final ThreadLocal<WorkerSettings> WORKER = new ThreadLocal<>();
@@ -22,7 +20,8 @@ final class RunningStep {
   static void warnOfCall() {
     WorkerSettings worker = WORKER.get();
     if (worker != null) {
- worker.warnOnce("a call from inside a step is not part of the step: each retry of the step calls"
+      worker.warnOnce(
+          "a call from inside a step is not part of the step: each retry of the step calls"
               + " again, and groups that call each other wait until they time out; use task.emit"
               + " to send the message with the step");
     }

@@ -21,15 +21,23 @@ final class StepTraces {
   /** The messages as the handler gave them, by their traced forms. Null while there are none. */
   private Map<seriatim.proto.v1.Message, Message> untraced;
 
-  StepTraces(Telemetry telemetry) { this.telemetry = telemetry; }
+  StepTraces(Telemetry telemetry) {
+    this.telemetry = telemetry;
+  }
 
-  seriatim.proto.v1.Message ofEmit(Message message, String group) { return traced(message, group, EMIT_BYTES_MAX, SendEncoder.HEADERS_MAX); }
+  seriatim.proto.v1.Message ofEmit(Message message, String group) {
+    return traced(message, group, EMIT_BYTES_MAX, SendEncoder.HEADERS_MAX);
+  }
 
-  seriatim.proto.v1.Message ofTimer(Message message) { return traced(message, "", TIMER_BYTES_MAX, TIMER_HEADERS_MAX); }
+  seriatim.proto.v1.Message ofTimer(Message message) {
+    return traced(message, "", TIMER_BYTES_MAX, TIMER_HEADERS_MAX);
+  }
 
   /** Takes all traces out again if the step exceeds its limit. */
   Effects fit(Effects effects) {
-    if (untraced == null || effects.getSerializedSize() <= STEP_BYTES_MAX) { return effects; }
+    if (untraced == null || effects.getSerializedSize() <= STEP_BYTES_MAX) {
+      return effects;
+    }
     Effects.Builder plain = effects.toBuilder();
     plain.getEmitsBuilderList().forEach(emit -> restore(emit.getMessage(), emit::setMessage));
     plain.getTimersBuilderList().forEach(timer -> restore(timer.getMessage(), timer::setMessage));
@@ -38,13 +46,22 @@ final class StepTraces {
 
   private void restore(seriatim.proto.v1.Message traced, Consumer<seriatim.proto.v1.Message> set) {
     Message given = untraced.get(traced);
-    if (given != null) { set.accept(given.toWire(traced.getMessageGroup())); }
+    if (given != null) {
+      set.accept(given.toWire(traced.getMessageGroup()));
+    }
   }
 
-  private seriatim.proto.v1.Message traced(Message message, String group, int bytesMax, int headersMax) {
+  private seriatim.proto.v1.Message traced(
+      Message message, String group, int bytesMax, int headersMax) {
     Message traced = telemetry.emit(message);
-    if (traced == message || traced.headers().size() > headersMax || traced.toWire("").getSerializedSize() > bytesMax) { return message.toWire(group); }
-    if (untraced == null) { untraced = new IdentityHashMap<>(); }
+    if (traced == message
+        || traced.headers().size() > headersMax
+        || traced.toWire("").getSerializedSize() > bytesMax) {
+      return message.toWire(group);
+    }
+    if (untraced == null) {
+      untraced = new IdentityHashMap<>();
+    }
     seriatim.proto.v1.Message wire = traced.toWire(group);
     untraced.put(wire, message);
     return wire;

@@ -61,7 +61,7 @@ public final class Task {
     this.delivery = delivery;
     this.settings = settings;
     this.first = first;
- this.traces = new StepTraces(settings.telemetry());
+    this.traces = new StepTraces(settings.telemetry());
     var all = new Message[count];
     for (int i = 0; i < count; i++) {
       all[i] = Message.fromWire(wire.getMessages(first + i));
@@ -185,7 +185,9 @@ public final class Task {
   }
 
   /** Takes a postponement with any options, such as {@link PostponeException#whole}. */
-  public void postpone(PostponeException how) { postponement = Objects.requireNonNull(how, "how"); }
+  public void postpone(PostponeException how) {
+    postponement = Objects.requireNonNull(how, "how");
+  }
 
   /**
    * Returns the group's state, if it has one, with the changes of this task. If the bytes are
@@ -198,30 +200,37 @@ public final class Task {
     }
     try {
       S state = Values.decode(deserializer, bytes.toByteArray());
-if (deserializer instanceof StateSerde reader && !hasReadAs(reader)) {
-  stateReaders = stateReaders.isEmpty() ? List.of(reader) : Stream.concat(Stream.of(reader), stateReaders.stream()).toList();
-}
-return Optional.of(state);
+      if (deserializer instanceof StateSerde reader && !hasReadAs(reader)) {
+        stateReaders =
+            stateReaders.isEmpty()
+                ? List.of(reader)
+                : Stream.concat(Stream.of(reader), stateReaders.stream()).toList();
+      }
+      return Optional.of(state);
     } catch (SeriatimException error) {
       throw isStateChanged() ? error : new UnreadableStateException(error);
     }
   }
 
   /**
-   * Sets the group's state, with up to 64 KiB. No bytes mean no state. A serde from {@link seriatim.client.serde.JsonSerde#keepUnknownFields(Class)}
-   * keeps the stored fields that its type does not declare. Other JSON serdes drop them, and the worker warns once.
+   * Sets the group's state, with up to 64 KiB. No bytes mean no state. A serde from {@link
+   * seriatim.client.serde.JsonSerde#keepUnknownFields(Class)} keeps the stored fields that its type
+   * does not declare. Other JSON serdes drop them, and the worker warns once.
    */
   public <S> void setState(Serializer<? super S> serializer, S state) {
     ByteString bytes = Values.encode(serializer, state);
     if (serializer instanceof StateSerde writer && !stateBytes().isEmpty()) {
-      StateSerde reader = stateReaders.isEmpty() || hasReadAs(writer) ? writer : stateReaders.get(0);
+      StateSerde reader =
+          stateReaders.isEmpty() || hasReadAs(writer) ? writer : stateReaders.get(0);
       bytes = reader.carryOver(stateBytes(), bytes, writer, settings::warnOfState);
     }
     store(serializer, bytes);
   }
 
   /** Stores exactly this state. It keeps no unknown field, and warns of none. */
-  public <S> void replaceState(Serializer<? super S> serializer, S state) { store(serializer, Values.encode(serializer, state)); }
+  public <S> void replaceState(Serializer<? super S> serializer, S state) {
+    store(serializer, Values.encode(serializer, state));
+  }
 
   /** Removes the group's state. */
   public void clearState() {
@@ -231,10 +240,7 @@ return Optional.of(state);
   /** Sends a message once, to a topic that the subscription names in {@code emitsTo}. */
   public void emit(String topic, String group, Message message) {
     recorded()
-        .addEmits(
-            Emit.newBuilder()
-                .setTopic(topic)
-                .setMessage(traces.ofEmit(message, group)));
+        .addEmits(Emit.newBuilder().setTopic(topic).setMessage(traces.ofEmit(message, group)));
   }
 
   /** Sends a value once, to a topic that the subscription names in {@code emitsTo}. */
@@ -256,14 +262,20 @@ return Optional.of(state);
   }
 
   /**
-   * Sets a timer whose message also reaches the other subscriptions with steps. They can cancel or replace it too.
+   * Sets a timer whose message also reaches the other subscriptions with steps. They can cancel or
+   * replace it too.
    *
-   * @throws SeriatimException with {@link ErrorCode#UNSUPPORTED} if the cluster needs an upgrade for it
+   * @throws SeriatimException with {@link ErrorCode#UNSUPPORTED} if the cluster needs an upgrade
+   *     for it
    */
-  public void setSharedTimer(String name, Duration delay, Message message) { share(TimerChanges.after(name, delay, traces.ofTimer(message))); }
+  public void setSharedTimer(String name, Duration delay, Message message) {
+    share(TimerChanges.after(name, delay, traces.ofTimer(message)));
+  }
 
   /** Does what {@link #setSharedTimer(String, Duration, Message)} does, for a time. */
-  public void setSharedTimer(String name, Instant due, Message message) { share(TimerChanges.at(name, due, traces.ofTimer(message))); }
+  public void setSharedTimer(String name, Instant due, Message message) {
+    share(TimerChanges.at(name, due, traces.ofTimer(message)));
+  }
 
   /** Cancels a timer of this group, if it is pending. */
   public void cancelTimer(String name) {
@@ -365,16 +377,27 @@ return Optional.of(state);
 
   /** A cluster without replies shares every timer, and refuses the field. */
   private void share(TimerChange timer) {
-    Checks.require(wire.getCanShareTimers() || !wire.getCanReply(), ErrorCode.UNSUPPORTED, "shared timers need feature level 10; upgrade the cluster");
+    Checks.require(
+        wire.getCanShareTimers() || !wire.getCanReply(),
+        ErrorCode.UNSUPPORTED,
+        "shared timers need feature level 10; upgrade the cluster");
     recorded().addTimers(timer.toBuilder().setShared(wire.getCanShareTimers()));
   }
 
-  private boolean isStateChanged() { return effects != null && (effects.getClearsState() || !effects.getState().isEmpty()); }
+  private boolean isStateChanged() {
+    return effects != null && (effects.getClearsState() || !effects.getState().isEmpty());
+  }
 
-  private ByteString stateBytes() { return isStateChanged() ? effects.getState() : wire.getState(); }
+  private ByteString stateBytes() {
+    return isStateChanged() ? effects.getState() : wire.getState();
+  }
 
   private boolean hasReadAs(StateSerde serde) {
-    for (StateSerde reader : stateReaders) { if (reader.type().equals(serde.type())) { return true; } }
+    for (StateSerde reader : stateReaders) {
+      if (reader.type().equals(serde.type())) {
+        return true;
+      }
+    }
     return false;
   }
 

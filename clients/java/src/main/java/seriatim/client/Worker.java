@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import seriatim.client.internal.Warnings;
 import seriatim.proto.v1.WorkOpen;
@@ -170,7 +169,9 @@ public final class Worker implements AutoCloseable {
               Objects.requireNonNull(handler),
               executor,
               client.telemetry,
-              stuckAfterMs, new Warnings(), new Warnings());
+              stuckAfterMs,
+              new Warnings(),
+              new Warnings());
       return new Worker(client.connections, settings, listener);
     }
 

@@ -1,7 +1,6 @@
 package seriatim.client;
 
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import seriatim.client.internal.Warnings;
 import seriatim.proto.v1.WorkOpen;
 
@@ -20,7 +19,8 @@ record WorkerSettings(
     Executor executor,
     Telemetry telemetry,
     long stuckAfterMs,
-    Warnings warnings, Warnings stateWarnings) {
+    Warnings warnings,
+    Warnings stateWarnings) {
   private static final long START_WAIT_MS_MAX = 1_000;
 
   /** Names the subscription in a log line. */
@@ -28,9 +28,13 @@ record WorkerSettings(
     return open.getTopic() + "/" + open.getSubscription();
   }
 
-  void warnOnce(String text) { warnings.warnOnce(describe() + ": " + text); }
+  void warnOnce(String text) {
+    warnings.warnOnce(describe() + ": " + text);
+  }
 
-  void warnOfState(String text) { stateWarnings.warnOnce(describe() + ": " + text); }
+  void warnOfState(String text) {
+    stateWarnings.warnOnce(describe() + ": " + text);
+  }
 
   int concurrency() {
     return Math.max(1, open.getConcurrency());

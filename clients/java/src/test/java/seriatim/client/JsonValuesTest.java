@@ -2,6 +2,7 @@ package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
@@ -37,7 +38,13 @@ import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
 
 class JsonValuesTest {
-  enum Size { S, M, L, XL, XXL }
+  enum Size {
+    S,
+    M,
+    L,
+    XL,
+    XXL
+  }
 
   record Shirt(Size size) {}
 
@@ -47,21 +54,47 @@ class JsonValuesTest {
 
   record Exact(BigDecimal decimal, JsonNode tree) implements Tagged {}
 
-  record All(long id, double ratio, float share, Object any, String text, OffsetDateTime at, Optional<Duration> pause, Set<Tagged> parts, Map<Currency, BigInteger> sums) {}
+  record All(
+      long id,
+      double ratio,
+      float share,
+      Object any,
+      String text,
+      OffsetDateTime at,
+      Optional<Duration> pause,
+      Set<Tagged> parts,
+      Map<Currency, BigInteger> sums) {}
 
   record Cart(List<String> items, Map<String, Integer> counts) {
-    Cart { items = List.copyOf(items); counts = Map.copyOf(counts); }
+    Cart {
+      items = List.copyOf(items);
+      counts = Map.copyOf(counts);
+    }
   }
 
   record Loose(List<String> items, JsonNode tree) {}
 
-  record Annotated(@JsonInclude(JsonInclude.Include.NON_EMPTY) Set<String> none, @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME) Set<Shirt> shirts, @JsonFormat(pattern = "dd.MM.yyyy") LocalDate day) {}
+  record Annotated(
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) Set<String> none,
+      @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME) Set<Shirt> shirts,
+      @JsonFormat(pattern = "dd.MM.yyyy") LocalDate day) {}
 
-  record Lossy(double id, float share, double[] row, Map<String, Object> any, Date date, LocalDate day, ZonedDateTime zoned) {}
+  record Lossy(
+      double id,
+      float share,
+      double[] row,
+      Map<String, Object> any,
+      Date date,
+      LocalDate day,
+      ZonedDateTime zoned) {}
 
-  static class Base { public int n; }
+  static class Base {
+    public int n;
+  }
 
-  static final class Derived extends Base { public int more; }
+  static final class Derived extends Base {
+    public int more;
+  }
 
   private static final String DIGITS = "1.123456789012345670";
   private static final Serde<Object> ANY = JsonSerde.of(Object.class);
@@ -69,7 +102,9 @@ class JsonValuesTest {
   private final LoggedWarnings warnings = new LoggedWarnings();
 
   @AfterEach
-  void stopCollecting() { warnings.close(); }
+  void stopCollecting() {
+    warnings.close();
+  }
 
   @Test
   void readsRandomValuesAsTheyWereWritten() {
@@ -77,13 +112,23 @@ class JsonValuesTest {
     for (int seed = 0; seed < 300; seed++) {
       var random = new Random(seed);
       var decimal = new BigDecimal(new BigInteger(100, random).setBit(100), random.nextInt(1, 40));
-      var value = new All(random.nextLong(), Math.scalb(random.nextGaussian(), random.nextInt(-1000, 1000)), random.nextFloat(),
-        List.of(Math.scalb(random.nextGaussian(), random.nextInt(-80, 80)), random.nextInt()),
-        new String(random.ints(8, 0, 1 << random.nextInt(5, 20)).toArray(), 0, 8),
-        Instant.ofEpochSecond(random.nextInt(), random.nextInt()).atOffset(ZoneOffset.ofTotalSeconds(900 * random.nextInt(-48, 49))),
-        Optional.of(Duration.ofNanos(random.nextLong())).filter(pause -> random.nextBoolean()),
-        Set.of(new Exact(decimal, DecimalNode.valueOf(decimal))),
-        Map.of(Currency.getInstance("EUR"), new BigInteger(80, random), Currency.getInstance("JPY"), BigInteger.ZERO));
+      var value =
+          new All(
+              random.nextLong(),
+              Math.scalb(random.nextGaussian(), random.nextInt(-1000, 1000)),
+              random.nextFloat(),
+              List.of(Math.scalb(random.nextGaussian(), random.nextInt(-80, 80)), random.nextInt()),
+              new String(random.ints(8, 0, 1 << random.nextInt(5, 20)).toArray(), 0, 8),
+              Instant.ofEpochSecond(random.nextInt(), random.nextInt())
+                  .atOffset(ZoneOffset.ofTotalSeconds(900 * random.nextInt(-48, 49))),
+              Optional.of(Duration.ofNanos(random.nextLong()))
+                  .filter(pause -> random.nextBoolean()),
+              Set.of(new Exact(decimal, DecimalNode.valueOf(decimal))),
+              Map.of(
+                  Currency.getInstance("EUR"),
+                  new BigInteger(80, random),
+                  Currency.getInstance("JPY"),
+                  BigInteger.ZERO));
       Message message = Message.of(serde, value);
       assertEquals(value, message.decode(serde), "seed " + seed);
       assertEquals(message, Message.of(serde, message.decode(serde)), "seed " + seed);
@@ -94,17 +139,27 @@ class JsonValuesTest {
   @Test
   void keepsDigitsThatComeBeforeATag() {
     String members = "'decimal':" + DIGITS + ",'tree':[" + DIGITS + "]";
-    assertEquals("{'type':'exact'," + members + "}", write(read(Tagged.class, "{" + members + ",'type':'exact'}")));
+    assertEquals(
+        "{'type':'exact'," + members + "}",
+        write(read(Tagged.class, "{" + members + ",'type':'exact'}")));
     assertEquals(DoubleNode.valueOf(2.5), read(JsonNode.class, "2.5"));
   }
 
   @Test
   void warnsOnceOfWhatATypeCannotHold() {
-    read(Lossy.class, "{'id':1e21,'share':0.1,'any':{'a':[0.0,0.10000000000000001]},'date':'2027-01-01T00:00:00.123000Z'}");
+    read(
+        Lossy.class,
+        "{'id':1e21,'share':0.1,'any':{'a':[0.0,0.10000000000000001]},'date':'2027-01-01T00:00:00.123000Z'}");
     assertEquals(List.of(), warnings.with("$Lossy"));
     for (int i = 0; i < 2; i++) {
-      Lossy read = read(Lossy.class, "{'id':9007199254740993,'share':0.123456789012,'row':[1e-400],'any':{'a':" + DIGITS + "},"
-        + "'date':'2027-01-01T00:00:00.123456Z','day':'2027-01-01T12:00:00'," + "'zoned':'2027-01-01T00:00:00+01:00[Europe/Paris]'}");
+      Lossy read =
+          read(
+              Lossy.class,
+              "{'id':9007199254740993,'share':0.123456789012,'row':[1e-400],'any':{'a':"
+                  + DIGITS
+                  + "},"
+                  + "'date':'2027-01-01T00:00:00.123456Z','day':'2027-01-01T12:00:00',"
+                  + "'zoned':'2027-01-01T00:00:00+01:00[Europe/Paris]'}");
       assertEquals(Double.valueOf(DIGITS), read.any.get("a"));
       Message.of(JsonSerde.of(Lossy.class), read);
       Message.of(JsonSerde.of(Base.class), new Derived());
@@ -138,9 +193,11 @@ class JsonValuesTest {
   @Test
   void sortsTheSetsWhoseOrderVariesByProcess() {
     for (int seed = 0; seed < 50; seed++) {
-      List<String> texts = new Random(seed).ints(2 + seed).mapToObj(Integer::toString).sorted().toList();
+      List<String> texts =
+          new Random(seed).ints(2 + seed).mapToObj(Integer::toString).sorted().toList();
       assertEquals(write(texts), write(Set.copyOf(texts)), "seed " + seed);
-      assertEquals(write(texts), write(Collections.unmodifiableSet(Set.copyOf(texts))), "seed " + seed);
+      assertEquals(
+          write(texts), write(Collections.unmodifiableSet(Set.copyOf(texts))), "seed " + seed);
     }
     assertEquals("['a','b','m','z']", write(Map.of("z", 1, "m", 1, "b", 1, "a", 1).keySet()));
     assertEquals("[['a','z'],['b','c']]", write(Set.of(Set.of("c", "b"), Set.of("z", "a"))));
@@ -152,7 +209,12 @@ class JsonValuesTest {
   @Test
   void keepsTheOrderOfAllOtherSets() {
     var texts = List.of("pear", "fig", "apple", "kiwi");
-    for (Set<?> set : List.<Set<?>>of(new HashSet<>(texts), new LinkedHashSet<>(texts), new TreeSet<>(texts).descendingSet(), EnumSet.allOf(Size.class))) {
+    for (Set<?> set :
+        List.<Set<?>>of(
+            new HashSet<>(texts),
+            new LinkedHashSet<>(texts),
+            new TreeSet<>(texts).descendingSet(),
+            EnumSet.allOf(Size.class))) {
       assertEquals(write(List.copyOf(set)), write(set));
       assertEquals(write(List.copyOf(set)), write(Collections.unmodifiableSet(set)));
     }
@@ -166,7 +228,11 @@ class JsonValuesTest {
     assertEquals(json, write(read(Annotated.class, json)));
   }
 
-  private static String write(Object value) { return Message.of(ANY, value).text().replace("\"", "'"); }
+  private static String write(Object value) {
+    return Message.of(ANY, value).text().replace("\"", "'");
+  }
 
-  private static <T> T read(Class<T> type, String json) { return Message.of(json.replace("'", "\"")).decode(JsonSerde.of(type)); }
+  private static <T> T read(Class<T> type, String json) {
+    return Message.of(json.replace("'", "\"")).decode(JsonSerde.of(type));
+  }
 }

@@ -11,14 +11,22 @@ public final class LoggedWarnings implements AutoCloseable {
   private final List<String> texts = new CopyOnWriteArrayList<>();
 
   /** Begins to collect. */
-  public LoggedWarnings() { logger.setFilter(entry -> entry.getLevel() != Level.WARNING || texts.add(entry.getMessage())); }
+  public LoggedWarnings() {
+    logger.setFilter(entry -> entry.getLevel() != Level.WARNING || texts.add(entry.getMessage()));
+  }
 
   /** Returns all warnings so far. */
-  public List<String> texts() { return List.copyOf(texts); }
+  public List<String> texts() {
+    return List.copyOf(texts);
+  }
 
   /** Returns the warnings that contain a text. */
-  public List<String> with(String part) { return texts.stream().filter(text -> text.contains(part)).toList(); }
+  public List<String> with(String part) {
+    return texts.stream().filter(text -> text.contains(part)).toList();
+  }
 
   @Override
-  public void close() { logger.setFilter(null); }
+  public void close() {
+    logger.setFilter(null);
+  }
 }

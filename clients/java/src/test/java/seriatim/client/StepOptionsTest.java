@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.task;
+
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,10 @@ class StepOptionsTest extends WithFakeNode {
 
   @Test
   void postponesAWholeStepIfTheNodeCanAndOtherwiseWarnsOnce() throws Exception {
-    client.worker("t", "s").messagesPerTask(2).start(task -> task.postpone(new PostponeException(DELAY, "busy").whole()));
+    client
+        .worker("t", "s")
+        .messagesPerTask(2)
+        .start(task -> task.postpone(new PostponeException(DELAY, "busy").whole()));
     var work = node.nextStream();
     try (var warnings = new LoggedWarnings()) {
       for (int id = 1; id <= 3; id++) {

@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonAnySetter;
@@ -33,12 +34,16 @@ import seriatim.proto.v1.TaskResult;
 class UnknownFieldsTest extends WithFakeNode {
   record Count(int n) {}
 
-  record Node(int n, @JsonInclude(JsonInclude.Include.NON_NULL) Node next, Map<String, Node> named) {}
+  record Node(
+      int n, @JsonInclude(JsonInclude.Include.NON_NULL) Node next, Map<String, Node> named) {}
 
   record Box<T>(T v) {}
 
   @JsonTypeInfo(use = Id.NAME, property = "type")
-  @JsonSubTypes({@JsonSubTypes.Type(value = Card.class, name = "card"), @JsonSubTypes.Type(value = Cash.class, name = "cash")})
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = Card.class, name = "card"),
+    @JsonSubTypes.Type(value = Cash.class, name = "cash")
+  })
   sealed interface Payment {}
 
   record Card(int n) implements Payment {}
@@ -47,7 +52,8 @@ class UnknownFieldsTest extends WithFakeNode {
 
   record Wrapped(@JsonTypeInfo(use = Id.NAME, include = As.WRAPPER_OBJECT) Payment v) {}
 
-  record External(@JsonTypeInfo(use = Id.NAME, include = As.EXTERNAL_PROPERTY, property = "kind") Payment v) {}
+  record External(
+      @JsonTypeInfo(use = Id.NAME, include = As.EXTERNAL_PROPERTY, property = "kind") Payment v) {}
 
   record Deduced(@JsonTypeInfo(use = Id.DEDUCTION) Payment v) {}
 
@@ -60,16 +66,22 @@ class UnknownFieldsTest extends WithFakeNode {
 
   record Account(int totalCents) {}
 
-  static class Base { public int n; }
+  static class Base {
+    public int n;
+  }
 
   @JsonIgnoreProperties(value = "retired", ignoreUnknown = true)
   static final class Bean extends Base {
     @JsonIgnore public String secret;
-    @JsonUnwrapped(prefix = "in_") public Base inner;
+
+    @JsonUnwrapped(prefix = "in_")
+    public Base inner;
 
     @JsonProperty
     @JsonInclude(JsonInclude.Include.NON_NULL)
-    String getComputed() { return null; }
+    String getComputed() {
+      return null;
+    }
   }
 
   static final class Open {
@@ -83,14 +95,20 @@ class UnknownFieldsTest extends WithFakeNode {
     static final class Builder {
       private final Built built = new Built();
 
-      Builder withCount(Count count) { built.count = count; return this; }
+      Builder withCount(Count count) {
+        built.count = count;
+        return this;
+      }
 
-      Built build() { return built; }
+      Built build() {
+        return built;
+      }
     }
   }
 
   private static final Serde<Count> COUNT = JsonSerde.keepUnknownFields(Count.class);
-  private static final List<String> UNKNOWN = List.of("null", "-0.0", "1.10", "1e400", "123456789012345678901", "'é'", "[{'n':1}]", "{}");
+  private static final List<String> UNKNOWN =
+      List.of("null", "-0.0", "1.10", "1e400", "123456789012345678901", "'é'", "[{'n':1}]", "{}");
 
   private final LoggedWarnings warnings = new LoggedWarnings();
   private volatile Worker.Handler handler;
@@ -98,7 +116,9 @@ class UnknownFieldsTest extends WithFakeNode {
   private long tasks;
 
   @AfterEach
-  void stopCollecting() { warnings.close(); }
+  void stopCollecting() {
+    warnings.close();
+  }
 
   @Test
   void keepsThemInEachKindOfType() throws Exception {
@@ -110,39 +130,71 @@ class UnknownFieldsTest extends WithFakeNode {
     assertKept(Wrapped.class, "{'v':{'card':{'n':1,'x':2}}}");
     assertKept(External.class, "{'v':{'n':1,'x':2},'kind':'card'}");
     assertKept(Deduced.class, "{'v':{'n':1,'x':2}}");
-    var generic = JsonSerde.keepUnknownFields(new TypeReference<Box<Map<Long, Optional<Payment>>>>() {});
-    assertEquals("{'v':{'7':{'type':'card','n':1,'x':2}}}", pass(generic, "{'v':{'7':{'x':2,'n':1,'type':'card'}}}"));
-    var mapper = JsonSerde.newMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
-    assertEquals("{'total_cents':1,'x':2}", pass(JsonSerde.keepUnknownFields(Account.class, mapper), "{'x':2,'total_cents':1}"));
+    var generic =
+        JsonSerde.keepUnknownFields(new TypeReference<Box<Map<Long, Optional<Payment>>>>() {});
+    assertEquals(
+        "{'v':{'7':{'type':'card','n':1,'x':2}}}",
+        pass(generic, "{'v':{'7':{'x':2,'n':1,'type':'card'}}}"));
+    var mapper =
+        JsonSerde.newMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
+    assertEquals(
+        "{'total_cents':1,'x':2}",
+        pass(JsonSerde.keepUnknownFields(Account.class, mapper), "{'x':2,'total_cents':1}"));
     assertEquals(List.of(), warnings.with("field"));
   }
 
   @Test
   void bringsNothingBackThatTheTypeDeclares() throws Exception {
-    assertEquals("{'now':{'n':1,'x':2}}", pass(JsonSerde.keepUnknownFields(Aliased.class), "{'old':{'n':1,'x':2}}"));
+    assertEquals(
+        "{'now':{'n':1,'x':2}}",
+        pass(JsonSerde.keepUnknownFields(Aliased.class), "{'old':{'n':1,'x':2}}"));
     var beans = JsonSerde.keepUnknownFields(Bean.class);
-    assertEquals("{'n':0,'x':2}", step("{'n':1,'in_n':1,'secret':'s','retired':1,'computed':'c','x':2}", task -> task.setState(beans, new Bean())));
-    assertEquals("{}", step("{'x':2}", task -> task.setState(JsonSerde.keepUnknownFields(Open.class), new Open())));
+    assertEquals(
+        "{'n':0,'x':2}",
+        step(
+            "{'n':1,'in_n':1,'secret':'s','retired':1,'computed':'c','x':2}",
+            task -> task.setState(beans, new Bean())));
+    assertEquals(
+        "{}",
+        step(
+            "{'x':2}", task -> task.setState(JsonSerde.keepUnknownFields(Open.class), new Open())));
   }
 
   @Test
   void keepsNothingForAnotherType() throws Exception {
     var payments = JsonSerde.keepUnknownFields(Payment.class);
-    assertEquals("{'type':'cash','coins':1}", step("{'type':'card','n':1,'x':2}", task -> task.setState(payments, new Cash(1))));
+    assertEquals(
+        "{'type':'cash','coins':1}",
+        step("{'type':'card','n':1,'x':2}", task -> task.setState(payments, new Cash(1))));
     var accounts = JsonSerde.keepUnknownFields(Account.class);
-    assertEquals("{'totalCents':1}", step("{'n':1,'x':2}", task -> task.setState(accounts, new Account(task.state(COUNT).orElseThrow().n))));
+    assertEquals(
+        "{'totalCents':1}",
+        step(
+            "{'n':1,'x':2}",
+            task -> task.setState(accounts, new Account(task.state(COUNT).orElseThrow().n))));
     assertEquals(1, warnings.with("field").size());
     assertEquals(1, warnings.with("$.x").size());
   }
 
   @Test
   void keepsThemOverSeveralSetsButNotOverAClearOrAReplace() throws Exception {
-    Map<Worker.Handler, String> results = Map.of(
-      task -> task.setState(COUNT, new Count(2)), "{'n':3,'x':2}",
-      task -> task.replaceState(COUNT, new Count(2)), "{'n':3}",
-      Task::clearState, "{'n':3}");
+    Map<Worker.Handler, String> results =
+        Map.of(
+            task -> task.setState(COUNT, new Count(2)),
+            "{'n':3,'x':2}",
+            task -> task.replaceState(COUNT, new Count(2)),
+            "{'n':3}",
+            Task::clearState,
+            "{'n':3}");
     for (var first : results.keySet()) {
-      assertEquals(results.get(first), step("{'n':1,'x':2}", task -> { first.handle(task); task.setState(COUNT, new Count(3)); }));
+      assertEquals(
+          results.get(first),
+          step(
+              "{'n':1,'x':2}",
+              task -> {
+                first.handle(task);
+                task.setState(COUNT, new Count(3));
+              }));
     }
     assertEquals(List.of(), warnings.with("field"));
   }
@@ -177,33 +229,54 @@ class UnknownFieldsTest extends WithFakeNode {
     var nodes = JsonSerde.keepUnknownFields(Node.class);
     for (int seed = 0; seed < 100; seed++) {
       Change change = change(new Random(seed), 3);
-      assertEquals(change.expected, step(change.stored, task -> task.setState(nodes, change.next)), "seed " + seed);
+      assertEquals(
+          change.expected,
+          step(change.stored, task -> task.setState(nodes, change.next)),
+          "seed " + seed);
     }
   }
 
   private record Change(String stored, Node next, String expected) {}
 
   private static Change change(Random random, int depth) {
-    String end = random.nextInt(4) > 0 ? "}}" : "},'x':" + UNKNOWN.get(random.nextInt(UNKNOWN.size())) + "}";
-    if (depth == 0) { return new Change("{'n':1,'named':{" + end, new Node(2, null, Map.of()), "{'n':2,'named':{" + end); }
+    String end =
+        random.nextInt(4) > 0 ? "}}" : "},'x':" + UNKNOWN.get(random.nextInt(UNKNOWN.size())) + "}";
+    if (depth == 0) {
+      return new Change(
+          "{'n':1,'named':{" + end, new Node(2, null, Map.of()), "{'n':2,'named':{" + end);
+    }
     Change field = change(random, depth - 1);
     Change entry = change(random, depth - 1);
     boolean hasField = random.nextBoolean();
     boolean hasEntry = random.nextBoolean();
-    return new Change("{'n':1,'next':" + field.stored + ",'named':{'k':" + entry.stored + end,
-      new Node(2, hasField ? field.next : null, hasEntry ? Map.of("k", entry.next) : Map.of()),
-      "{'n':2" + (hasField ? ",'next':" + field.expected : "") + ",'named':{" + (hasEntry ? "'k':" + entry.expected : "") + end);
+    return new Change(
+        "{'n':1,'next':" + field.stored + ",'named':{'k':" + entry.stored + end,
+        new Node(2, hasField ? field.next : null, hasEntry ? Map.of("k", entry.next) : Map.of()),
+        "{'n':2"
+            + (hasField ? ",'next':" + field.expected : "")
+            + ",'named':{"
+            + (hasEntry ? "'k':" + entry.expected : "")
+            + end);
   }
 
-  private void assertKept(Class<?> type, String stored) throws Exception { assertEquals(stored, pass(JsonSerde.keepUnknownFields(type), stored), type.getName()); }
+  private void assertKept(Class<?> type, String stored) throws Exception {
+    assertEquals(stored, pass(JsonSerde.keepUnknownFields(type), stored), type.getName());
+  }
 
-  private <S> String pass(Serde<S> serde, String stored) throws Exception { return step(stored, task -> task.setState(serde, task.state(serde).orElseThrow())); }
+  private <S> String pass(Serde<S> serde, String stored) throws Exception {
+    return step(stored, task -> task.setState(serde, task.state(serde).orElseThrow()));
+  }
 
   /** Returns the next state, or the reason of a failure. */
   private String step(String stored, Worker.Handler next) throws Exception {
     handler = next;
-    if (work == null) { client.worker("t", "s").start(task -> handler.handle(task)); work = node.nextStream(); }
-    work.give(FakeNode.task(++tasks, "g", 1).setState(ByteString.copyFromUtf8(stored.replace("'", "\""))));
+    if (work == null) {
+      client.worker("t", "s").start(task -> handler.handle(task));
+      work = node.nextStream();
+    }
+    work.give(
+        FakeNode.task(++tasks, "g", 1)
+            .setState(ByteString.copyFromUtf8(stored.replace("'", "\""))));
     TaskResult result = work.next().getResults(0);
     return result.getReason() + result.getEffects().getState().toStringUtf8().replace("\"", "'");
   }

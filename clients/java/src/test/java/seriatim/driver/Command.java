@@ -63,7 +63,12 @@ record Command(
     String resolution,
     boolean withRetrying,
     String retryFor,
-    long sequence, boolean whole, boolean replaces, String name, String shape, boolean keepUnknownFields) {
+    long sequence,
+    boolean whole,
+    boolean replaces,
+    String name,
+    String shape,
+    boolean keepUnknownFields) {
   Command {
     headers = Objects.requireNonNullElse(headers, Map.of());
     timers = Objects.requireNonNullElse(timers, List.of());
@@ -76,7 +81,8 @@ record Command(
 
   record Change(
       String name,
-      boolean cancel, boolean shared,
+      boolean cancel,
+      boolean shared,
       long afterMs,
       long atMs,
       String value,

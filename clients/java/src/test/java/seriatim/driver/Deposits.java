@@ -17,7 +17,9 @@ import seriatim.client.serde.Serde;
 final class Deposits {
   record Deposit(long cents, String by) {}
 
-  interface Account<A> { A after(Deposit deposit); }
+  interface Account<A> {
+    A after(Deposit deposit);
+  }
 
   record Older(long cents, Owner owner, Map<String, Card> cards) implements Account<Older> {
     record Owner(String name) {}
@@ -33,12 +35,23 @@ final class Deposits {
     }
   }
 
-  record Newer(long cents, Owner owner, Map<String, Card> cards, boolean frozen, long ledger, BigDecimal rate, OffsetDateTime opened, List<String> visitors) implements Account<Newer> {
+  record Newer(
+      long cents,
+      Owner owner,
+      Map<String, Card> cards,
+      boolean frozen,
+      long ledger,
+      BigDecimal rate,
+      OffsetDateTime opened,
+      List<String> visitors)
+      implements Account<Newer> {
     record Owner(String name, String email) {}
 
     record Card(long limit, String label) {}
 
-    Newer { visitors = List.copyOf(visitors); }
+    Newer {
+      visitors = List.copyOf(visitors);
+    }
 
     @Override
     public Newer after(Deposit deposit) {
@@ -53,19 +66,30 @@ final class Deposits {
   private Deposits() {}
 
   static Map<String, ?> handleOne(SeriatimClient client, Command command) {
-    return command.shape().equals("older") ? handleOne(client, command, Older.class) : handleOne(client, command, Newer.class);
+    return command.shape().equals("older")
+        ? handleOne(client, command, Older.class)
+        : handleOne(client, command, Newer.class);
   }
 
-  private static <A extends Account<A>> Map<String, ?> handleOne(SeriatimClient client, Command command, Class<A> type) {
-    Serde<A> accounts = command.keepUnknownFields() ? JsonSerde.keepUnknownFields(type) : JsonSerde.of(type);
+  private static <A extends Account<A>> Map<String, ?> handleOne(
+      SeriatimClient client, Command command, Class<A> type) {
+    Serde<A> accounts =
+        command.keepUnknownFields() ? JsonSerde.keepUnknownFields(type) : JsonSerde.of(type);
     var deposits = new Topic<>(command.topic(), JsonSerde.of(Deposit.class));
     var handled = new CompletableFuture<Void>();
-    try (Worker worker = client.worker(deposits, command.subscription()).start((task, deposit) -> {
-      try {
-        task.setState(accounts, task.state(accounts).orElseThrow().after(deposit));
-        handled.complete(null);
-      } catch (RuntimeException error) { handled.completeExceptionally(error); throw error; }
-    })) {
+    try (Worker worker =
+        client
+            .worker(deposits, command.subscription())
+            .start(
+                (task, deposit) -> {
+                  try {
+                    task.setState(accounts, task.state(accounts).orElseThrow().after(deposit));
+                    handled.complete(null);
+                  } catch (RuntimeException error) {
+                    handled.completeExceptionally(error);
+                    throw error;
+                  }
+                })) {
       CompletableFuture.anyOf(handled, worker.ended()).join();
     }
     return Map.of();

@@ -101,9 +101,10 @@ public final class Driver {
       case "work" -> work(command);
       case "status" -> CompletableFuture.completedFuture(describe(worker.status()));
       case "read" -> blocking(() -> Queries.read(client, command));
-case "writeValue" -> withWarnings(() -> Sample.named(command.name()).write(producer, command));
-case "readValue" -> withWarnings(() -> Sample.named(command.name()).read(client, command));
-case "deposit" -> withWarnings(() -> Deposits.handleOne(client, command));
+      case "writeValue" ->
+          withWarnings(() -> Sample.named(command.name()).write(producer, command));
+      case "readValue" -> withWarnings(() -> Sample.named(command.name()).read(client, command));
+      case "deposit" -> withWarnings(() -> Deposits.handleOne(client, command));
       default -> blocking(() -> Queries.admin(client.admin(), command));
     };
   }
@@ -113,9 +114,15 @@ case "deposit" -> withWarnings(() -> Deposits.handleOne(client, command));
   }
 
   private CompletableFuture<Map<String, ?>> withWarnings(Supplier<Map<String, ?>> call) {
-return blocking(() -> { try (var warnings = new LoggedWarnings()) {
- var fields = new HashMap<String, Object>(call.get()); fields.put("warnings", warnings.texts()); return fields; } });
-}
+    return blocking(
+        () -> {
+          try (var warnings = new LoggedWarnings()) {
+            var fields = new HashMap<String, Object>(call.get());
+            fields.put("warnings", warnings.texts());
+            return fields;
+          }
+        });
+  }
 
   private CompletableFuture<Map<String, ?>> connect(Command command) {
     closeClient();

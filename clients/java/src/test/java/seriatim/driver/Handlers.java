@@ -111,8 +111,14 @@ final class Handlers implements Worker.Handler {
     RuntimeException thrown =
         switch (command.outcome()) {
           case "reject" -> new RejectException(command.reason());
-case "postpone" -> { var postponement = new PostponeException(Duration.ofMillis(command.postponeMs()), command.reason(), command.keepFailures());
-yield command.whole() ? postponement.whole() : postponement; }
+          case "postpone" -> {
+            var postponement =
+                new PostponeException(
+                    Duration.ofMillis(command.postponeMs()),
+                    command.reason(),
+                    command.keepFailures());
+            yield command.whole() ? postponement.whole() : postponement;
+          }
           case "fail" -> new IllegalStateException(command.reason());
           default -> null;
         };
@@ -127,8 +133,10 @@ yield command.whole() ? postponement.whole() : postponement; }
     if ("".equals(command.state())) {
       task.clearState();
     } else if (command.replaces()) {
-task.replaceState(JsonSerde.keepUnknownFields(Command.Counter.class), Lines.JSON.fromJson(command.state(), Command.Counter.class));
-} else if (command.state() != null) {
+      task.replaceState(
+          JsonSerde.keepUnknownFields(Command.Counter.class),
+          Lines.JSON.fromJson(command.state(), Command.Counter.class));
+    } else if (command.state() != null) {
       task.setState(serde, command.state());
     }
     if (command.reply() != null) {
@@ -141,10 +149,10 @@ task.replaceState(JsonSerde.keepUnknownFields(Command.Counter.class), Lines.JSON
       if (change.cancel()) {
         task.cancelTimer(change.name());
       } else if (change.shared() && change.atMs() > 0) {
-task.setSharedTimer(change.name(), Instant.ofEpochMilli(change.atMs()), change.message());
-} else if (change.shared()) {
-task.setSharedTimer(change.name(), Duration.ofMillis(change.afterMs()), change.message());
-} else if (change.atMs() > 0) {
+        task.setSharedTimer(change.name(), Instant.ofEpochMilli(change.atMs()), change.message());
+      } else if (change.shared()) {
+        task.setSharedTimer(change.name(), Duration.ofMillis(change.afterMs()), change.message());
+      } else if (change.atMs() > 0) {
         task.setTimer(change.name(), Instant.ofEpochMilli(change.atMs()), change.message());
       } else {
         task.setTimer(change.name(), Duration.ofMillis(change.afterMs()), change.message());

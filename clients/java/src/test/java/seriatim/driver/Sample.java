@@ -31,82 +31,110 @@ record Sample(Object literal, Serde<Box<?>> serde) {
 
   record Renamed(@JsonProperty("order-id") String orderId) {}
 
-  enum Status { OPEN, PAID }
+  enum Status {
+    OPEN,
+    PAID
+  }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
-  @JsonSubTypes({@JsonSubTypes.Type(value = Card.class, name = "card"), @JsonSubTypes.Type(value = Transfer.class, name = "transfer")})
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = Card.class, name = "card"),
+    @JsonSubTypes.Type(value = Transfer.class, name = "transfer")
+  })
   sealed interface Payment {}
 
   record Card(String last4) implements Payment {}
 
   record Transfer(String iban) implements Payment {}
 
-  static Sample named(String name) { return switch (name) {
-case "text-empty" -> of("");
-case "text-unicode" -> of("Zoë 東京 😀");
-case "text-escapes" -> of("a\"b\\c\n\t<&>");
-case "text-of-digits" -> of("007");
-case "text-like-a-time" -> of("2026-03-01T12:00:00+02:00");
-case "false" -> of(false);
-case "zero" -> of(0);
-case "int32-lowest" -> of(Integer.MIN_VALUE);
-case "int64-safe" -> of(9007199254740991L);
-case "int64-id" -> of(1234567890123456789L);
-case "int64-negative" -> of(-9007199254740993L);
-case "float-sum" -> of(0.1 + 0.2);
-case "float-whole" -> of(3.0);
-case "float-small" -> of(1e-7);
-case "float-large" -> of(1e21);
-case "decimal-price" -> of(new BigDecimal("19.99"));
-case "decimal-zeros" -> of(new BigDecimal("-100.50"));
-case "decimal-long" -> of(new BigDecimal("1234567890.123456789012"));
-case "time-utc" -> of(Instant.parse("2026-03-01T10:00:00Z"));
-case "time-millis" -> of(Instant.parse("2026-03-01T10:00:00.123Z"));
-case "time-micros" -> of(OffsetDateTime.parse("2026-03-01T10:00:00.123456Z"));
-case "time-offset" -> of(OffsetDateTime.parse("2026-03-01T12:00:00+05:30"));
-case "date" -> of(LocalDate.of(2024, 2, 29));
-case "uuid" -> of(UUID.fromString("123e4567-e89b-42d3-a456-426614174000"));
-case "enum" -> of(Status.PAID);
-case "optional-absent" -> of(Optional.empty(), Optional.class, String.class);
-case "optional-zero" -> of(Optional.of(0), Optional.class, Integer.class);
-case "list" -> of(List.of(3, 1, 2, 1), List.class, Integer.class);
-case "list-empty" -> of(List.of(), List.class, String.class);
-case "list-unset" -> of(null, List.class, String.class);
-case "list-with-null" -> of(Arrays.asList(1, null, 3), List.class, Integer.class);
-case "list-of-records" -> of(List.of(new Item("a", 1), new Item("b", 2)), List.class, Item.class);
-case "set" -> of(Set.of("apple", "fig", "pear"), Set.class, String.class);
-case "map" -> of(Map.of("", 0, "a.b", 1, "ü", 2), Map.class, String.class, Integer.class);
-case "map-empty" -> of(Map.of(), Map.class, String.class, Integer.class);
-case "map-unset" -> of(null, Map.class, String.class, Integer.class);
-case "map-by-number" -> of(Map.of(1, "one", 20, "twenty"), Map.class, Integer.class, String.class);
-case "record" -> of(new Item("a", 1));
-case "record-renamed" -> of(new Renamed("o-17"));
-case "union-first" -> of(new Card("4242"), Payment.class);
-case "union-second" -> of(new Transfer("DE02"), Payment.class);
-case "untyped" -> of(Map.of("a", Arrays.asList(1, 2.5, "x", true, null), "b", Map.of()), Object.class);
-default -> throw new IllegalArgumentException("no value " + name); }; }
+  static Sample named(String name) {
+    return switch (name) {
+      case "text-empty" -> of("");
+      case "text-unicode" -> of("Zoë 東京 😀");
+      case "text-escapes" -> of("a\"b\\c\n\t<&>");
+      case "text-of-digits" -> of("007");
+      case "text-like-a-time" -> of("2026-03-01T12:00:00+02:00");
+      case "false" -> of(false);
+      case "zero" -> of(0);
+      case "int32-lowest" -> of(Integer.MIN_VALUE);
+      case "int64-safe" -> of(9007199254740991L);
+      case "int64-id" -> of(1234567890123456789L);
+      case "int64-negative" -> of(-9007199254740993L);
+      case "float-sum" -> of(0.1 + 0.2);
+      case "float-whole" -> of(3.0);
+      case "float-small" -> of(1e-7);
+      case "float-large" -> of(1e21);
+      case "decimal-price" -> of(new BigDecimal("19.99"));
+      case "decimal-zeros" -> of(new BigDecimal("-100.50"));
+      case "decimal-long" -> of(new BigDecimal("1234567890.123456789012"));
+      case "time-utc" -> of(Instant.parse("2026-03-01T10:00:00Z"));
+      case "time-millis" -> of(Instant.parse("2026-03-01T10:00:00.123Z"));
+      case "time-micros" -> of(OffsetDateTime.parse("2026-03-01T10:00:00.123456Z"));
+      case "time-offset" -> of(OffsetDateTime.parse("2026-03-01T12:00:00+05:30"));
+      case "date" -> of(LocalDate.of(2024, 2, 29));
+      case "uuid" -> of(UUID.fromString("123e4567-e89b-42d3-a456-426614174000"));
+      case "enum" -> of(Status.PAID);
+      case "optional-absent" -> of(Optional.empty(), Optional.class, String.class);
+      case "optional-zero" -> of(Optional.of(0), Optional.class, Integer.class);
+      case "list" -> of(List.of(3, 1, 2, 1), List.class, Integer.class);
+      case "list-empty" -> of(List.of(), List.class, String.class);
+      case "list-unset" -> of(null, List.class, String.class);
+      case "list-with-null" -> of(Arrays.asList(1, null, 3), List.class, Integer.class);
+      case "list-of-records" ->
+          of(List.of(new Item("a", 1), new Item("b", 2)), List.class, Item.class);
+      case "set" -> of(Set.of("apple", "fig", "pear"), Set.class, String.class);
+      case "map" -> of(Map.of("", 0, "a.b", 1, "ü", 2), Map.class, String.class, Integer.class);
+      case "map-empty" -> of(Map.of(), Map.class, String.class, Integer.class);
+      case "map-unset" -> of(null, Map.class, String.class, Integer.class);
+      case "map-by-number" ->
+          of(Map.of(1, "one", 20, "twenty"), Map.class, Integer.class, String.class);
+      case "record" -> of(new Item("a", 1));
+      case "record-renamed" -> of(new Renamed("o-17"));
+      case "union-first" -> of(new Card("4242"), Payment.class);
+      case "union-second" -> of(new Transfer("DE02"), Payment.class);
+      case "untyped" ->
+          of(Map.of("a", Arrays.asList(1, 2.5, "x", true, null), "b", Map.of()), Object.class);
+      default -> throw new IllegalArgumentException("no value " + name);
+    };
+  }
 
   Map<String, ?> write(Producer producer, Command command) {
-    producer.send(SendRequest.of(new Topic<>(command.topic(), serde), command.group(), new Box<>(literal))).join();
+    producer
+        .send(
+            SendRequest.of(
+                new Topic<>(command.topic(), serde), command.group(), new Box<>(literal)))
+        .join();
     return Map.of();
   }
 
   Map<String, ?> read(SeriatimClient client, Command command) {
-    try (var reader = client.reader(new Topic<>(command.topic(), serde)).group(command.group()).untilEnd().open()) {
+    try (var reader =
+        client
+            .reader(new Topic<>(command.topic(), serde))
+            .group(command.group())
+            .untilEnd()
+            .open()) {
       Object read = reader.stream().toList().get(0).value().v();
       boolean isUnset = read == null || List.of().equals(read) || Map.of().equals(read);
-      return Map.of("equal", literal == null ? isUnset : literal.equals(read), "shown", String.valueOf(read));
+      return Map.of(
+          "equal", literal == null ? isUnset : literal.equals(read), "shown", String.valueOf(read));
     }
   }
 
-  private static Sample of(Object literal) { return of(literal, literal.getClass()); }
+  private static Sample of(Object literal) {
+    return of(literal, literal.getClass());
+  }
 
   private static Sample of(Object literal, Class<?> type, Class<?>... parameters) {
     TypeFactory types = TypeFactory.defaultInstance();
-    var box = new TypeReference<Box<?>>() {
-      @Override
-      public Type getType() { return types.constructParametricType(Box.class, types.constructParametricType(type, parameters)); }
-    };
+    var box =
+        new TypeReference<Box<?>>() {
+          @Override
+          public Type getType() {
+            return types.constructParametricType(
+                Box.class, types.constructParametricType(type, parameters));
+          }
+        };
     return new Sample(literal, JsonSerde.of(box));
   }
 }

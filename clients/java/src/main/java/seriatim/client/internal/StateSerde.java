@@ -16,5 +16,6 @@ public interface StateSerde {
    * @param written the next state, as {@code writer} has serialized it
    * @param warn gets a text for each field that is lost
    */
-  ByteString carryOver(ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn);
+  ByteString carryOver(
+      ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn);
 }

@@ -12,7 +12,9 @@ public final class Warnings {
 
   /** Never throws. */
   public void warnOnce(String text) {
-    if (logged.size() >= TEXTS_MAX || !logged.add(text)) { return; }
+    if (logged.size() >= TEXTS_MAX || !logged.add(text)) {
+      return;
+    }
     try {
       System.getLogger("seriatim.client").log(System.Logger.Level.WARNING, text);
     } catch (RuntimeException ignored) {

@@ -12,24 +12,37 @@ import java.math.BigDecimal;
 
 /** Makes a JsonNode take a number as a decimal, if a double would round it. */
 final class ExactDecimals extends JsonParserDelegate {
-  private ExactDecimals(JsonParser parser) { super(parser); }
+  private ExactDecimals(JsonParser parser) {
+    super(parser);
+  }
 
   @SuppressWarnings("unchecked")
   static <T extends JsonNode> void addTo(SimpleModule module, Class<T> type) {
-    JsonDeserializer<?> exact = new PreparingDeserializer(JsonNodeDeserializer.getDeserializer(type), (parser, context, property) -> new ExactDecimals(parser), null);
+    JsonDeserializer<?> exact =
+        new PreparingDeserializer(
+            JsonNodeDeserializer.getDeserializer(type),
+            (parser, context, property) -> new ExactDecimals(parser),
+            null);
     module.addDeserializer(type, (JsonDeserializer<T>) exact);
   }
 
   @Override
-  public NumberTypeFP getNumberTypeFP() throws IOException { return needsDecimal() ? NumberTypeFP.BIG_DECIMAL : super.getNumberTypeFP(); }
+  public NumberTypeFP getNumberTypeFP() throws IOException {
+    return needsDecimal() ? NumberTypeFP.BIG_DECIMAL : super.getNumberTypeFP();
+  }
 
   @Override
-  public NumberType getNumberType() throws IOException { return needsDecimal() ? NumberType.BIG_DECIMAL : super.getNumberType(); }
+  public NumberType getNumberType() throws IOException {
+    return needsDecimal() ? NumberType.BIG_DECIMAL : super.getNumberType();
+  }
 
   @Override
-  public BigDecimal getDecimalValue() throws IOException { return new BigDecimal(getText()); }
+  public BigDecimal getDecimalValue() throws IOException {
+    return new BigDecimal(getText());
+  }
 
   private boolean needsDecimal() throws IOException {
-    return hasToken(JsonToken.VALUE_NUMBER_FLOAT) && Rounding.UNTYPED.changes(delegate, getDoubleValue());
+    return hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+        && Rounding.UNTYPED.changes(delegate, getDoubleValue());
   }
 }

@@ -42,10 +42,14 @@ final class ExactTree {
     }
     if (parser.hasToken(JsonToken.START_ARRAY)) {
       ArrayNode array = MAPPER.createArrayNode();
-      while (parser.nextToken() != JsonToken.END_ARRAY) { array.add(read(parser)); }
+      while (parser.nextToken() != JsonToken.END_ARRAY) {
+        array.add(read(parser));
+      }
       return array;
     }
-    return parser.hasToken(JsonToken.VALUE_STRING) ? TextNode.valueOf(parser.getText()) : new Literal(parser.getText());
+    return parser.hasToken(JsonToken.VALUE_STRING)
+        ? TextNode.valueOf(parser.getText())
+        : new Literal(parser.getText());
   }
 
   private static final class Literal extends POJONode {
@@ -53,10 +57,15 @@ final class ExactTree {
 
     private final String text;
 
-    Literal(String text) { super(new RawValue(text)); this.text = text; }
+    Literal(String text) {
+      super(new RawValue(text));
+      this.text = text;
+    }
 
     /** A union's tag can be a number, such as a version. */
     @Override
-    public String asText() { return text; }
+    public String asText() {
+      return text;
+    }
   }
 }

@@ -44,7 +44,9 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
 
   JacksonSerde(Type declared, ObjectMapper mapper, boolean keepsUnknownFields) {
     boolean isJson = JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName());
-    if (keepsUnknownFields && !isJson) { throw new IllegalArgumentException("keepUnknownFields needs a mapper for JSON"); }
+    if (keepsUnknownFields && !isJson) {
+      throw new IllegalArgumentException("keepUnknownFields needs a mapper for JSON");
+    }
     this.type = mapper.constructType(declared);
     this.writer = mapper.writerFor(type).withAttribute(Losses.class, type);
     this.checker = mapper.readerFor(type);
@@ -68,7 +70,9 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
       return bytes;
     } catch (IllegalStateException error) {
       // With a cause, a field's deserializer has failed for the moment. The value is not to blame.
-      if (error.getCause() == null) { throw error; }
+      if (error.getCause() == null) {
+        throw error;
+      }
     }
     return bytes;
   }
@@ -78,35 +82,49 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
     T value = read(reader, bytes);
     // Go writes an empty slice or map as null.
     if (value == null && type.isContainerType()) {
-      return reader.readValue(type.isMapLikeType() ? reader.createObjectNode() : reader.createArrayNode());
+      return reader.readValue(
+          type.isMapLikeType() ? reader.createObjectNode() : reader.createArrayNode());
     }
     return value;
   }
 
   @Override
-  public Type type() { return type; }
+  public Type type() {
+    return type;
+  }
 
   @Override
-  public ByteString carryOver(ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn) {
+  public ByteString carryOver(
+      ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn) {
     boolean keeps = writer == this && keepsUnknownFields;
     try {
-      if (!mayHaveUnknownFields(stored)) { return written; }
+      if (!mayHaveUnknownFields(stored)) {
+        return written;
+      }
       JsonNode next = ExactTree.read(reader, written);
-      boolean isChanged = UnknownFields.carryOver(shape.get(), ExactTree.read(reader, stored), next, keeps, warn);
+      boolean isChanged =
+          UnknownFields.carryOver(shape.get(), ExactTree.read(reader, stored), next, keeps, warn);
       return isChanged ? ExactTree.write(next) : written;
     } catch (JsonParseException notJson) {
       return written;
     } catch (IOException | RuntimeException error) {
       // The error's text can quote the data.
       String problem = "the state's unknown fields can't be found: " + error.getClass().getName();
-      if (keeps) { throw new SeriatimException(ErrorCode.INVALID_MESSAGE, problem + "; to drop them, use replaceState", (Throwable) null); }
+      if (keeps) {
+        throw new SeriatimException(
+            ErrorCode.INVALID_MESSAGE,
+            problem + "; to drop them, use replaceState",
+            (Throwable) null);
+      }
       warn.accept(problem);
       return written;
     }
   }
 
   private boolean mayHaveUnknownFields(ByteString stored) throws IOException {
-    if (shape.get() == Shape.OPAQUE) { return false; }
+    if (shape.get() == Shape.OPAQUE) {
+      return false;
+    }
     try (JsonParser parser = reader.createParser(stored.toByteArray())) {
       JsonToken first = parser.nextToken();
       return first != null && first.isStructStart() && UnknownFields.mayExist(parser, shape.get());
@@ -114,15 +132,15 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
   }
 
   private static <T> T read(ObjectReader reader, byte[] bytes) throws IOException {
-      try {
-        return reader.readValue(bytes);
-      } catch (InvalidDefinitionException error) {
-        throw new IllegalStateException(
-            "Jackson can't read this type: " + error.getOriginalMessage());
-      } catch (JsonProcessingException error) {
-        throwIfPassing(error);
-        throw withoutData(error, reader);
-      }
+    try {
+      return reader.readValue(bytes);
+    } catch (InvalidDefinitionException error) {
+      throw new IllegalStateException(
+          "Jackson can't read this type: " + error.getOriginalMessage());
+    } catch (JsonProcessingException error) {
+      throwIfPassing(error);
+      throw withoutData(error, reader);
+    }
   }
 
   /**

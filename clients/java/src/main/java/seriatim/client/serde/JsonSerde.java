@@ -45,35 +45,57 @@ public final class JsonSerde {
     return new JacksonSerde<>(type.getType(), mapper, false);
   }
 
-  /** Returns a serde for a state, which otherwise works like {@link #of(Class)}. With it, {@link seriatim.client.Task#setState} puts back each stored field that the type does not declare. The field's object must still be at the same path, and of the same type. Nothing inside an array is put back. Pass this serde itself to the task, and no wrapper of it. */
-  public static <T> Serde<T> keepUnknownFields(Class<T> type) { return keepUnknownFields(type, MAPPER); }
+  /**
+   * Returns a serde for a state, which otherwise works like {@link #of(Class)}. With it, {@link
+   * seriatim.client.Task#setState} puts back each stored field that the type does not declare. The
+   * field's object must still be at the same path, and of the same type. Nothing inside an array is
+   * put back. Pass this serde itself to the task, and no wrapper of it.
+   */
+  public static <T> Serde<T> keepUnknownFields(Class<T> type) {
+    return keepUnknownFields(type, MAPPER);
+  }
 
   /** Does what {@link #keepUnknownFields(Class)} does, for a generic type. */
-  public static <T> Serde<T> keepUnknownFields(TypeReference<T> type) { return keepUnknownFields(type, MAPPER); }
+  public static <T> Serde<T> keepUnknownFields(TypeReference<T> type) {
+    return keepUnknownFields(type, MAPPER);
+  }
 
-  /** Does what {@link #keepUnknownFields(Class)} does, with your own mapper. The mapper must read JSON, and must not fail on unknown properties. */
-  public static <T> Serde<T> keepUnknownFields(Class<T> type, ObjectMapper mapper) { return new JacksonSerde<>(type, mapper, true); }
+  /**
+   * Does what {@link #keepUnknownFields(Class)} does, with your own mapper. The mapper must read
+   * JSON, and must not fail on unknown properties.
+   */
+  public static <T> Serde<T> keepUnknownFields(Class<T> type, ObjectMapper mapper) {
+    return new JacksonSerde<>(type, mapper, true);
+  }
 
   /** Does what {@link #keepUnknownFields(Class, ObjectMapper)} does, for a generic type. */
-  public static <T> Serde<T> keepUnknownFields(TypeReference<T> type, ObjectMapper mapper) { return new JacksonSerde<>(type.getType(), mapper, true); }
+  public static <T> Serde<T> keepUnknownFields(TypeReference<T> type, ObjectMapper mapper) {
+    return new JacksonSerde<>(type.getType(), mapper, true);
+  }
 
   /** Returns a new mapper with the settings of {@link #of(Class)}, as the start for your own. */
   public static ObjectMapper newMapper() {
-var rules = new SimpleModule(JsonSerde.class.getName()).setDeserializerModifier(new ReadRules()).setSerializerModifier(new WriteRules());
-ExactDecimals.addTo(rules, JsonNode.class); ExactDecimals.addTo(rules, ObjectNode.class); ExactDecimals.addTo(rules, ArrayNode.class);
- ObjectMapper mapper =      new ObjectMapper()
-          .findAndRegisterModules()
-.registerModule(rules)
-.setNodeFactory(new JsonNodeFactory(true))
-.disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-          // A newer producer may add fields.
-          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-          .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
-          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-          .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
-          // The repeat of a send with an id must have the same bytes, also in another process.
-          .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
+    var rules =
+        new SimpleModule(JsonSerde.class.getName())
+            .setDeserializerModifier(new ReadRules())
+            .setSerializerModifier(new WriteRules());
+    ExactDecimals.addTo(rules, JsonNode.class);
+    ExactDecimals.addTo(rules, ObjectNode.class);
+    ExactDecimals.addTo(rules, ArrayNode.class);
+    ObjectMapper mapper =
+        new ObjectMapper()
+            .findAndRegisterModules()
+            .registerModule(rules)
+            .setNodeFactory(new JsonNodeFactory(true))
+            .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+            // A newer producer may add fields.
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+            .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            // The repeat of a send with an id must have the same bytes, also in another process.
+            .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
     mapper
         .coercionConfigFor(LogicalType.Textual)
         .setCoercion(CoercionInputShape.Integer, CoercionAction.Fail)
@@ -86,5 +108,6 @@ ExactDecimals.addTo(rules, JsonNode.class); ExactDecimals.addTo(rules, ObjectNod
     mapper
         .coercionConfigFor(BigDecimal.class)
         .setCoercion(CoercionInputShape.String, CoercionAction.TryConvert);
-return mapper; }
+    return mapper;
+  }
 }

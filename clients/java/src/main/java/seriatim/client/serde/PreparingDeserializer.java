@@ -12,21 +12,34 @@ import java.io.IOException;
 final class PreparingDeserializer extends DelegatingDeserializer {
   private static final long serialVersionUID = 1L;
 
-  interface Rule { JsonParser prepare(JsonParser parser, DeserializationContext context, BeanProperty property) throws IOException; }
+  interface Rule {
+    JsonParser prepare(JsonParser parser, DeserializationContext context, BeanProperty property)
+        throws IOException;
+  }
 
   private final transient Rule rule;
 
   /** Null outside of a record or bean. */
   private final transient BeanProperty property;
 
-  PreparingDeserializer(JsonDeserializer<?> own, Rule rule, BeanProperty property) { super(own); this.rule = rule; this.property = property; }
+  PreparingDeserializer(JsonDeserializer<?> own, Rule rule, BeanProperty property) {
+    super(own);
+    this.rule = rule;
+    this.property = property;
+  }
 
   @Override
-  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> own) { return new PreparingDeserializer(own, rule, property); }
+  protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> own) {
+    return new PreparingDeserializer(own, rule, property);
+  }
 
   @Override
-  public JsonDeserializer<?> createContextual(DeserializationContext context, BeanProperty at) throws JsonMappingException {
-    return new PreparingDeserializer(context.handleSecondaryContextualization(_delegatee, at, context.getContextualType()), rule, at);
+  public JsonDeserializer<?> createContextual(DeserializationContext context, BeanProperty at)
+      throws JsonMappingException {
+    return new PreparingDeserializer(
+        context.handleSecondaryContextualization(_delegatee, at, context.getContextualType()),
+        rule,
+        at);
   }
 
   @Override
@@ -36,5 +49,7 @@ final class PreparingDeserializer extends DelegatingDeserializer {
 
   /** Not every version of Jackson passes this call on. */
   @Override
-  public Object getAbsentValue(DeserializationContext context) throws JsonMappingException { return _delegatee.getAbsentValue(context); }
+  public Object getAbsentValue(DeserializationContext context) throws JsonMappingException {
+    return _delegatee.getAbsentValue(context);
+  }
 }

@@ -12,13 +12,19 @@ import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import java.io.IOException;
 
 /**
- * Lets a rule check or replace a value, before Jackson's own serializer writes it. It is a container's
- * serializer, because only those get the {@code @JsonTypeInfo} of a field for its items.
+ * Lets a rule check or replace a value, before Jackson's own serializer writes it. It is a
+ * container's serializer, because only those get the {@code @JsonTypeInfo} of a field for its
+ * items.
  */
-final class PreparingSerializer extends ContainerSerializer<Object> implements ContextualSerializer {
+final class PreparingSerializer extends ContainerSerializer<Object>
+    implements ContextualSerializer {
   private static final long serialVersionUID = 1L;
 
-  interface Rule { Object prepare(Object value, JsonGenerator out, SerializerProvider context, BeanProperty property) throws IOException; }
+  interface Rule {
+    Object prepare(
+        Object value, JsonGenerator out, SerializerProvider context, BeanProperty property)
+        throws IOException;
+  }
 
   private final transient JsonSerializer<Object> own;
   private final transient Rule rule;
@@ -28,39 +34,59 @@ final class PreparingSerializer extends ContainerSerializer<Object> implements C
 
   @SuppressWarnings("unchecked")
   PreparingSerializer(JsonSerializer<?> own, Rule rule, BeanProperty property) {
-    super(Object.class); this.own = (JsonSerializer<Object>) own; this.rule = rule; this.property = property;
+    super(Object.class);
+    this.own = (JsonSerializer<Object>) own;
+    this.rule = rule;
+    this.property = property;
   }
 
   @Override
-  public JsonSerializer<?> createContextual(SerializerProvider context, BeanProperty at) throws JsonMappingException {
+  public JsonSerializer<?> createContextual(SerializerProvider context, BeanProperty at)
+      throws JsonMappingException {
     return new PreparingSerializer(context.handleSecondaryContextualization(own, at), rule, at);
   }
 
   @Override
-  public void serialize(Object value, JsonGenerator out, SerializerProvider context) throws IOException {
+  public void serialize(Object value, JsonGenerator out, SerializerProvider context)
+      throws IOException {
     own.serialize(rule.prepare(value, out, context, property), out, context);
   }
 
   /** The tag names the value's class, so no other value can take its place. */
   @Override
-  public void serializeWithType(Object value, JsonGenerator out, SerializerProvider context, TypeSerializer tags) throws IOException {
+  public void serializeWithType(
+      Object value, JsonGenerator out, SerializerProvider context, TypeSerializer tags)
+      throws IOException {
     own.serializeWithType(value, out, context, tags);
   }
 
   @Override
-  public boolean isEmpty(SerializerProvider context, Object value) { return own.isEmpty(context, value); }
+  public boolean isEmpty(SerializerProvider context, Object value) {
+    return own.isEmpty(context, value);
+  }
 
   @Override
-  public JavaType getContentType() { return own instanceof ContainerSerializer<?> container ? container.getContentType() : null; }
+  public JavaType getContentType() {
+    return own instanceof ContainerSerializer<?> container ? container.getContentType() : null;
+  }
 
   @Override
-  public JsonSerializer<?> getContentSerializer() { return own instanceof ContainerSerializer<?> container ? container.getContentSerializer() : null; }
+  public JsonSerializer<?> getContentSerializer() {
+    return own instanceof ContainerSerializer<?> container
+        ? container.getContentSerializer()
+        : null;
+  }
 
   @Override
-  public boolean hasSingleElement(Object value) { return own instanceof ContainerSerializer<Object> container && container.hasSingleElement(value); }
+  public boolean hasSingleElement(Object value) {
+    return own instanceof ContainerSerializer<Object> container
+        && container.hasSingleElement(value);
+  }
 
   @Override
   protected ContainerSerializer<?> _withValueTypeSerializer(TypeSerializer tags) {
-    return own instanceof ContainerSerializer<?> container ? new PreparingSerializer(container.withValueTypeSerializer(tags), rule, property) : this;
+    return own instanceof ContainerSerializer<?> container
+        ? new PreparingSerializer(container.withValueTypeSerializer(tags), rule, property)
+        : this;
   }
 }

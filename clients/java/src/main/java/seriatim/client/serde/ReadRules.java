@@ -28,26 +28,44 @@ final class ReadRules extends BeanDeserializerModifier {
   /** A short text such as 1e999999999 must not become a huge integer. */
   private static final int INTEGER_DIGITS_MAX = 309;
 
-  private static final Set<Class<?>> INTEGERS = Set.of(short.class, Short.class, int.class, Integer.class, long.class, Long.class, BigInteger.class);
-  private static final Set<Class<?>> FLOATS = Set.of(float.class, Float.class, float[].class, double.class, Double.class, double[].class);
+  private static final Set<Class<?>> INTEGERS =
+      Set.of(
+          short.class,
+          Short.class,
+          int.class,
+          Integer.class,
+          long.class,
+          Long.class,
+          BigInteger.class);
+  private static final Set<Class<?>> FLOATS =
+      Set.of(float.class, Float.class, float[].class, double.class, Double.class, double[].class);
 
   @Override
-  public JsonDeserializer<?> modifyDeserializer(DeserializationConfig config, BeanDescription description, JsonDeserializer<?> own) {
+  public JsonDeserializer<?> modifyDeserializer(
+      DeserializationConfig config, BeanDescription description, JsonDeserializer<?> own) {
     PreparingDeserializer.Rule rule = ruleOf(description.getBeanClass());
     boolean isOfJackson = own.getClass().getName().startsWith("com.fasterxml.");
     return rule == null || !isOfJackson ? own : new PreparingDeserializer(own, rule, null);
   }
 
   @Override
-  public JsonDeserializer<?> modifyArrayDeserializer(DeserializationConfig config, ArrayType type, BeanDescription description, JsonDeserializer<?> own) {
+  public JsonDeserializer<?> modifyArrayDeserializer(
+      DeserializationConfig config,
+      ArrayType type,
+      BeanDescription description,
+      JsonDeserializer<?> own) {
     return modifyDeserializer(config, description, own);
   }
 
   @Override
-  public BeanDeserializerBuilder updateBuilder(DeserializationConfig config, BeanDescription description, BeanDeserializerBuilder builder) {
+  public BeanDeserializerBuilder updateBuilder(
+      DeserializationConfig config, BeanDescription description, BeanDeserializerBuilder builder) {
     ValueInstantiator own = builder.getValueInstantiator();
-    if (own != null && own.getClass() == StdValueInstantiator.class && own.canCreateFromObjectWith()
-        && Stream.of(own.getFromObjectArguments(config)).anyMatch(parameter -> parameter.getType().isContainerType())) {
+    if (own != null
+        && own.getClass() == StdValueInstantiator.class
+        && own.canCreateFromObjectWith()
+        && Stream.of(own.getFromObjectArguments(config))
+            .anyMatch(parameter -> parameter.getType().isContainerType())) {
       builder.setValueInstantiator(new EmptyCollections((StdValueInstantiator) own));
     }
     return builder;
@@ -55,13 +73,21 @@ final class ReadRules extends BeanDeserializerModifier {
 
   /** Returns null for a type that needs no rule. */
   private static PreparingDeserializer.Rule ruleOf(Class<?> type) {
-    if (INTEGERS.contains(type)) { return (parser, context, property) -> asInteger(parser); }
+    if (INTEGERS.contains(type)) {
+      return (parser, context, property) -> asInteger(parser);
+    }
     // An untyped number stays a Double, because programs cast it to that.
     if (FLOATS.contains(type) || type == Object.class || type == Number.class) {
       Rounding rounding = FLOATS.contains(type) ? Rounding.DOUBLE : Rounding.UNTYPED;
-      return (parser, context, property) -> Losses.areWatched(context) && !(parser instanceof WatchedNumbers) ? new WatchedNumbers(parser, rounding, context, property) : parser;
+      return (parser, context, property) ->
+          Losses.areWatched(context) && !(parser instanceof WatchedNumbers)
+              ? new WatchedNumbers(parser, rounding, context, property)
+              : parser;
     }
-    if (type == LocalDate.class || type == LocalDateTime.class || Date.class.isAssignableFrom(type) || Calendar.class.isAssignableFrom(type)) {
+    if (type == LocalDate.class
+        || type == LocalDateTime.class
+        || Date.class.isAssignableFrom(type)
+        || Calendar.class.isAssignableFrom(type)) {
       return (parser, context, property) -> {
         if (parser.hasToken(JsonToken.VALUE_STRING) && Losses.cutsTime(type, parser.getText())) {
           Losses.warn(context, property, "a part of a time is lost; declare an OffsetDateTime");
@@ -74,9 +100,13 @@ final class ReadRules extends BeanDeserializerModifier {
 
   /** JSON has one type of number, so 3.0 and 1e3 are integers. */
   private static JsonParser asInteger(JsonParser parser) throws IOException {
-    if (!parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)) { return parser; }
+    if (!parser.hasToken(JsonToken.VALUE_NUMBER_FLOAT)) {
+      return parser;
+    }
     BigDecimal number = parser.getDecimalValue().stripTrailingZeros();
-    if (number.scale() > 0 || number.scale() < -INTEGER_DIGITS_MAX) { return parser; }
+    if (number.scale() > 0 || number.scale() < -INTEGER_DIGITS_MAX) {
+      return parser;
+    }
     JsonParser integer = BigIntegerNode.valueOf(number.toBigInteger()).traverse();
     integer.nextToken();
     return integer;

@@ -24,7 +24,9 @@ sealed interface Shape {
 
   /** The name is the one that the type writes, also if it has read an alias. */
   record Field(String name, Lazy shape) {
-    static Field opaque(String name) { return new Field(name, new Lazy(() -> OPAQUE)); }
+    static Field opaque(String name) {
+      return new Field(name, new Lazy(() -> OPAQUE));
+    }
   }
 
   /** One of several types. */
@@ -38,15 +40,21 @@ sealed interface Shape {
 
   /** Finds a shape at its first use, because a type can contain itself. */
   final class Lazy {
-    interface Source { Shape find() throws IOException; }
+    interface Source {
+      Shape find() throws IOException;
+    }
 
     private final Source source;
     private volatile Shape shape;
 
-    Lazy(Source source) { this.source = source; }
+    Lazy(Source source) {
+      this.source = source;
+    }
 
     Shape get() throws IOException {
-      if (shape == null) { shape = source.find(); }
+      if (shape == null) {
+        shape = source.find();
+      }
       return shape;
     }
   }

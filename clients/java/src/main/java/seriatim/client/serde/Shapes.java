@@ -41,7 +41,10 @@ record Shapes(ObjectMapper mapper) {
     var root = new Root(mapper, type);
     Shape shape = ROOTS.get(root);
     if (shape == null) {
-      shape = config().useRootWrapping() ? new Shape.Entries(new Lazy(() -> of(type, null))) : of(type, null);
+      shape =
+          config().useRootWrapping()
+              ? new Shape.Entries(new Lazy(() -> of(type, null)))
+              : of(type, null);
       ROOTS.put(root, shape);
     }
     return shape;
@@ -49,8 +52,11 @@ record Shapes(ObjectMapper mapper) {
 
   /** Ignores subtypes. A null deserializer stands for that of the type. */
   Shape ofExactly(JavaType type, JsonDeserializer<?> given) throws IOException {
-    JsonDeserializer<?> reader = given == null ? context().findContextualValueDeserializer(type, null) : given;
-    while (reader instanceof DelegatingDeserializer) { reader = reader.getDelegatee(); }
+    JsonDeserializer<?> reader =
+        given == null ? context().findContextualValueDeserializer(type, null) : given;
+    while (reader instanceof DelegatingDeserializer) {
+      reader = reader.getDelegatee();
+    }
     if (reader instanceof ReferenceTypeDeserializer<?>) {
       return of(type.getContentType(), type.getContentType().getValueHandler());
     }
@@ -60,7 +66,9 @@ record Shapes(ObjectMapper mapper) {
     }
     if (reader instanceof BeanDeserializerBase bean) {
       JavaType delegate = bean.getValueInstantiator().getDelegateType(config());
-      if (delegate == null) { delegate = bean.getValueInstantiator().getArrayDelegateType(config()); }
+      if (delegate == null) {
+        delegate = bean.getValueInstantiator().getArrayDelegateType(config());
+      }
       return delegate == null ? fieldsOf(type, bean) : of(delegate, null);
     }
     return Shape.OPAQUE;
@@ -72,20 +80,26 @@ record Shapes(ObjectMapper mapper) {
         .createInstance(config(), null, mapper.getInjectableValues());
   }
 
-  private DeserializationConfig config() { return mapper.getDeserializationConfig(); }
+  private DeserializationConfig config() {
+    return mapper.getDeserializationConfig();
+  }
 
   private Shape of(JavaType type, JsonDeserializer<?> reader) throws IOException {
     TypeDeserializer subtypes = type.getTypeHandler();
-    if (subtypes == null) { subtypes = config().findTypeDeserializer(type); }
+    if (subtypes == null) {
+      subtypes = config().findTypeDeserializer(type);
+    }
     return of(type, reader, subtypes);
   }
 
-  private Shape of(JavaType type, JsonDeserializer<?> reader, TypeDeserializer subtypes) throws IOException {
+  private Shape of(JavaType type, JsonDeserializer<?> reader, TypeDeserializer subtypes)
+      throws IOException {
     return subtypes == null ? ofExactly(type, reader) : new Union(this, type, subtypes);
   }
 
   private Fields fieldsOf(JavaType type, BeanDeserializerBase bean) throws IOException {
-    Map<String, Field> fields = bean.isCaseInsensitive() ? new TreeMap<>(String.CASE_INSENSITIVE_ORDER) : new HashMap<>();
+    Map<String, Field> fields =
+        bean.isCaseInsensitive() ? new TreeMap<>(String.CASE_INSENSITIVE_ORDER) : new HashMap<>();
     bean.properties().forEachRemaining(property -> add(fields, property));
     bean.creatorProperties().forEachRemaining(property -> add(fields, property));
 
@@ -94,11 +108,19 @@ record Shapes(ObjectMapper mapper) {
     boolean isOpen = read.findAnySetterAccessor() != null || written.findAnyGetter() != null;
     for (BeanPropertyDefinition property : written.findProperties()) {
       AnnotatedMember member = property.getPrimaryMember();
-      if (member == null) { continue; }
-      NameTransformer names = config().getAnnotationIntrospector().findUnwrappingNameTransformer(member);
+      if (member == null) {
+        continue;
+      }
+      NameTransformer names =
+          config().getAnnotationIntrospector().findUnwrappingNameTransformer(member);
       if (names != null && ofExactly(property.getPrimaryType(), null) instanceof Fields inner) {
-        inner.byName().forEach((name, field) ->
-            fields.put(names.transform(name), new Field(names.transform(field.name()), field.shape())));
+        inner
+            .byName()
+            .forEach(
+                (name, field) ->
+                    fields.put(
+                        names.transform(name),
+                        new Field(names.transform(field.name()), field.shape())));
         isOpen |= inner.isOpen();
       } else {
         addWritten(fields, property);
@@ -107,27 +129,41 @@ record Shapes(ObjectMapper mapper) {
 
     var ignored = new HashSet<>(read.getIgnoredPropertyNames());
     var annotation = config().getDefaultPropertyIgnorals(type.getRawClass(), read.getClassInfo());
-    if (annotation != null) { ignored.addAll(annotation.getIgnored()); }
-    if (bean.getObjectIdReader() != null) { ignored.add(bean.getObjectIdReader().propertyName.getSimpleName()); }
+    if (annotation != null) {
+      ignored.addAll(annotation.getIgnored());
+    }
+    if (bean.getObjectIdReader() != null) {
+      ignored.add(bean.getObjectIdReader().propertyName.getSimpleName());
+    }
     ignored.forEach(name -> fields.putIfAbsent(name, Field.opaque(name)));
     return new Fields(type, fields, isOpen);
   }
 
   private void add(Map<String, Field> fields, SettableBeanProperty property) {
-    var shape = new Lazy(() -> of(property.getType(), property.getValueDeserializer(), property.getValueTypeDeserializer()));
+    var shape =
+        new Lazy(
+            () ->
+                of(
+                    property.getType(),
+                    property.getValueDeserializer(),
+                    property.getValueTypeDeserializer()));
     var field = new Field(property.getName(), shape);
     fields.put(field.name(), field);
-    property.findAliases(config()).forEach(alias -> fields.putIfAbsent(alias.getSimpleName(), field));
+    property
+        .findAliases(config())
+        .forEach(alias -> fields.putIfAbsent(alias.getSimpleName(), field));
   }
 
   /** A deserializer lists neither a computed property nor one whose tag is in the parent. */
-  private void addWritten(Map<String, Field> fields, BeanPropertyDefinition property) throws IOException {
+  private void addWritten(Map<String, Field> fields, BeanPropertyDefinition property)
+      throws IOException {
     String name = property.getName();
     JavaType type = property.getPrimaryType();
     AnnotatedMember member = property.getPrimaryMember();
     JsonTypeInfo tag = member.getAnnotation(JsonTypeInfo.class);
     if (tag != null && tag.include() == JsonTypeInfo.As.EXTERNAL_PROPERTY) {
-      TypeDeserializer subtypes = BeanDeserializerFactory.instance.findPropertyTypeDeserializer(config(), type, member);
+      TypeDeserializer subtypes =
+          BeanDeserializerFactory.instance.findPropertyTypeDeserializer(config(), type, member);
       fields.putIfAbsent(name, new Field(name, new Lazy(() -> of(type, null, subtypes))));
       fields.computeIfAbsent(subtypes.getPropertyName(), Field::opaque);
     }

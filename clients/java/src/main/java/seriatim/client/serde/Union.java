@@ -29,7 +29,9 @@ final class Union implements Shape.Choice {
 
   @Override
   public Shape choose(JsonNode value, JsonNode parent) throws IOException {
-    if (subtypes instanceof AsDeductionTypeDeserializer) { return deduce(value); }
+    if (subtypes instanceof AsDeductionTypeDeserializer) {
+      return deduce(value);
+    }
     return switch (subtypes.getTypeInclusion()) {
       case PROPERTY, EXISTING_PROPERTY -> ofTag(value.path(subtypes.getPropertyName()).asText());
       case EXTERNAL_PROPERTY -> ofTag(parent.path(subtypes.getPropertyName()).asText());
@@ -41,7 +43,10 @@ final class Union implements Shape.Choice {
 
   @Override
   public Shape chooseByFirstMember(JsonParser parser) throws IOException {
-    String tag = hasTagInside() && subtypes.getPropertyName().equals(parser.nextFieldName()) ? parser.nextTextValue() : null;
+    String tag =
+        hasTagInside() && subtypes.getPropertyName().equals(parser.nextFieldName())
+            ? parser.nextTextValue()
+            : null;
     return tag == null ? null : ofTag(tag);
   }
 
@@ -62,8 +67,11 @@ final class Union implements Shape.Choice {
 
   private Shape ofTag(String tag) throws IOException {
     Shape shape = byTag.get(tag);
-    if (shape != null) { return shape; }
-    JavaType type = tag.isEmpty() ? null : subtypes.getTypeIdResolver().typeFromId(shapes.context(), tag);
+    if (shape != null) {
+      return shape;
+    }
+    JavaType type =
+        tag.isEmpty() ? null : subtypes.getTypeIdResolver().typeFromId(shapes.context(), tag);
     if (type == null) {
       Class<?> fallback = subtypes.getDefaultImpl();
       return fallback != null && base.isTypeOrSuperTypeOf(fallback) ? ofClass(fallback) : OPAQUE;

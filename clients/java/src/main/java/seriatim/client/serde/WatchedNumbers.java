@@ -12,20 +12,37 @@ final class WatchedNumbers extends JsonParserDelegate {
   private final DeserializationContext context;
   private final BeanProperty property;
 
-  WatchedNumbers(JsonParser parser, Rounding ofDoubles, DeserializationContext context, BeanProperty property) {
-    super(parser); this.ofDoubles = ofDoubles; this.context = context; this.property = property;
+  WatchedNumbers(
+      JsonParser parser,
+      Rounding ofDoubles,
+      DeserializationContext context,
+      BeanProperty property) {
+    super(parser);
+    this.ofDoubles = ofDoubles;
+    this.context = context;
+    this.property = property;
   }
 
   @Override
-  public double getDoubleValue() throws IOException { double number = super.getDoubleValue(); check(ofDoubles, number); return number; }
+  public double getDoubleValue() throws IOException {
+    double number = super.getDoubleValue();
+    check(ofDoubles, number);
+    return number;
+  }
 
   @Override
-  public float getFloatValue() throws IOException { float number = super.getFloatValue(); check(Rounding.FLOAT, number); return number; }
+  public float getFloatValue() throws IOException {
+    float number = super.getFloatValue();
+    check(Rounding.FLOAT, number);
+    return number;
+  }
 
   @Override
   public Number getNumberValue() throws IOException {
     Number number = super.getNumberValue();
-    if (number instanceof Double read) { check(ofDoubles, read); }
+    if (number instanceof Double read) {
+      check(ofDoubles, read);
+    }
     return number;
   }
 

@@ -33,38 +33,70 @@ final class WriteRules extends BeanSerializerModifier {
   private static final long serialVersionUID = 1L;
 
   /** Jackson can't sort these keys of a map. Each has a text of its own. */
-  private static final Set<Class<?>> UNSORTED_KEYS = Set.of(Currency.class, Locale.class, ZoneId.class);
+  private static final Set<Class<?>> UNSORTED_KEYS =
+      Set.of(Currency.class, Locale.class, ZoneId.class);
 
   @Override
-  public JsonSerializer<?> modifyCollectionSerializer(SerializationConfig config, CollectionType type, BeanDescription description, JsonSerializer<?> own) {
-    if (!type.isTypeOrSubTypeOf(Set.class) || !(own instanceof CollectionSerializer || own instanceof StringCollectionSerializer)) { return own; }
-    return new PreparingSerializer(own, (set, out, context, property) -> SetOrder.stable((Set<?>) set, out, context), null);
+  public JsonSerializer<?> modifyCollectionSerializer(
+      SerializationConfig config,
+      CollectionType type,
+      BeanDescription description,
+      JsonSerializer<?> own) {
+    if (!type.isTypeOrSubTypeOf(Set.class)
+        || !(own instanceof CollectionSerializer || own instanceof StringCollectionSerializer)) {
+      return own;
+    }
+    return new PreparingSerializer(
+        own, (set, out, context, property) -> SetOrder.stable((Set<?>) set, out, context), null);
   }
 
   @Override
-  public JsonSerializer<?> modifyMapSerializer(SerializationConfig config, MapType type, BeanDescription description, JsonSerializer<?> own) {
-    if (!UNSORTED_KEYS.contains(type.getKeyType().getRawClass()) || !(own instanceof MapSerializer)) { return own; }
-    return new PreparingSerializer(own, (map, out, context, property) -> sorted((Map<?, ?>) map), null);
+  public JsonSerializer<?> modifyMapSerializer(
+      SerializationConfig config,
+      MapType type,
+      BeanDescription description,
+      JsonSerializer<?> own) {
+    if (!UNSORTED_KEYS.contains(type.getKeyType().getRawClass())
+        || !(own instanceof MapSerializer)) {
+      return own;
+    }
+    return new PreparingSerializer(
+        own, (map, out, context, property) -> sorted((Map<?, ?>) map), null);
   }
 
   @Override
-  public JsonSerializer<?> modifySerializer(SerializationConfig config, BeanDescription description, JsonSerializer<?> own) {
+  public JsonSerializer<?> modifySerializer(
+      SerializationConfig config, BeanDescription description, JsonSerializer<?> own) {
     JavaType type = description.getType();
-    boolean isTime = type.hasRawClass(ZonedDateTime.class) || type.isTypeOrSubTypeOf(Calendar.class) || type.getRawClass().getName().equals("java.sql.Timestamp");
-    return isTime && own.getClass().getName().startsWith("com.fasterxml.") ? new PreparingSerializer(own, WriteRules::checkTime, null) : own;
+    boolean isTime =
+        type.hasRawClass(ZonedDateTime.class)
+            || type.isTypeOrSubTypeOf(Calendar.class)
+            || type.getRawClass().getName().equals("java.sql.Timestamp");
+    return isTime && own.getClass().getName().startsWith("com.fasterxml.")
+        ? new PreparingSerializer(own, WriteRules::checkTime, null)
+        : own;
   }
 
   private static Map<?, ?> sorted(Map<?, ?> map) {
-    if (map instanceof SortedMap) { return map; }
+    if (map instanceof SortedMap) {
+      return map;
+    }
     var sorted = new TreeMap<Object, Object>(Comparator.comparing(Objects::toString));
     sorted.putAll(map);
     return sorted.size() == map.size() ? sorted : map;
   }
 
-  private static Object checkTime(Object time, JsonGenerator out, SerializerProvider context, BeanProperty property) {
-    if (time instanceof ZonedDateTime zoned && !zoned.getZone().getRules().isFixedOffset() && !writesZone(context, property)) {
-      Losses.warn(context, property, "a time keeps its offset, but loses its zone; store the ZoneId beside an OffsetDateTime");
-    } else if (time instanceof Calendar calendar && !calendar.getTimeZone().hasSameRules(context.getTimeZone())
+  private static Object checkTime(
+      Object time, JsonGenerator out, SerializerProvider context, BeanProperty property) {
+    if (time instanceof ZonedDateTime zoned
+        && !zoned.getZone().getRules().isFixedOffset()
+        && !writesZone(context, property)) {
+      Losses.warn(
+          context,
+          property,
+          "a time keeps its offset, but loses its zone; store the ZoneId beside an OffsetDateTime");
+    } else if (time instanceof Calendar calendar
+            && !calendar.getTimeZone().hasSameRules(context.getTimeZone())
         || time instanceof Date date && date.toInstant().getNano() % 1_000_000 != 0) {
       Losses.warn(context, property, "a part of a time is lost; declare an OffsetDateTime");
     }
@@ -72,7 +104,13 @@ final class WriteRules extends BeanSerializerModifier {
   }
 
   private static boolean writesZone(SerializerProvider context, BeanProperty property) {
-    JsonFormat.Value format = property == null ? context.getDefaultPropertyFormat(ZonedDateTime.class) : property.findPropertyFormat(context.getConfig(), ZonedDateTime.class);
-    return format.getPattern().contains("VV") || Objects.requireNonNullElse(format.getFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID), context.isEnabled(SerializationFeature.WRITE_DATES_WITH_ZONE_ID));
+    JsonFormat.Value format =
+        property == null
+            ? context.getDefaultPropertyFormat(ZonedDateTime.class)
+            : property.findPropertyFormat(context.getConfig(), ZonedDateTime.class);
+    return format.getPattern().contains("VV")
+        || Objects.requireNonNullElse(
+            format.getFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID),
+            context.isEnabled(SerializationFeature.WRITE_DATES_WITH_ZONE_ID));
   }
 }
