@@ -134,7 +134,8 @@ final class UnknownFields {
         lose(
             path,
             name,
-            "to keep it, read and set the state with one serde from JsonSerde.keepUnknownFields; to drop it, use replaceState");
+            "to keep it, read and set the state with one serde from JsonSerde.keepUnknownFields;"
+                + " to drop it, use replaceState");
       }
     }
   }
