@@ -12,10 +12,9 @@ import {
   MESSAGE_GROUP_TAG,
   messageIdOf,
   NACK_BACKOFF,
+  postponeKind,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
   varintSize,
   WireReader,
@@ -24,7 +23,7 @@ import {
 import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
 import { type IdContent, idContentOf, setOwnId } from '../contracts/lazy-id.ts';
-import { keepsFailures, type PostponeOptions, postponeDelay } from '../contracts/postpone.ts';
+import { type PostponeOptions, postponeDelay, readPostponeOptions } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 import { type FiredTimer, firedTimerOf } from '../contracts/timer.ts';
 import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
@@ -337,9 +336,8 @@ export class DeliveredMessage implements ConsumedMessage {
 
   postpone(delay: Duration, reason: unknown = '', options?: PostponeOptions): boolean {
     const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
-    const kind = keepsFailures(reason, options)
-      ? SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES
-      : SETTLEMENT_KIND_POSTPONE;
+    const { keepFailures = false, whole = false } = readPostponeOptions(reason, options);
+    const kind = postponeKind(keepFailures, whole && this.#run.lease.steps !== null);
     return this.#fail('nack', { kind, ...row });
   }
 

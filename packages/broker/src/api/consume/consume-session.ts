@@ -10,10 +10,9 @@ import {
   decodeConsumeRequest,
   type ErrorCode,
   hasSettleReason,
+  postpones,
   RefusalError,
   SETTLEMENT_KIND_ACK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   TOPIC_NAME,
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
@@ -160,7 +159,9 @@ export class ConsumeSession implements ConsumerStream {
     this.#counters.delivered += delivery.messages;
     this.#steps?.learnFrom(delivery);
     const canReply = this.#steps?.takesReplies === true;
-    this.#responses.deliver(partition, delivery, this.#context.state.generationOffset ?? 0, canReply);
+    const canShareTimers = this.#steps?.sharesTimers === true;
+    const generationOffset = this.#context.state.generationOffset ?? 0;
+    this.#responses.deliver(partition, delivery, generationOffset, canReply, canShareTimers);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -189,6 +190,8 @@ export class ConsumeSession implements ConsumerStream {
       fillsTasks: true,
       parks: true,
       keepsFailures: true,
+      knowsSharedTimers: true,
+      postponesWhole: true,
     });
   }
 
@@ -370,9 +373,7 @@ export class ConsumeSession implements ConsumerStream {
         this.#responses.answers.refuseNext('NOT_LEADER');
         continue;
       }
-      const postpones =
-        kind === SETTLEMENT_KIND_POSTPONE || kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES;
-      if (postpones && this.#context.state.featureLevel < TIMERS_LEVEL) {
+      if (postpones(kind) && this.#context.state.featureLevel < TIMERS_LEVEL) {
         this.#responses.answers.refuseNext('UNSUPPORTED');
         continue;
       }

@@ -8,6 +8,7 @@ import {
   encodeStoredState,
   GROUP_TIMER_BYTES_MAX,
   GROUP_TIMERS_MAX,
+  type MessageContent,
   REPLY_BYTES_MAX,
   type Reply,
   STATE_BYTES_MAX,
@@ -38,11 +39,15 @@ import { withTimer } from './listed-timers.ts';
 import { repliedSequence } from './reply-target.ts';
 import type { ReplyingStep } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
+import { TracedMessages } from './traced-messages.ts';
 
 /** More than an emit, a timer change or a reply needs in a request besides its content. */
 const FRAMING_BYTES = 160;
 const NO_FIELD = new Uint8Array(0);
 const NO_REPLIES: readonly Reply[] = [];
+
+type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'> &
+  Partial<Pick<LeaseSteps, 'canShareTimers'>>;
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements ReplyingStep {
@@ -66,14 +71,16 @@ export class OpenStep implements ReplyingStep {
   readonly #emits: Emit[] = [];
   #timers: readonly TimerChange[] = [];
   readonly #canReply: boolean;
+  readonly #canShareTimers: boolean;
   /** By the sequence that each one answers. */
   #replies: Map<number, Reply> | null = null;
   /** Of all replies, and of the messages of all emits and timers. */
   #bytes = 0;
+  #traced: TracedMessages | null = null;
   #hasEnded = false;
 
   constructor(
-    { stored, timerKeeping, canReply }: Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'>,
+    { stored, timerKeeping, canReply, canShareTimers = false }: StepStart,
     first: DeliveredMessage,
     lastSequence: number,
     clock: ClientClock,
@@ -87,6 +94,7 @@ export class OpenStep implements ReplyingStep {
     this.#live = timers;
     this.#canReply = canReply;
     this.#listsTimers = timerKeeping === TIMER_KEEPING_CONSUMER;
+    this.#canShareTimers = canShareTimers || this.#listsTimers;
     if (!this.#listsTimers && timers.length === 0) return;
     const setBy = settingStep(first);
     if (setBy === null) return;
@@ -149,7 +157,7 @@ export class OpenStep implements ReplyingStep {
     const group = encodeGroupField(input.group as string);
     const fields = timestamp.length === 0 ? group : Buffer.concat([group, timestamp]);
     const room = Math.min(messageBytesMax, STEP_BYTES_MAX - this.#bytes) - fields.length;
-    this.emitEncoded(topic, encoded(traced(withoutStepHeader(input), room, headersMax), fields));
+    this.emitEncoded(topic, this.#encode(withoutStepHeader(input), fields, room, headersMax));
   }
 
   /** Keeps `message` without a copy. The leader checks its content. */
@@ -168,13 +176,15 @@ export class OpenStep implements ReplyingStep {
   ): void {
     this.#checkGroup();
     const input = readNamedTimer(name, timer, contentReader(convert));
+    if (input.shared && !this.#canShareTimers)
+      throw new SeriatimError('UNSUPPORTED', 'shared timers need feature level 10; upgrade the cluster');
     const content = withoutStepHeader(input.content ?? { value: '' });
     const headers = content.headers ?? [];
     checkLimit('INVALID_MESSAGE', headers.length, 'headers in a timer', TIMER_HEADERS_MAX - 1);
     const stepHeader = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
     const marked = this.#listsTimers ? { ...content, headers: [...headers, stepHeader] } : content;
     const room = STEP_TIMER_BYTES_MAX - timestampField.length;
-    const message = encoded(traced(marked, room, TIMER_HEADERS_MAX), timestampField);
+    const message = this.#encode(marked, timestampField, room, TIMER_HEADERS_MAX);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
     const { sequence, timestamp } = this.#first;
     const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);
@@ -222,6 +232,11 @@ export class OpenStep implements ReplyingStep {
     return this.#canReply;
   }
 
+  /** Not for applications. */
+  get canShareTimers(): boolean {
+    return this.#canShareTimers;
+  }
+
   checkOpen(): void {
     if (!this.#hasEnded) return;
     const { sequence, group } = this.#first;
@@ -240,6 +255,8 @@ export class OpenStep implements ReplyingStep {
     const state = this.#hasChanged ? encodeStoredState(stored) : NO_STATE;
     const clearsState = this.#hasChanged && state.length === 0;
     const replies = this.#replies === null ? NO_REPLIES : [...this.#replies.values()];
+    const plain = { emits: this.#emits, timers: this.#timers, bytes: this.#bytes };
+    const { emits, timers, bytes } = this.#traced?.applyTo(plain) ?? plain;
     const parts = 1 + this.#emits.length + this.#timers.length + replies.length;
     return {
       firstSequence: this.#first.sequence,
@@ -248,9 +265,20 @@ export class OpenStep implements ReplyingStep {
       checksum: this.#checksum,
       listsNoTimers: !this.#listsTimers,
       firstDue: this.#firstDue,
-      effects: { state, clearsState, emits: this.#emits, timers: this.#timers, replies },
-      bytes: state.length + this.#bytes + FRAMING_BYTES * parts,
+      effects: { state, clearsState, emits, timers, replies },
+      bytes: state.length + bytes + FRAMING_BYTES * parts,
     };
+  }
+
+  /** Gives the message without trace headers, and keeps one with them for {@link finish}. */
+  #encode(content: MessageContent, fields: Uint8Array, bytesMax: number, headersMax: number): Buffer {
+    const plain = encoded(content, fields);
+    const longer = traced(content, bytesMax, headersMax);
+    if (longer !== content) {
+      this.#traced ??= new TracedMessages();
+      this.#traced.add(plain, encoded(longer, fields));
+    }
+    return plain;
   }
 
   #checkGroup(): void {
@@ -284,10 +312,11 @@ export class OpenStep implements ReplyingStep {
   }
 
   /** Only the last change of each name is sent. */
-  #changeTimer({ name, afterMs = 0, atMs = 0 }: TimerInput, message: Buffer | null): void {
+  #changeTimer({ name, afterMs = 0, atMs = 0, shared = false }: TimerInput, message: Buffer | null): void {
     const earlier = this.#timers.find((one) => one.name === name);
     this.#reserve(earlier ? 0 : 1, (message?.length ?? 0) - (earlier?.message?.length ?? 0));
-    const change = { group: '', name, afterMs, atMs, cancel: message === null, timersOnly: false, message };
+    const cancel = message === null;
+    const change = { group: '', name, afterMs, atMs, cancel, timersOnly: false, shared, message };
     this.#timers = [...this.#timers.filter((one) => one !== earlier), change];
     this.#unlist(name);
   }

@@ -48,6 +48,11 @@ export class GroupQueues {
   readonly delays: DelayHeap = new DelayHeap();
   /** Postponed groups whose task had failed. Their messages must still come one by one. */
   readonly split: Set<GroupKey> = new Set();
+  /**
+   * Groups whose step was postponed with `whole`. A new leader does not know them. It delivers the
+   * task's messages one by one, until the handler postpones with `whole` again.
+   */
+  readonly whole: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
@@ -403,9 +408,10 @@ export class GroupQueues {
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
+      const isWhole = this.whole.delete(key);
       // A step can't end early, so the same task could be postponed at the same place for ever.
-      if (this.split.delete(key) || this.#options.settings().steps)
-        lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
+      const splits = this.split.delete(key) || this.#options.settings().steps;
+      if (splits && !isWhole) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import seriatim.client.internal.Warnings;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -170,8 +170,8 @@ public final class Worker implements AutoCloseable {
               executor,
               client.telemetry,
               stuckAfterMs,
-              new AtomicBoolean(),
-              new AtomicBoolean());
+              new Warnings(),
+              new Warnings());
       return new Worker(client.connections, settings, listener);
     }
 
