@@ -26,21 +26,22 @@ const setAgain: Handler = (step) => step.set(step.state);
 
 afterEach(() => vi.restoreAllMocks());
 
+async function runTwoSteps(schema: StandardSchema, state: unknown, handler: Handler) {
+  const warnings = watchWarnings();
+  const { cluster, watched, deliver, steps, reasons } = setUpSteps();
+  const consumer = cluster.topic('t', { schema: z.unknown() }).consumer({ subscription: 's', state: schema });
+  void watched(consumer).run((_message, step) => handler(step));
+  await deliver(stored(JSON.stringify(state)), ['1', '2']);
+  await setImmediate();
+  return { state: steps().map(stateOf)[0], warnings: warnings(), reasons: reasons() };
+}
+
 describe.each([
   ['a synchronous', (schema: StandardSchema) => schema],
   ['an asynchronous', asynchronous],
 ])('with %s schema', (_name, adapt) => {
-  async function twoSteps(schema: StandardSchema, state: unknown, handler: Handler) {
-    const warnings = watchWarnings();
-    const { cluster, watched, deliver, steps, reasons } = setUpSteps();
-    const consumer = cluster
-      .topic('t', { schema: z.unknown() })
-      .consumer({ subscription: 's', state: adapt(schema) });
-    void watched(consumer).run((_message, step) => handler(step));
-    await deliver(stored(JSON.stringify(state)), ['1', '2']);
-    await setImmediate();
-    return { state: steps().map(stateOf)[0], warnings: warnings(), reasons: reasons() };
-  }
+  const twoSteps = (schema: StandardSchema, state: unknown, handler: Handler) =>
+    runTwoSteps(adapt(schema), state, handler);
 
   it.each<[string, Handler]>([
     ['alone', (step) => step.replace(step.state)],
@@ -84,9 +85,6 @@ describe.each([
     ['version', Either, OLD, setAgain],
     ['version', z.array(z.object({ account: Either })), [{ account: OLD }], setAgain],
     ['version', Rescaled, { version: 1, cents: 5 }, setAgain],
-    ['euros', Either, OLD, (step) => step.set({ ...(step.state as object), cents: 600 })],
-    ['euros', Either, OLD, (step) => step.set(NEW)],
-    ['euros', Renamed, { x: 7, euros: 5 }, setAgain],
   ])('set warns once if it keeps the field %s of an old shape (%#)', async (field, schema, old, handler) => {
     const { warnings } = await twoSteps(schema, old, handler);
     expect(warnings.filter((one) => one.startsWith('SERIATIM_STATE_MIXED'))).toEqual([
@@ -128,4 +126,38 @@ it('a consumer soon stops asking the schema whether a field belongs to an old sh
     calls.push(validate.mock.calls.length);
   }
   expect(calls).toEqual([6, 6, 6, 6, 3, 3]);
+});
+
+it.each<[string, StandardSchema, unknown, Handler]>([
+  ['euros', Either, OLD, (step) => step.set({ ...(step.state as object), cents: 600 })],
+  ['euros', Either, OLD, (step) => step.set(NEW)],
+  ['euros', Renamed, { x: 7, euros: 5 }, setAgain],
+  ['*', z.record(z.string(), n).transform((all) => ({ n: all['n'] ?? all['a@b'] })), { 'a@b': 5 }, setAgain],
+])('a trial finds the old field, and names it %s (%#)', async (field, schema, old, handler) => {
+  const { warnings } = await runTwoSteps(schema, old, handler);
+  expect(warnings.filter((one) => one.startsWith('SERIATIM_STATE_MIXED'))).toEqual([
+    expect.stringContaining(`"${field}", which the schema converts; use step.replace`),
+  ]);
+});
+
+it('an asynchronous schema gets no made-up state', async () => {
+  const seen: unknown[] = [];
+  const schema = z.object({ cents: n.optional(), euros: n.optional() }).transform(async (state) => {
+    seen.push(state);
+    return { cents: state.cents ?? (state.euros ?? 0) * 100 };
+  });
+  const { state } = await runTwoSteps(schema, { euros: 5 }, setAgain);
+  expect(state).toContain('"cents":500');
+  expect(seen).not.toContainEqual({});
+});
+
+it('one step makes few trials, however many fields are unknown', async () => {
+  const validate = vi.fn(z.object({ on: n.default(1) })['~standard'].validate);
+  const json = `{${Array.from({ length: 99 }, (_, at) => `"k${at}":1`)}}`;
+  await afterStep({ '~standard': { version: 1, validate } }, json, (state) => {
+    state.set(state.read());
+    validate.mockClear();
+    state.end();
+  });
+  expect(validate).toHaveBeenCalledTimes(8 * 3);
 });

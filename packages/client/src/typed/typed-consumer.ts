@@ -164,6 +164,7 @@ export class TypedConsumer<Value> {
     const state =
       stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored, this.#warnings?.states);
     if (!('then' in state)) return withState(state);
+    this.#stateWarnings.noteAsynchronousSchema();
     return Promise.resolve(state).then(withState, (error) => this.#unfitStates.threw(first, error));
   }
 

@@ -43,14 +43,16 @@ export class ValueWarnings implements ValueObserver {
   #warn(code: string, path: readonly string[], problem: string): void {
     const shown = this.#shown.get(code) ?? new Set();
     if (shown.size >= WARNINGS_MAX) return;
-    // An index, or a key such as an address, would make each warning a new one.
-    const field = path.map((key) => (/^(?:[\p{L}_$][\p{L}\w$]{0,63})?$/u.test(key) ? key : '*')).join('.');
+    const field = path.map(shownKey).join('.');
     const text = `${field === '' ? '' : `the field "${field}" of `}${this.#subject} ${problem}`;
     if (shown.has(text)) return;
     this.#shown.set(code, shown.add(text));
     emitWarning(text, { type: 'SeriatimWarning', code });
   }
 }
+
+/** Hides an index, or a key such as an address. It is data, and would make each warning new. */
+export const shownKey = (key: string): string => (/^(?:[\p{L}_$][\p{L}\w$]{0,63})?$/u.test(key) ? key : '*');
 
 /** The warnings about the values of one topic. */
 export type TopicWarnings = Readonly<Record<'messages' | 'states' | 'replies', ValueWarnings>>;

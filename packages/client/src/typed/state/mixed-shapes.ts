@@ -1,5 +1,5 @@
 import { readValue } from '../json-value.ts';
-import type { StandardSchema } from '../standard-schema.ts';
+import type { SchemaResult, StandardSchema } from '../standard-schema.ts';
 import type { Draft, Piece, Place } from './draft.ts';
 import type { Merged } from './merge.ts';
 import { isSameOutput } from './shows.ts';
@@ -8,6 +8,7 @@ import type { StoredJson } from './stored-json.ts';
 
 /** One state can hide a conversion, for example if its old field is 0. */
 const TRIALS_PER_FIELD_MAX = 4;
+const TRIALS_PER_STEP_MAX = 8;
 const FIELDS_MAX = 256;
 
 /** A kept piece, and the handler's JSON in its place. Undefined: the handler gave no such field. */
@@ -26,24 +27,42 @@ interface Suspect {
 export class MixedShapes {
   readonly #trials = new Map<string, number>();
   #hasFound = false;
+  #isAsynchronous = false;
 
-  /** Later calls `report` with the name of such a piece. The step does not wait for the trials. */
-  find(schema: StandardSchema, draft: Draft, merged: Merged, report: (name: string) => void): void {
+  /**
+   * Ends the trials. Such a schema may ask other systems, and if it throws for a made-up state,
+   * Zod leaves a rejection unhandled, which ends the process.
+   */
+  noteAsynchronousSchema(): void {
+    this.#isAsynchronous = true;
+  }
+
+  /** Gives the name of such a piece, at most once. */
+  find(schema: StandardSchema, draft: Draft, merged: Merged): string | undefined {
     const stored = draft.root.origin?.stored;
-    if (this.#hasFound || stored === undefined || merged.meant === undefined) return;
-    for (const suspect of suspectsOf(draft, merged, merged.meant)) {
+    if (this.#hasFound || stored === undefined || merged.meant === undefined) return undefined;
+    const suspects = suspectsOf(draft, merged, merged.meant);
+    const found = this.#isAsynchronous ? suspects.find(isVersion) : this.#byTrial(schema, stored, suspects);
+    this.#hasFound = found !== undefined;
+    return found?.piece.name;
+  }
+
+  #byTrial(schema: StandardSchema, stored: StoredJson, suspects: readonly Suspect[]): Suspect | undefined {
+    let trialsLeft = TRIALS_PER_STEP_MAX;
+    for (const suspect of suspects) {
+      if (trialsLeft === 0 || this.#trials.size >= FIELDS_MAX) break;
       const { name } = suspect.piece;
       const trials = this.#trials.get(name) ?? 0;
-      if (trials >= TRIALS_PER_FIELD_MAX || this.#trials.size >= FIELDS_MAX) continue;
+      if (trials >= TRIALS_PER_FIELD_MAX) continue;
       this.#trials.set(name, trials + 1);
-      void readsDifferently(schema, stored.json, without(suspect, stored)).then((differs) => {
-        if (!differs || this.#hasFound) return;
-        this.#hasFound = true;
-        report(name);
-      });
+      trialsLeft--;
+      if (readsDifferently(schema, stored.json, without(suspect, stored))) return suspect;
     }
+    return undefined;
   }
 }
+
+const isVersion = ({ piece, given }: Suspect): boolean => given !== undefined && /version$/i.test(piece.name);
 
 function suspectsOf(draft: Draft, { kept }: Merged, meant: Merged): Suspect[] {
   const suspects: Suspect[] = [];
@@ -79,16 +98,27 @@ function without(suspect: Suspect, { json, shape, parts }: StoredJson, depthLeft
 }
 
 /** It reads `stored` twice, because a schema's output can depend on the time or on chance. */
-async function readsDifferently(schema: StandardSchema, stored: string, changed: string): Promise<boolean> {
-  const read = async (json: string) => readValue(schema, json);
+function readsDifferently(schema: StandardSchema, stored: string, changed: string): boolean {
+  const before = readAtOnce(schema, stored);
+  const trial = readAtOnce(schema, changed);
+  const after = readAtOnce(schema, stored);
+  if (before.issues !== undefined || after.issues !== undefined) return false;
+  if (trial.issues !== undefined) return true;
   try {
-    const before = await read(stored);
-    const trial = await read(changed).catch(() => ({ issues: [] }));
-    const after = await read(stored);
-    if (before.issues !== undefined || after.issues !== undefined) return false;
-    if (trial.issues !== undefined) return true;
     return isSameOutput(before.value, after.value) && !isSameOutput(before.value, trial.value);
   } catch {
     return false;
+  }
+}
+
+/** An exception or a promise counts as a misfit. */
+function readAtOnce(schema: StandardSchema, json: string): SchemaResult<unknown> {
+  try {
+    const result = readValue(schema, json);
+    if (!('then' in result)) return result;
+    Promise.resolve(result).catch(() => {});
+    return { issues: [] };
+  } catch {
+    return { issues: [] };
   }
 }

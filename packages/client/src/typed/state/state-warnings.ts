@@ -2,6 +2,7 @@ import { isDate } from 'node:util/types';
 import { emitWarning } from '../../contracts/standard-error.ts';
 import { hasToJson, isInstance, lossOf } from '../json-value.ts';
 import type { StandardSchema } from '../standard-schema.ts';
+import { shownKey } from '../value-warnings.ts';
 import type { Draft } from './draft.ts';
 import type { Merged } from './merge.ts';
 import { MixedShapes } from './mixed-shapes.ts';
@@ -47,10 +48,15 @@ export class StateWarnings {
 
   /** Warns if the new state of `group` keeps a field of a shape that the schema converts. */
   checkShape(schema: StandardSchema, draft: Draft, merged: Merged, group: string): void {
-    this.#mixedShapes.find(schema, draft, merged, (name) => {
-      const problem = `a step of group "${group}" stores a mix of two shapes: set() has kept the stored field "${name}", which the schema converts`;
-      this.#warn('SERIATIM_STATE_MIXED', '', `${problem}; use step.replace() to store exactly the new value`);
-    });
+    const name = this.#mixedShapes.find(schema, draft, merged);
+    if (name === undefined) return;
+    const problem = `a step of group ${JSON.stringify(group)} stores a mix of two shapes: set() has kept the stored field "${shownKey(name)}", which the schema converts`;
+    this.#warn('SERIATIM_STATE_MIXED', '', `${problem}; use step.replace() to store exactly the new value`);
+  }
+
+  /** From now on, {@link checkShape} does not run the schema. */
+  noteAsynchronousSchema(): void {
+    this.#mixedShapes.noteAsynchronousSchema();
   }
 
   #check(value: unknown, output: unknown, path: (string | number)[], ancestors: object[]): void {

@@ -88,6 +88,7 @@ export class StepState {
       this.#review(state, draft, merged);
       return undefined;
     }
+    this.#warnings.noteAsynchronousSchema();
     const pending: Current = { type: 'pending' };
     const done = merged.then((late) => {
       // A later `set`, `replace` or `clear` counts instead.
