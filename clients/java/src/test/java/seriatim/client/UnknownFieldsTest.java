@@ -200,6 +200,11 @@ class UnknownFieldsTest extends WithFakeNode {
   }
 
   @Test
+  void keepsOneThatHasThePlaceOfADeclaredField() throws Exception {
+    assertEquals("{'n':3,'x':2}", step("{'x':2}", task -> task.setState(COUNT, new Count(3))));
+  }
+
+  @Test
   void overwritesAStateThatItCannotRead() throws Exception {
     for (String stored : List.of("text", " ", "[1]", "7", "{'x':", "null")) {
       assertEquals("{'n':3}", step(stored, task -> task.setState(COUNT, new Count(3))));

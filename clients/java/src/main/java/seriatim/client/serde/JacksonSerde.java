@@ -98,7 +98,7 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
       ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn) {
     boolean keeps = writer == this && keepsUnknownFields;
     try {
-      if (!mayHaveUnknownFields(stored)) {
+      if (!mayLoseFields(stored.toByteArray(), written)) {
         return written;
       }
       JsonNode next = ExactTree.read(reader, written);
@@ -121,11 +121,11 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
     }
   }
 
-  private boolean mayHaveUnknownFields(ByteString stored) throws IOException {
-    if (shape.get() == Shape.OPAQUE) {
+  private boolean mayLoseFields(byte[] stored, ByteString written) throws IOException {
+    if (shape.get() == Shape.OPAQUE || Outline.isSame(stored, written.toByteArray())) {
       return false;
     }
-    try (JsonParser parser = reader.createParser(stored.toByteArray())) {
+    try (JsonParser parser = reader.createParser(stored)) {
       JsonToken first = parser.nextToken();
       return first != null && first.isStructStart() && UnknownFields.mayExist(parser, shape.get());
     }
