@@ -36,7 +36,9 @@ it.each([
   [9, 2],
 ])('at level %d, a step that shares a listed timer needs %d deliveries', async (level, deliveries) => {
   const { setup, done } = await withCalls({}, { featureLevel: () => level });
-  receipt(await done(setup.partition.append(batch([{ group: 'a', values: [':x'] }]), setup.clock.time + 1_000)));
+  receipt(
+    await done(setup.partition.append(batch([{ group: 'a', values: [':x'] }]), setup.clock.time + 1_000)),
+  );
   await nextLeader(setup);
   const consumer = new Stepper('two');
   await done(consumer.attach(setup.partition));
