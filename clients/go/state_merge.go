@@ -4,8 +4,8 @@ import "slices"
 
 // mergeState puts the remainder of the stored state into the new one, and warns of what is lost. It
 // uses up the remainder.
-func mergeState(state []byte, rest *remainder, keepsUnknown bool, log valueLog) []byte {
-	m := stateMerge{keepsUnknown: keepsUnknown, log: log}
+func mergeState(state []byte, rest *remainder, keepsUnknown bool, warn func(...finding)) []byte {
+	m := stateMerge{keepsUnknown: keepsUnknown, warn: warn}
 	m.data = state
 	m.value(rest)
 	return m.result()
@@ -14,7 +14,7 @@ func mergeState(state []byte, rest *remainder, keepsUnknown bool, log valueLog) 
 type stateMerge struct {
 	jsonEditor
 	keepsUnknown bool
-	log          valueLog
+	warn         func(...finding)
 }
 
 func (m *stateMerge) value(rest *remainder) {
@@ -23,7 +23,7 @@ func (m *stateMerge) value(rest *remainder) {
 		return
 	}
 	if m.peek() == '{' {
-		m.log.warnOnce(rest.lost...)
+		m.warn(rest.lost...)
 		m.object(rest)
 		return
 	}
@@ -31,7 +31,7 @@ func (m *stateMerge) value(rest *remainder) {
 	if string(value) == "null" || string(value) == "[]" {
 		return // The handler has removed it.
 	}
-	m.log.warnOnce(rest.lost...)
+	m.warn(rest.lost...)
 	if rest.respell != nil {
 		m.replace(m.at-len(value), m.at, rest.respell(value))
 	}
@@ -47,12 +47,12 @@ func (m *stateMerge) object(rest *remainder) {
 		delete(rest.children, string(name))
 	}
 	for _, omitted := range rest.children {
-		m.log.warnOnce(omitted.ifOmitted...)
+		m.warn(omitted.ifOmitted...)
 	}
 	end := m.at - 1
 	for i, member := range rest.unknown {
 		if !m.keepsUnknown {
-			m.log.warnOnce(finding{warnUnknownField, member.path})
+			m.warn(finding{warnUnknownField, member.path})
 			continue
 		}
 		if i > 0 || !isEmpty {

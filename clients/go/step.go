@@ -153,7 +153,8 @@ func (s *Step[T, S, R]) end(in *invocation, handlerErr error) error {
 		return handlerErr
 	}
 	if s.err == nil && s.rest != nil && len(s.effects.State) > 0 {
-		s.effects.State = mergeState(s.effects.State, s.rest, s.steps.keepsUnknownFields, s.steps.valueLog())
+		warn := s.steps.valueLog().warnOnce
+		s.effects.State = mergeState(s.effects.State, s.rest, s.steps.keepsUnknownFields, warn)
 	}
 	in.effects = &s.effects
 	return s.err

@@ -162,8 +162,8 @@ type StateCorrection[S any] struct {
 	Audit Audit
 }
 
-// CorrectState changes the state of a group from outside a step. A parked group stays parked. Like
-// [Step.ReplaceState], it keeps no unknown fields.
+// CorrectState changes the state of a group from outside a step. A parked group stays parked. It
+// stores exactly this value, and warns once if that drops a JSON field that S does not declare.
 func (s *Steps[T, S, R]) CorrectState(
 	ctx context.Context, group string, correction StateCorrection[S],
 ) error {
@@ -175,14 +175,19 @@ func (s *Steps[T, S, R]) CorrectState(
 		Who:          correction.Audit.Who,
 		Why:          correction.Audit.Why,
 	}
-	var err error
+	var dropped []finding
 	if !correction.Clear {
+		var err error
 		if request.State, err = encode(s.states, "state", correction.State); err != nil {
 			return err
 		}
+		dropped = s.droppedBy(ctx, group, request.State)
 	}
-	_, err = s.admin().SetState(ctx, request)
-	return err
+	if _, err := s.admin().SetState(ctx, request); err != nil {
+		return err
+	}
+	s.valueLog().warnOnce(dropped...)
+	return nil
 }
 
 // StateChoice says what a rewind does to the group's state.

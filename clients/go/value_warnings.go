@@ -18,6 +18,8 @@ const (
 		"where KeepUnknownFields can't keep it; declare the field"
 	warnUnknownOmitted valueWarning = "a step has dropped unknown fields with an empty struct; " +
 		"remove its omitzero, so that KeepUnknownFields can keep them"
+	warnUnknownCorrected valueWarning = "CorrectState has dropped a field that the state's type does not declare; " +
+		"KeepUnknownFields is only for steps, so correct states with the newest type"
 	warnOtherCodec valueWarning = "KeepUnknownFields has no effect, since the states' codec is not seriatim.JSON"
 	warnRenamed    valueWarning = "a step has changed the case of a field's name; " +
 		"put the stored name into the field's json tag"

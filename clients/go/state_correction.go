@@ -1,0 +1,42 @@
+package seriatim
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"seriatim.invalid/seriatim/seriatimadmin"
+)
+
+const correctionReadTimeMax = time.Second
+
+// droppedBy lists the unknown fields that a correction would drop. A correction also repairs a
+// state that nobody can read, so this never fails, and leaves it most of its time.
+func (s *Steps[T, S, R]) droppedBy(ctx context.Context, group string, corrected []byte) (dropped []finding) {
+	codec, isJSON := s.states.(jsonCodec[S])
+	if !isJSON {
+		return nil
+	}
+	timeout := correctionReadTimeMax
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/4)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	request := seriatimadmin.GetStateRequest{Topic: s.topic.name, Name: s.name, Group: group}
+	stored, err := s.admin().GetState(ctx, request)
+	if err != nil || !json.Valid(stored.State) {
+		return nil
+	}
+	in := inspection{isState: true}
+	in.data = stored.State
+	mergeState(corrected, in.value(codec.shape, false), false, func(findings ...finding) {
+		for _, f := range findings {
+			switch f.warning {
+			case warnUnknownField, warnUnknownInArray, warnUnknownInCustom, warnUnknownOmitted:
+				dropped = addFinding(dropped, finding{warnUnknownCorrected, f.path})
+			}
+		}
+	})
+	return dropped
+}
