@@ -4,12 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.DoubleNode;
+import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
 import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -94,6 +97,21 @@ class JsonValuesTest {
 
   static final class Derived extends Base {
     public int more;
+  }
+
+  static final class Order {
+    @JsonIgnoreProperties("order")
+    public final Set<Line> lines = new HashSet<>();
+  }
+
+  static final class Line {
+    public Order order;
+    int writes;
+
+    public int getCount() {
+      writes++;
+      return 1;
+    }
   }
 
   private static final String DIGITS = "1.123456789012345670";
@@ -218,6 +236,26 @@ class JsonValuesTest {
       assertEquals(write(List.copyOf(set)), write(set));
       assertEquals(write(List.copyOf(set)), write(Collections.unmodifiableSet(set)));
     }
+  }
+
+  @Test
+  void keepsTheOrderOfALibrarysSetBehindAWrapper() {
+    var struct = Struct.newBuilder();
+    List.of("pear", "fig", "apple")
+        .forEach(key -> struct.putFields(key, Value.getDefaultInstance()));
+    assertEquals("['pear','fig','apple']", write(struct.build().getFieldsMap().keySet()));
+  }
+
+  @Test
+  void sortsItemsThatReferBackToTheirSetWithOneKeyEach() {
+    var order = new Order();
+    for (int i = 0; i < 3; i++) {
+      var line = new Line();
+      line.order = order;
+      order.lines.add(line);
+    }
+    assertEquals("{'lines':[{'count':1},{'count':1},{'count':1}]}", write(order));
+    order.lines.forEach(line -> assertEquals(2, line.writes));
   }
 
   @Test

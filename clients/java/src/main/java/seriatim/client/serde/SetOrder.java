@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * repeat of a send with an id must have the same bytes in every release.
  */
 final class SetOrder {
-  /** Sorting serializes the items, and these can refer back to their set. */
+  /** Sorting serializes the items, and these can lead to further sets. */
   private static final int DEPTH_MAX = 3;
 
   /** A spliterator tells the kind of a set, also through a wrapper. */
@@ -38,11 +38,13 @@ final class SetOrder {
           new HashSet<>().spliterator().getClass(),
           ConcurrentHashMap.newKeySet().spliterator().getClass());
 
-  /** The sets of {@code Set.of} and {@code Map.of}, which each JVM shuffles, and their wrapper. */
+  /** The sets of {@code Set.of}, which each JVM shuffles. */
   private static final List<Class<?>> SHUFFLED =
+      List.of(Set.of(1, 2).getClass(), Set.of(1, 2, 3).getClass());
+
+  /** These can show a shuffled set or map, but also one with a stable order. */
+  private static final List<Class<?>> VIEWS =
       List.of(
-          Set.of(1, 2).getClass(),
-          Set.of(1, 2, 3).getClass(),
           Map.of(1, 1, 2, 2).keySet().getClass(),
           Collections.unmodifiableSet(new HashSet<>()).getClass());
 
@@ -77,21 +79,27 @@ final class SetOrder {
     if (set.size() < 2 || !variesByProcess(set)) {
       return set;
     }
-    int depth = context.getAttribute(SetOrder.class) instanceof Integer outer ? outer : 0;
+    List<?> outer = context.getAttribute(SetOrder.class) instanceof List<?> path ? path : List.of();
+    if (outer.stream().anyMatch(set::contains)) {
+      // An item's sort key has led back to its set. Each further round would multiply the work.
+      return List.of();
+    }
     var items = new ArrayList<Keyed>(set.size());
     for (Object item : set) {
       if (item instanceof Enum<?> constant) {
-        // This is the order of an EnumSet, which a wrapper can hide.
+        // This is the order of an EnumSet.
         items.add(new Keyed((char) constant.ordinal() + constant.name(), item));
       } else if (item instanceof String text) {
         items.add(new Keyed("'" + text, item));
       } else if (item == null || item instanceof Number) {
         items.add(new Keyed(String.valueOf(item), item));
-      } else if (depth < DEPTH_MAX
+      } else if (outer.size() < DEPTH_MAX
           && out.getCodec() instanceof ObjectMapper mapper
           && !context.findValueSerializer(item.getClass(), null).usesObjectId()) {
+        var inner = new ArrayList<Object>(outer);
+        inner.add(item);
         items.add(
-            new Keyed(keyOf(item, mapper.writer().withAttribute(SetOrder.class, depth + 1)), item));
+            new Keyed(keyOf(item, mapper.writer().withAttribute(SetOrder.class, inner)), item));
       } else {
         return set;
       }
@@ -114,7 +122,18 @@ final class SetOrder {
     }
     return kind.getClass() == PLAIN
         && !kind.hasCharacteristics(Spliterator.ORDERED)
-        && SHUFFLED.contains(set.getClass());
+        && (SHUFFLED.contains(set.getClass())
+            || VIEWS.contains(set.getClass()) && refusesNull(set));
+  }
+
+  /** Tells {@code Set.of} and {@code Map.of} from the ordered sets and maps of libraries. */
+  private static boolean refusesNull(Set<?> set) {
+    try {
+      set.contains(null);
+      return false;
+    } catch (RuntimeException refusal) {
+      return refusal instanceof NullPointerException;
+    }
   }
 
   private static boolean hashesByIdentity(Object value) {
