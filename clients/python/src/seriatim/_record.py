@@ -33,7 +33,6 @@ class Position(NamedTuple):
 class _IdParts(LazyId):
     """What only the id needs. As fields, these would show in `asdict` and `astuple`."""
 
-    # mypy overlooks the slots that a dataclass inherits.
     __slots__ = ("_timer_parts", "_topic", "message_id")
     _topic: str
     _timer_parts: Parts

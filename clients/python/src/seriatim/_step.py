@@ -54,8 +54,8 @@ class Delivery(Generic[V]):
             place = (task.partition, one.offset, epoch, one.timestamp_ms)
             record = Record(value, task.group, one.sequence, one.key, one.headers, *place)
             if hasattr(one, "_origin"):
-                record._topic = one._origin[0]  # type: ignore[misc]
-                record._timer_parts = timer_parts(one.headers, one.value) if one.headers else ()  # type: ignore[misc]
+                record._topic = one._origin[0]
+                record._timer_parts = timer_parts(one.headers, one.value) if one.headers else ()
             self.messages.append(record)
 
     @property

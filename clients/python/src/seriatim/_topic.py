@@ -236,8 +236,8 @@ class Topic(Generic[V]):
         return event
 
     def _decoded(self, record: Record[Any]) -> Record[V]:
-        record._topic = self.name  # type: ignore[misc]
-        record._timer_parts = timer_parts(record.headers, record.value) if record.headers else ()  # type: ignore[misc]
+        record._topic = self.name
+        record._timer_parts = timer_parts(record.headers, record.value) if record.headers else ()
         try:
             record.value = self.codec.decode(record.value)
         except ValueError as error:
