@@ -133,3 +133,12 @@ def test_a_codec_with_its_own_bytes_works_only_without_the_option(steps):
     assert stored(steps(Reversed(int), keeps=False)(""), 12) == "21"
     with pytest.raises(SeriatimError, match="keep_unknown_fields"):
         steps(Reversed(int))
+
+
+@both_codecs
+def test_stores_the_default_of_a_renamed_field_that_breaks_its_constraint(steps, codec):
+    class Order(pydantic.BaseModel):
+        note: str = pydantic.Field("", min_length=1, serialization_alias="Note")
+
+    step = steps(codec(Order))('{"Note":""}')
+    assert stored(step, step.state) == '{"Note":""}'

@@ -1,5 +1,6 @@
 """A value comes back equal, or the codec warns."""
 
+import pickle
 from collections import Counter, OrderedDict, deque
 from collections.abc import Sequence, Set as AbstractSet
 from dataclasses import dataclass, make_dataclass
@@ -241,3 +242,27 @@ def test_a_set_in_a_model_has_the_same_bytes_in_each_process(codec, kind, value,
 def test_sorting_a_set_changes_no_other_byte():
     rest = [1e-7, 1e21, -0.0, 2**70, 'é\x00\x7f"/\u2028', datetime(2030, 1, 1, tzinfo=UTC)]
     assert PydanticCodec(Any).encode([LETTERS, rest]) == pydantic.TypeAdapter(Any).dump_json([sorted(LETTERS), rest])
+
+
+@both_codecs
+def test_a_validator_that_fails_on_a_renamed_field_only_causes_a_warning(codec, caplog):
+    model = model_of(Annotated[int, BeforeValidator(lambda text: text.strip("$"))], Field(0, validation_alias="price"))
+    one = codec(model)
+    assert one.decode(one.encode(model(price="$5"))).v == 0
+    assert "alias" in caplog.text
+    with pytest.raises(AttributeError):
+        one.decode(b'{"price":5}')
+
+
+@both_codecs
+def test_bad_bytes_stay_a_value_error_after_a_lenient_read(codec):
+    with pytest.raises(ValueError, match="missing"):
+        codec(model_of(Annotated[str | None, BeforeValidator(lambda text: text.strip())])).decode(b"{}")
+    with pytest.raises(ValueError, match="int"):
+        codec(list[int]).decode(b'[1e-99999999999999999999,"a"]')
+
+
+def test_a_used_pydantic_codec_can_go_to_another_process():
+    codec = PydanticCodec(Annotated[int, BeforeValidator(abs)])  # Pydantic 2.8 can't pickle a model's adapter.
+    data = codec.encode(5)
+    assert pickle.loads(pickle.dumps(codec)).decode(data) == 5

@@ -68,14 +68,13 @@ class TypedJson(Generic[V]):
 
     def _read(self, data: bytes, *, may_misread: bool) -> Any:
         """Leniency comes second, so that it can't change how a union reads what fits already."""
-        spellings = self._spellings
-        is_rewritten = spellings.may_be_misread(data)
+        is_rewritten = self._spellings.may_be_misread(data)
         try:
-            return self._read_as_spelled(spellings.rewrite(data, is_lenient=False) if is_rewritten else data)
+            return self._read_rewritten(data, is_lenient=False) if is_rewritten else self._read_as_spelled(data)
         except ValueError:
             pass
         try:
-            return self._read_as_spelled(spellings.rewrite(data, is_lenient=True))
+            return self._read_rewritten(data, is_lenient=True)
         except ValueError:
             if is_rewritten and may_misread:
                 with contextlib.suppress(ValueError):
@@ -84,9 +83,25 @@ class TypedJson(Generic[V]):
                     return value
             raise
 
-    def _read_back(self, data: bytes, is_state: bool) -> Any:
+    def _read_rewritten(self, data: bytes, *, is_lenient: bool) -> Any:
+        """A validator can fail on a kind of value that only the new spelling gives it."""
+        try:
+            return self._read_as_spelled(self._spellings.rewrite(data, is_lenient=is_lenient))
+        except (TypeError, AttributeError) as error:
+            name = type(error).__name__
+        self._read_as_spelled(data)  # If the given bytes fail too, their error counts.
+        raise ValueError(f"a validator of {self._type_name} raised {name}")
+
+    def _read_back(self, value: V, data: bytes, is_state: bool) -> Any:
         """A field with its own serializer can be meant for other readers only."""
-        return self._read(data, may_misread=not is_state or self._has_writers)
+        try:
+            return self._read(data, may_misread=not is_state or self._has_writers)
+        except ValueError:
+            if self._spellings.has_renamed:  # A default can break the constraints of its own field.
+                with contextlib.suppress(ValueError):
+                    if (read := self._read_as_spelled(data)) == value:
+                        return read
+            raise
 
     # These wait for the first value, because a model can refer to one that is declared later.
     @functools.cached_property
@@ -123,7 +138,7 @@ class JsonCodec(TypedJson[V]):
     def _write(self, value: V, *, is_state: bool) -> bytes:
         plain = plain_of(value)
         data = compact(plain).encode()
-        read = self._read_back(data, is_state) if self._spellings.has_renamed else self._parse(plain)
+        read = self._read_back(value, data, is_state) if self._spellings.has_renamed else self._parse(plain)
         check_classes(value, read)
         self._changes.check_written(value, read)
         return data
@@ -147,7 +162,15 @@ class PydanticCodec(TypedJson[V]):
         from pydantic import TypeAdapter
 
         self._adapter: TypeAdapter[V] = TypeAdapter(kind)
-        super().__init__(kind, Link(lambda: shape_of_schema(self._adapter.core_schema)))
+        super().__init__(kind, Link(self._find_shape))
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A delivery takes its codec to a process pool. `pickle` can't write a resolved shape."""
+        kept = {name: part for name, part in vars(self).items() if name != "_spellings"}
+        return kept | {"_shape": Link(self._find_shape)}
+
+    def _find_shape(self) -> Shape:
+        return shape_of_schema(self._adapter.core_schema)
 
     def _write(self, value: V, *, is_state: bool) -> bytes:
         data = self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
@@ -158,7 +181,7 @@ class PydanticCodec(TypedJson[V]):
         if self._shape.may_have_sets and b"[" in data and sort_sets(self._shape, value, plain := read_exactly(data)):
             data = write_exactly(plain)
         try:
-            read = self._read_back(data, is_state)
+            read = self._read_back(value, data, is_state)
         except Exception as error:
             if is_state and isinstance(error, ValueError):
                 raise ValueError(f"the next step could not read this state: {error}") from None

@@ -31,7 +31,7 @@ class Spellings:
     def rewrite(self, data: bytes, *, is_lenient: bool) -> bytes:
         try:
             return json.dumps(_rewritten(self._shape, read_exactly(data), is_lenient, False)).encode()
-        except (ValueError, RecursionError):  # The type's own parser says what is wrong.
+        except (ValueError, ArithmeticError, RecursionError):  # The type's own parser says what is wrong.
             return data
 
 
