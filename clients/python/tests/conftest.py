@@ -111,6 +111,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         # Functions of the context, for the next requests: before and after storing.
         self.before, self.after, self.refused = [], [], {}
         self.connections_max, self.connections = 1_000, set()
+        self.states = {}  # By group: bytes, or a code that refuses the read.
         self.greeting = {}  # The metadata of the last GetCapabilities.
         self.feature_level, self.first_of_id = 8, {}
         # For the next Fetch and AwaitReplies calls: lists of responses, and codes that refuse.
@@ -179,6 +180,17 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
             yield from self._play(request, context)
         elif self.reply_check:
             refuse(context, self.reply_check)
+
+    def GetState(self, request, context):
+        if isinstance(state := self.states.get(request.group), str):
+            refuse(context, state)
+        return subscription_pb2.GetStateResponse(state=state)
+
+    def SetState(self, request, context):
+        if request.head_sequence > 1:
+            refuse(context, "HEAD_CHANGED")
+        self.states[request.group] = request.state
+        return subscription_pb2.SetStateResponse()
 
     def ListStates(self, request, context):
         state = {"group": request.cursor or "first", "state": b"1"}

@@ -1,3 +1,4 @@
+import asyncio
 import json
 from dataclasses import dataclass, field
 from typing import Literal
@@ -8,6 +9,8 @@ import pytest
 from typing_extensions import TypedDict
 
 from seriatim import JsonCodec, PydanticCodec, SeriatimError, Step, Task
+from seriatim.v1.message_pb2 import Effects
+from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED
 
 both_codecs = pytest.mark.parametrize("codec", [JsonCodec, PydanticCodec])
 
@@ -112,13 +115,47 @@ def test_an_alias_or_an_allowed_extra_is_not_unknown(steps):
     assert stored(steps(Open)('{"x":1}'), Open()) == "{}"
 
 
-@both_codecs
-@pytest.mark.parametrize("alias", [None, "Cents"])
-def test_a_step_cannot_store_what_the_next_one_could_not_read(steps, codec, alias):
+@pytest.mark.parametrize("style", ["def", "async def", "awaitable"])
+@pytest.mark.parametrize(("codec", "name"), [(PydanticCodec, "cents"), (PydanticCodec, "Cents"), (JsonCodec, "Cents")])
+def test_a_step_fails_only_if_its_final_state_is_unreadable(node, client, start, codec, name, style):
     class Balance(pydantic.BaseModel):
-        cents: int = pydantic.Field(0, ge=0, serialization_alias=alias)
+        cents: int = pydantic.Field(0, ge=0, serialization_alias=name)
 
-    step = steps(codec(Balance), keeps=False)('{"cents":100}')
+    def book(step):
+        step.set_state(Balance.model_construct(cents=-400))
+        assert step.state.cents == -400
+        step.state.cents = 1  # It counts only if the step stores it.
+        if step.group == "replace":
+            step.replace_state(step.state)
+        elif step.group != "leave":
+            step.set_state(step.state if step.group == "set" else None)
+
+    async def book_later(step):
+        await asyncio.sleep(0)
+        book(step)
+
+    handler = {"def": book, "async def": book_later, "awaitable": lambda step: book_later(step)}[style]
+    worker = client.topic("t").subscription("s", state=codec(Balance), keep_unknown_fields=True).worker(handler)
+    start(lambda: worker.run() if style == "def" else asyncio.run(worker.run_async()))
+    stream = node.stream()
+    ends = {
+        "leave": (TASK_OUTCOME_FAILED, Effects()),
+        "set": (TASK_OUTCOME_DONE, Effects(state=b'{"%s":1,"x":1}' % name.encode())),
+        "replace": (TASK_OUTCOME_DONE, Effects(state=b'{"%s":1}' % name.encode())),
+        "clear": (TASK_OUTCOME_DONE, Effects(clears_state=True)),
+    }
+    for number, (group, end) in enumerate(ends.items(), 1):
+        stream.give(number, group, b"", state=b'{"cents":100,"x":1}')
+        result = stream.result()
+        assert (result.outcome, result.effects) == end
+        assert ("greater_than_equal" in result.reason) == (group == "leave")
+
+
+def test_the_json_codec_refuses_a_state_that_does_not_fit_at_once(steps):
+    class Balance(pydantic.BaseModel):
+        cents: int = pydantic.Field(0, ge=0)
+
+    step = steps(JsonCodec(Balance), keeps=False)('{"cents":100}')
     step.state.cents -= 500
     with pytest.raises(ValueError, match="greater_than_equal"):
         step.set_state(step.state)
@@ -142,3 +179,29 @@ def test_stores_the_default_of_a_renamed_field_that_breaks_its_constraint(steps,
 
     step = steps(codec(Order))('{"Note":""}')
     assert stored(step, step.state) == '{"Note":""}'
+
+
+@both_codecs
+@pytest.mark.parametrize(("keeps", "limit"), [(True, b"1"), (False, b'"broken"')])
+def test_a_correction_warns_once_of_the_fields_that_it_drops(node, client, codec, keeps, limit, caplog):
+    ledger = client.topic("t").subscription("s", state=codec(Account), keep_unknown_fields=keeps)
+    for _ in range(2):
+        node.states["g"] = b'{"cards":{"private":{"limit":%s,"x":"private"}},"y":1}' % limit
+        ledger.set_state("g", Account({"private": Card(2)}))
+        assert node.states["g"] == b'{"cards":{"private":{"limit":2}},"history":[]}'
+    [text] = caplog.messages
+    assert "['state.cards.*.x', 'state.y']" in text
+    assert "private" not in text
+
+
+def test_a_correction_is_silent_unless_it_is_known_to_drop_a_field(node, client, caplog):
+    ledger = client.topic("t").subscription("s", state=Card)
+    for before in (b'{"limit":1}', b'{"x":', b"", "RECORDS_DAMAGED"):
+        node.states["g"] = before
+        ledger.set_state("g", Card(2))
+        assert node.states["g"] == b'{"limit":2}'
+    node.states["g"] = b'{"limit":1,"x":1}'
+    with pytest.raises(SeriatimError, match="HEAD_CHANGED"):
+        ledger.set_state("g", Card(2), head_sequence=7)
+    ledger.set_state("g", None)
+    assert (node.states["g"], caplog.messages) == (b"", [])

@@ -68,7 +68,10 @@ class AsyncSubscription(Generic[V, S, R]):
             yield group, self._blocking._decode_state(group, data, code)
 
     async def set_state(self, group: str, state: S | None, *, head_sequence: int = 0, **audit: Unpack[Audit]) -> None:
-        """Corrects or removes a state. With `head_sequence`, it overwrites no later step."""
+        """Corrects or removes a state. With `head_sequence`, it overwrites no later step.
+
+        It stores exactly this state, and warns once if that drops unknown fields.
+        """
         blocking = self._blocking
         await in_thread(self._pool, lambda: blocking.set_state(group, state, head_sequence=head_sequence, **audit))
 

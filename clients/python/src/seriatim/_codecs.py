@@ -37,6 +37,10 @@ class Codec(Protocol[V]):
         """Gives the value of bytes."""
 
 
+class UnreadableStateError(ValueError):
+    """The type writes this state, but can't read it. The step may still store another."""
+
+
 class TypedJson(Generic[V]):
     """What both JSON codecs do: read other languages' spellings, and warn if a value changes."""
 
@@ -138,7 +142,13 @@ class JsonCodec(TypedJson[V]):
     def _write(self, value: V, *, is_state: bool) -> bytes:
         plain = plain_of(value)
         data = compact(plain).encode()
-        read = self._read_back(value, data, is_state) if self._spellings.has_renamed else self._parse(plain)
+        try:
+            read = self._read_back(value, data, is_state) if self._spellings.has_renamed else self._parse(plain)
+        except ValueError as error:
+            if not (is_state and self._spellings.has_renamed):
+                raise
+            check_classes(value, self._parse(plain))  # What fits in no spelling fails at once.
+            raise UnreadableStateError(str(error)) from None
         check_classes(value, read)
         self._changes.check_written(value, read)
         return data
@@ -151,7 +161,7 @@ class PydanticCodec(TypedJson[V]):
     """JSON, for any type that Pydantic 2 can validate. It needs the extra `seriatim[pydantic]`.
 
     It reads back what it writes, so validators also run then. It warns once if a value would come
-    back changed, as a secret does. A step fails if its state would not come back at all.
+    back changed, as a secret does. A step fails if its final state would not come back at all.
     """
 
     @overload
@@ -184,7 +194,7 @@ class PydanticCodec(TypedJson[V]):
             read = self._read_back(value, data, is_state)
         except Exception as error:
             if is_state and isinstance(error, ValueError):
-                raise ValueError(f"the next step could not read this state: {error}") from None
+                raise UnreadableStateError(str(error)) from None
             # A message's reader can have another type. The error stays out, because it names keys.
             self._changes.warn(" can't read a value that it has written; check its constraints and serializers")
         else:

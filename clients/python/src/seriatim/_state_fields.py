@@ -1,5 +1,7 @@
-"""What the steps of a subscription do with the stored fields that their type does not declare."""
+"""What steps and corrections do with the stored fields that their type does not declare."""
 
+import contextlib
+from collections.abc import Callable
 from typing import Any
 
 from ._codecs import Codec, TypedJson
@@ -18,6 +20,7 @@ class StateFields:
         self._codec = codec
         self._keeps = keeps
         self._has_warned = False
+        self._has_warned_of_correction = False
 
     def unknown_in(self, state: Any, data: bytes) -> Unknown | None:
         """Call it before the handler can change the state."""
@@ -36,6 +39,23 @@ class StateFields:
         if lost and not self._has_warned:
             self._warn(sorted(lost)[:WARNING_PATHS_MAX])
         return write_exactly(plain) if self._keeps else data
+
+    def dropped_by_correction(self, state: Any, data: bytes, fetch_stored: Callable[[], bytes]) -> set[str]:
+        """Gives paths. It never raises, because a correction also repairs an unreadable state."""
+        shape, old = self._codec._shape, None
+        with contextlib.suppress(Exception):
+            if shape.has_structs and not self._has_warned_of_correction and (stored := fetch_stored()):
+                with contextlib.suppress(ValueError):
+                    old = self._codec._read(stored, may_misread=False)
+                if unknown := find_unknown(shape, old, read_exactly(stored)):
+                    return {path for path, _ in put_back(unknown, shape, state, read_exactly(data), "state")}
+        return set()
+
+    def warn_of_correction(self, paths: set[str]) -> None:
+        self._has_warned_of_correction = True
+        text = "%s: set_state has dropped the stored fields %r, which its type does not declare; "
+        text += "keep_unknown_fields is only for steps, so correct states with the newest type"
+        log.warning(text, self._name, sorted(paths)[:WARNING_PATHS_MAX])
 
     def _warn(self, paths: list[str]) -> None:
         self._has_warned = True

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
-from ._codecs import Codec
+from ._codecs import Codec, UnreadableStateError
 from ._errors import Park, Reject, require
 from ._json.unknown_fields import Unknown
 from ._message_id import timer_parts
@@ -119,6 +119,7 @@ class Step(Delivery[V], Generic[V, S, R]):
         """Stores the state as it is now, up to 64 KiB. None removes it.
 
         With `keep_unknown_fields`, the stored fields that the type does not declare remain.
+        The step fails if a Pydantic model can't read the last state that the handler has set.
         """
         self._store(state, None if state is None else self._unknown)
 
@@ -128,11 +129,16 @@ class Step(Delivery[V], Generic[V, S, R]):
 
     def _store(self, state: S | None, unknown: Unknown | None) -> None:
         effects, fields = self._task.effects, self._codecs.state_fields
-        if state is None:
-            effects.state = b""
+        try:
+            if state is None:
+                effects.state = b""
+            else:
+                effects.state = fields.encode(state, unknown) if fields else self._codecs.state.encode(state)
+        except UnreadableStateError as error:
+            self._task._state_fault = f"the next step could not read this state: {error}"
         else:
-            effects.state = fields.encode(state, unknown) if fields else self._codecs.state.encode(state)
-        effects.clears_state = not effects.state
+            effects.clears_state = not effects.state
+            self._task._state_fault = ""
         self._state, self._unknown = state, unknown
 
     def emit(

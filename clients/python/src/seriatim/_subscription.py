@@ -38,6 +38,7 @@ V = TypeVar("V")
 S = TypeVar("S")
 R = TypeVar("R")
 PAGE_GROUPS = 1000
+CORRECTION_READ_SECONDS_MAX = 1
 
 
 class WorkerOptions(TypedDict, total=False):
@@ -151,9 +152,20 @@ class Subscription(Generic[V, S, R]):
             yield group, self._decode_state(group, data, code)
 
     def set_state(self, group: str, state: S | None, *, head_sequence: int = 0, **audit: Unpack[Audit]) -> None:
-        """Corrects or removes a state. With `head_sequence`, it overwrites no later step."""
+        """Corrects or removes a state. With `head_sequence`, it overwrites no later step.
+
+        It stores exactly this state, and warns once if that drops unknown fields.
+        """
+
+        def fetch_stored() -> bytes:
+            return self._admin.get_state(self.topic, self.name, group, timeout=CORRECTION_READ_SECONDS_MAX).state
+
         data = b"" if state is None else self._codecs.state.encode(state)
+        fields = self._codecs.state_fields
+        dropped = fields.dropped_by_correction(state, data, fetch_stored) if fields and data else None
         self._admin.set_state(self.topic, self.name, group, state=data, head_sequence=head_sequence, **audit)
+        if fields and dropped:
+            fields.warn_of_correction(dropped)
 
     def waiting_groups(
         self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = False

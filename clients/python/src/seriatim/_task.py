@@ -73,6 +73,9 @@ class Task(_HasSource):
     effects: message_pb2.Effects = field(default_factory=message_pb2.Effects)
     """With steps: what the broker commits together with the acknowledgement."""
 
+    # Why the step's latest state can't be stored. An annotation would make it a public field.
+    _state_fault = ""
+
     @property
     def route_epoch(self) -> int:
         """It rises when the group moves or begins again."""

@@ -221,6 +221,8 @@ class Job:
         """Returns True if another call follows. Otherwise it ends the job."""
         task, self._task = self._task, None
         answer: Answer = self.id
+        if error is None and task and task._state_fault:
+            error = ValueError(task._state_fault)
         if self._end_span:  # First, because the tracer adds headers to the effects.
             self._finish_span(error)
         if error is None and task and "effects" in task.__dict__:
