@@ -2,7 +2,7 @@ import asyncio
 import json
 from dataclasses import dataclass, field
 from typing import Literal
-from uuid import UUID
+from uuid import UUID, uuid4
 
 import pydantic
 import pytest
@@ -205,3 +205,34 @@ def test_a_correction_is_silent_unless_it_is_known_to_drop_a_field(node, client,
         ledger.set_state("g", Card(2), head_sequence=7)
     ledger.set_state("g", None)
     assert (node.states["g"], caplog.messages) == (b"", [])
+
+
+class Price(pydantic.BaseModel):
+    cents: int
+
+    @pydantic.model_validator(mode="before")
+    @classmethod
+    def migrate(cls, data):
+        if "dimes" in data:
+            return dict(cents=data.pop("dimes") * 10, **data)  # It raises if both are there.
+        return {"cents": data["euros"] * 100} if "euros" in data else data
+
+
+@both_codecs
+@pytest.mark.parametrize(("name", "amount"), [("euros", 1), ("dimes", 10)])
+def test_a_field_that_a_validator_has_consumed_does_not_undo_the_step(steps, codec, name, amount, caplog):
+    step = steps(codec(dict[str, Price]))(f'{{"private":{{"a":1.10,"{name}":{amount},"z":2}}}}')
+    step.state["private"].cents += 5
+    assert stored(step, step.state) == '{"private":{"cents":105,"a":1.10,"z":2}}'
+    [text] = caplog.messages
+    assert f"['state.*.{name}']" in text
+
+
+@both_codecs
+def test_a_field_that_differs_at_each_read_costs_no_unknown_field(steps, codec):
+    class Traced(Price):
+        trace: UUID = pydantic.Field(default_factory=uuid4, exclude=True)
+
+    step = steps(codec(Traced))('{"euros":1,"x":1}')
+    step.state.cents += 5
+    assert stored(step, step.state) == '{"cents":105,"x":1}'

@@ -266,3 +266,23 @@ def test_a_used_pydantic_codec_can_go_to_another_process():
     codec = PydanticCodec(Annotated[int, BeforeValidator(abs)])  # Pydantic 2.8 can't pickle a model's adapter.
     data = codec.encode(5)
     assert pickle.loads(pickle.dumps(codec)).decode(data) == 5
+
+
+@both_codecs
+@pytest.mark.parametrize("text", ["9007199254740993.0", "-9.007199254740993E15", "1.23456789012345e+18"])
+def test_an_int_of_a_model_is_exact_in_any_spelling(codec, text, caplog):
+    model = pydantic.create_model("Model", n=(int | None, ...))
+    assert codec(model).decode(f'{{"n":{text}}}'.encode()).n == Decimal(text)
+    assert caplog.messages == []
+
+
+@both_codecs
+@pytest.mark.parametrize(
+    ("kind", "fraction"), [(int, 5), (int | str, 0), (Annotated[int, BeforeValidator(lambda n: n)], 0)]
+)
+def test_warns_once_of_an_int_that_a_model_rounds(codec, kind, fraction, caplog):
+    decode = codec(pydantic.create_model("Model", n=(kind, ...))).decode
+    for _ in range(2):
+        decode(b'{"n":9007199254740993.%d}' % fraction)
+    [text] = caplog.messages
+    assert "rounded" in text

@@ -8,7 +8,7 @@ from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
 
 from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
 from ._json.annotated_shapes import shape_of
-from ._json.changes import Changes
+from ._json.changes import Changes, differences_of
 from ._json.exact import compact, read_exactly, write_exactly
 from ._json.models import has_part, is_pydantic_model, is_verbatim, validated
 from ._json.parsers import parser_of
@@ -83,7 +83,7 @@ class TypedJson(Generic[V]):
             if is_rewritten and may_misread:
                 with contextlib.suppress(ValueError):
                     value = self._read_as_spelled(data)
-                    self._changes.warn(" fits only without a field that has an alias, or with a rounded decimal")
+                    self._changes.warn(" fits only without a field that has an alias, or with a rounded number")
                     return value
             raise
 
@@ -106,6 +106,18 @@ class TypedJson(Generic[V]):
                     if (read := self._read_as_spelled(data)) == value:
                         return read
             raise
+
+    def _reads_alike(self, state: V, data: bytes, merged: bytes) -> bool:
+        """True if the members that `merged` adds to `data` don't change what is read."""
+        try:
+            read = self._read_back(state, merged, is_state=True)
+            if not differences_of(state, read):
+                return True
+            # What differs without these members too, such as a time of reading, is not their fault.
+            before, read, after = (self._read_back(state, one, is_state=True) for one in (data, merged, data))
+        except Exception:  # A validator can raise anything.
+            return False
+        return differences_of(before, read) <= differences_of(before, after)
 
     # These wait for the first value, because a model can refer to one that is declared later.
     @functools.cached_property

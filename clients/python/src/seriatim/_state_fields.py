@@ -34,11 +34,29 @@ class StateFields:
         if unknown is None:
             return data
         plain = read_exactly(data)
-        members = put_back(unknown, self._codec._shape, state, plain, "state")
+        members = set(put_back(unknown, self._codec._shape, state, plain, "state"))
         lost = {path for path, is_back in members if not (is_back and self._keeps)}
+        kept = {path for path, is_back in members if is_back and self._keeps}
+        merged = write_exactly(plain) if kept else data
+        if kept and not self._codec._reads_alike(state, data, merged):
+            merged, skipped = self._merge_harmless(state, data, unknown, kept)
+            lost |= skipped
         if lost and not self._has_warned:
             self._warn(sorted(lost)[:WARNING_PATHS_MAX])
-        return write_exactly(plain) if self._keeps else data
+        return merged
+
+    def _merge_harmless(self, state: Any, data: bytes, unknown: Unknown, paths: set[str]) -> tuple[bytes, set[str]]:
+        """Also gives the paths left out. A validator can read an undeclared field.
+
+        All entries of a map share a path, so a large map needs no more reads than a small one.
+        """
+        merged, skipped = data, paths
+        for path in sorted(paths):
+            plain, others = read_exactly(data), skipped - {path}
+            list(put_back(unknown, self._codec._shape, state, plain, "state", others))
+            if self._codec._reads_alike(state, data, candidate := write_exactly(plain)):
+                merged, skipped = candidate, others
+        return merged, skipped
 
     def dropped_by_correction(self, state: Any, data: bytes, fetch_stored: Callable[[], bytes]) -> set[str]:
         """Gives paths. It never raises, because a correction also repairs an unreadable state."""
@@ -60,7 +78,8 @@ class StateFields:
     def _warn(self, paths: list[str]) -> None:
         self._has_warned = True
         text = "%s: a step drops the stored fields %r, which its type does not declare; "
-        log.warning(text + "keep_unknown_fields=True keeps such fields, except inside arrays", self._name, paths)
+        text += "keep_unknown_fields=True keeps such fields, except inside arrays "
+        log.warning(text + "or if the state would then be read as another value", self._name, paths)
 
 
 def state_fields_for(name: str, codec: Codec[Any], keeps: bool) -> StateFields | None:

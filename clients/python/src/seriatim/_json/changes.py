@@ -1,5 +1,6 @@
 """Warns when JSON changes a value. A warning names fields and types, but no values or keys."""
 
+import contextlib
 import re
 from collections.abc import Iterator, Mapping
 from datetime import datetime, time
@@ -8,6 +9,7 @@ from typing import Any
 
 from .._errors import log
 from .contents import attributes_of, extras_of, leaves_of
+from .exact import EXACT_INTEGER_MAX, Number, may_have_large_float, read_exactly
 from .shapes import COLLECTIONS, Shape
 
 WARNINGS_MAX = 20
@@ -23,6 +25,7 @@ class Changes:
     def __init__(self, name: str, shape: Shape):
         self._name = name
         self._has_fractions = not shape.scalars.isdisjoint((float, Decimal, Any))
+        self._rounds_integers = int in shape.rounding_scalars
         self._has_times = not shape.scalars.isdisjoint((datetime, time))
         self._warnings: set[str] = set()
 
@@ -44,9 +47,20 @@ class Changes:
         if has_long_number and _has_rounded_number(data, value):
             self._has_fractions = False
             self.warn(": a number was rounded to fit a float; declare its field as Decimal or int")
+        if self._rounds_integers and may_have_large_float(data) and _has_rounded_integer(data, value):
+            self._rounds_integers = False
+            self.warn(": an int was rounded; write it without a fraction or an exponent")
         if self._has_times and b":00.0000000" in data.translate(_DIGITS_ALIKE) and _has_cut_time(data, value):
             self._has_times = False
             self.warn(": a time has lost its nanoseconds; declare its field as str, or write microseconds")
+
+
+def differences_of(value: Any, read: Any) -> set[str]:
+    """Gives those that show before the application's `==` raises, as that of an array does."""
+    found: set[str] = set()
+    with contextlib.suppress(Exception):
+        found.update(_differences(value, read, ""))
+    return found
 
 
 def _differences(value: Any, read: Any, path: str) -> Iterator[str]:
@@ -79,6 +93,12 @@ def _has_rounded_number(data: bytes, value: Any) -> bool:
             rounded |= {nearest, Decimal(repr(nearest))} - {Decimal(text)}
     numbers = (one for one in leaves_of(value) if isinstance(one, float) or (type(one) is Decimal and one.is_finite()))
     return bool(rounded) and not rounded.isdisjoint(numbers)
+
+
+def _has_rounded_integer(data: bytes, value: Any) -> bool:
+    integers: set[object] = {one for one in leaves_of(value) if type(one) is int and abs(one) > EXACT_INTEGER_MAX}
+    numbers = (one for one in leaves_of(read_exactly(data)) if isinstance(one, Number) and one in integers)
+    return any(Decimal(one.text) not in integers for one in numbers)
 
 
 def _has_cut_time(data: bytes, value: Any) -> bool:

@@ -1,9 +1,13 @@
 """Reads and writes JSON without changing the digits of a number."""
 
 import json
+import re
 from typing import Any
 
 compact = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+EXACT_INTEGER_MAX = 2**53 - 1  # In a float.
+_NUMBERS_ALIKE = bytes.maketrans(b"123456789E", b"000000000e")
+_EXPONENT = re.compile(rb"e(?:\+?|(?<=0{16}e)-)0+\s*(?:[,\]}]|\Z)")
 
 
 class Number(float):
@@ -16,6 +20,12 @@ class Number(float):
 
 
 _decode = json.JSONDecoder(parse_float=Number, parse_constant=Number).raw_decode
+
+
+def may_have_large_float(data: bytes) -> bool:
+    """A quick check for a number beyond EXACT_INTEGER_MAX that has a fraction or an exponent."""
+    alike = data.translate(_NUMBERS_ALIKE)
+    return alike.find(b"0" * 16 + b".") >= 0 or (alike.find(b"0e") >= 0 and _EXPONENT.search(alike) is not None)
 
 
 def read_exactly(data: bytes) -> Any:

@@ -10,7 +10,7 @@ from typing import Any, Literal
 from .shapes import ANY, Choice, Entries, Field, Items, Link, Scalar, Shape, Struct
 
 Schema = Mapping[str, Any]
-_SCALARS = {"any": Any, "none": NoneType, "int": int, "float": float, "datetime": datetime, "time": time}
+_SCALARS = {"any": Any, "none": NoneType, "float": float, "datetime": datetime, "time": time}
 _ARRAYS: dict[str, type] = {"list": list, "deque": list, "generator": list, "set": set, "frozenset": frozenset}
 
 
@@ -70,6 +70,8 @@ class _Shapes:
                 return Scalar(Literal, schema["expected"])
             case "decimal":
                 return Scalar(Decimal, rounds=True)
+            case "int":
+                return Scalar(int, rounds=True)
             case "json":
                 return Scalar(object)
         if kind in _ARRAYS:

@@ -40,6 +40,10 @@ class Shape:
         return {one.kind for one in self.reach if isinstance(one, Scalar)}
 
     @cached_property
+    def rounding_scalars(self) -> set[Any]:
+        return {one.kind for one in self.reach if isinstance(one, Scalar) and one.rounds}
+
+    @cached_property
     def has_structs(self) -> bool:
         return any(isinstance(one, Struct) for one in self.reach)
 
@@ -53,7 +57,7 @@ class Shape:
 class Scalar(Shape):
     kind: Any  # A class, Any or Literal. `object` stands for a type that only Pydantic knows.
     choices: Sequence[Any] = ()  # Of a Literal.
-    rounds: bool = False  # Pydantic reads a decimal from a number by way of a float.
+    rounds: bool = False  # Pydantic reads a number with a fraction or an exponent by way of a float.
 
 
 ANY = Scalar(Any)

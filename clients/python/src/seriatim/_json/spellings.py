@@ -7,14 +7,14 @@ from decimal import Decimal
 from types import NoneType
 from typing import Any
 
-from .exact import Number, read_exactly
+from .exact import EXACT_INTEGER_MAX, Number, may_have_large_float, read_exactly
 from .shapes import Entries, Field, Items, Path, Scalar, Shape, Struct, links_to
 
 _FRACTION = re.compile(rb"[.eE][-+]?\d+\s*(?:[,\]}]|\Z)")
 
 
 class Spellings:
-    """It always fixes what Pydantic would misread: renamed fields, and decimals that are numbers.
+    """It always fixes what Pydantic would misread: renamed fields, and numbers that it rounds.
 
     With `is_lenient`, it also fixes what other languages write and the type refuses: null or
     nothing for an empty collection or an optional field, and numbers of another kind.
@@ -23,10 +23,15 @@ class Spellings:
     def __init__(self, shape: Shape):
         self._shape = shape
         self.has_renamed = any(isinstance(one, Struct) and one.renamed for one in shape.reach)
-        self._rounds = any(isinstance(one, Scalar) and one.rounds for one in shape.reach)
+        self._rounds_decimals = Decimal in shape.rounding_scalars
+        self._rounds_integers = int in shape.rounding_scalars
 
     def may_be_misread(self, data: bytes) -> bool:
-        return self.has_renamed or (self._rounds and _FRACTION.search(data) is not None)
+        return (
+            self.has_renamed
+            or (self._rounds_decimals and _FRACTION.search(data) is not None)
+            or (self._rounds_integers and may_have_large_float(data))
+        )
 
     def rewrite(self, data: bytes, *, is_lenient: bool) -> bytes:
         try:
@@ -48,7 +53,8 @@ def _rewritten(shape: Shape, plain: Any, is_lenient: bool, has_reader: bool) -> 
     if isinstance(form, Entries):
         return {key: _rewritten(form.item, item, is_lenient, has_reader) for key, item in (plain or {}).items()}
     assert isinstance(form, Scalar)
-    if has_reader or not (is_lenient or form.rounds):
+    is_rounded = form.rounds and (form.kind is Decimal or abs(plain) > EXACT_INTEGER_MAX)
+    if has_reader or not (is_lenient or is_rounded):
         return plain
     text = plain.text if isinstance(plain, Number) else str(plain)
     if form.kind is Decimal:

@@ -1,6 +1,6 @@
 """Finds the members of a stored value that its type does not declare, and puts them back."""
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from typing import Any, NamedTuple
 
 from .pairing import entries_of, field_of, form_of, items_of
@@ -58,26 +58,29 @@ def _may_have_unknown(shape: Shape, plain: Any) -> bool:
         return True
 
 
-def put_back(unknown: Unknown, shape: Shape, value: Any, plain: Any, path: str) -> Iterator[tuple[str, bool]]:
+def put_back(
+    unknown: Unknown, shape: Shape, value: Any, plain: Any, path: str, skipped: Container[str] = ()
+) -> Iterator[tuple[str, bool]]:
     """Adds the members to the objects of `plain` that are still there, and of the same type.
 
     It gives the path of each such member with True, and of each member in an array with False.
+    It leaves out the members whose paths are in `skipped`.
     """
     form = form_of(shape, value, plain)
     if form is not unknown.form:
         return
     if isinstance(form, Struct) and isinstance(plain, dict):
         for name, item in unknown.members.items():
-            if name not in plain:
+            if name not in plain and f"{path}.{name}" not in skipped:
                 plain[name] = item
                 yield f"{path}.{name}", True
         for field, inner in unknown.inside.items():
             part = plain.get(field.name)
-            yield from put_back(inner, field.shape, field_of(value, field), part, f"{path}.{field.name}")
+            yield from put_back(inner, field.shape, field_of(value, field), part, f"{path}.{field.name}", skipped)
     elif isinstance(form, Entries) and isinstance(plain, dict):
         for key, item, part in entries_of(value, plain):
             if key in unknown.inside:
-                yield from put_back(unknown.inside[key], form.item, item, part, f"{path}.*")
+                yield from put_back(unknown.inside[key], form.item, item, part, f"{path}.*", skipped)
     elif plain:
         yield from ((lost, False) for lost in _paths_in(unknown, path))
 
