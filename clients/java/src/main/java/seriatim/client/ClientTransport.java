@@ -9,12 +9,19 @@ import seriatim.client.internal.Transport;
 
 /** Carries the admin calls. */
 final class ClientTransport implements Transport {
+  private static final long BRIEF_MS_MAX = 1_000;
+
   private final StreamLinks links;
   private final long timeoutMs;
 
   ClientTransport(StreamLinks links, long timeoutMs) {
     this.links = links;
     this.timeoutMs = timeoutMs;
+  }
+
+  @Override
+  public Transport brief() {
+    return new ClientTransport(links, Math.min(timeoutMs, BRIEF_MS_MAX));
   }
 
   @Override

@@ -266,6 +266,31 @@ class JsonValuesTest {
     assertEquals(json, write(read(Annotated.class, json)));
   }
 
+  @Test
+  void warnsOfAByteThatWraps() {
+    record Levels(byte plain, Byte boxed) {}
+    read(Levels.class, "{'plain':127,'boxed':-128}");
+    assertEquals(List.of(), warnings.with("Levels"));
+    assertEquals(
+        new Levels((byte) -56, (byte) -128), read(Levels.class, "{'plain':200,'boxed':128}"));
+    assertEquals(2, warnings.with("becomes negative").size());
+  }
+
+  @Test
+  void warnsOfMillisecondsThatAreReadAsSeconds() {
+    record Stamps(
+        Instant at,
+        OffsetDateTime text,
+        @JsonFormat(without = JsonFormat.Feature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS)
+            Instant millis) {}
+    Stamps right = read(Stamps.class, "{'at':1704067200,'millis':1704067200000}");
+    assertEquals(right.at(), right.millis());
+    assertEquals(List.of(), warnings.with("Stamps"));
+    Stamps wrong = read(Stamps.class, "{'at':1704067200000,'text':'1704067200000'}");
+    assertEquals(1704067200000L, wrong.at().getEpochSecond());
+    assertEquals(2, warnings.with("read as seconds").size());
+  }
+
   private static String write(Object value) {
     return Message.of(ANY, value).text().replace("\"", "'");
   }

@@ -20,6 +20,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.protobuf.ByteString;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
+import seriatim.proto.v1.GetStateResponse;
+import seriatim.proto.v1.SetStateResponse;
+import seriatim.proto.v1.SubscriptionsGrpc;
 import seriatim.proto.v1.TaskResult;
 
 class UnknownFieldsTest extends WithFakeNode {
@@ -118,6 +122,54 @@ class UnknownFieldsTest extends WithFakeNode {
   @AfterEach
   void stopCollecting() {
     warnings.close();
+  }
+
+  @Test
+  void followsAMapKeyThatIsSpelledAnew() throws Exception {
+    var type = new TypeReference<Map<Instant, Count>>() {};
+    var keeping = JsonSerde.keepUnknownFields(type);
+    String stored = "{'2024-01-01T00:00:00.000Z':{'n':1,'x':2}}";
+    assertEquals("{'2024-01-01T00:00:00Z':{'n':1,'x':2}}", pass(keeping, stored));
+    assertEquals(
+        "{'1970-01-01T00:00:00Z':{'n':1}}",
+        step(stored, task -> task.setState(keeping, Map.of(Instant.EPOCH, new Count(1)))));
+    assertEquals(List.of(), warnings.with("drops"));
+    assertEquals("{'2024-01-01T00:00:00Z':{'n':1}}", pass(JsonSerde.of(type), stored));
+    assertEquals(1, warnings.with("$.*.x").size());
+  }
+
+  @Test
+  void keepsThoseOfTheLastSpellingOfAKey() throws Exception {
+    var serde = JsonSerde.keepUnknownFields(new TypeReference<Map<Integer, Count>>() {});
+    assertEquals("{'1':{'n':2,'y':2}}", pass(serde, "{'1':{'n':1,'x':1},'01':{'n':2,'y':2}}"));
+    assertEquals(1, warnings.with("$.*.x").size());
+  }
+
+  @Test
+  void warnsOnceOfAFieldThatACorrectionDrops() throws Exception {
+    for (String stored : List.of("{'n':'bad','x':1}", "{'x':2}", "{'y':", "", "refused")) {
+      var corrected =
+          FakeNode.async(
+              () -> {
+                client.admin().setState("t", "s", "g", COUNT, new Count(2));
+                return "done";
+              });
+      var read = node.next(SubscriptionsGrpc.getGetStateMethod());
+      if (stored.equals("refused")) {
+        read.refuse("PERMISSION_DENIED");
+      } else {
+        read.reply(
+            GetStateResponse.newBuilder()
+                .setState(ByteString.copyFromUtf8(stored.replace("'", "\"")))
+                .build());
+      }
+      var write = node.next(SubscriptionsGrpc.getSetStateMethod());
+      assertEquals("{\"n\":2}", write.request().getState().toStringUtf8());
+      write.reply(SetStateResponse.getDefaultInstance());
+      corrected.get();
+    }
+    assertEquals(1, warnings.with("Admin.setState").size());
+    assertEquals(1, warnings.with("$.x").size());
   }
 
   @Test

@@ -1,12 +1,16 @@
 package seriatim.client.admin;
 
+import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import seriatim.client.SeriatimException;
+import seriatim.client.internal.StateSerde;
 import seriatim.client.internal.Transport;
 import seriatim.client.internal.Values;
+import seriatim.client.internal.Warnings;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.Serializer;
 import seriatim.proto.v1.AlterSubscriptionRequest;
@@ -35,6 +39,8 @@ public final class Admin extends AdminCalls {
   public static final Duration FOREVER = Duration.ofMillis(WireValues.MILLIS_MAX);
 
   private static final int PAGE_GROUPS = 1_000;
+
+  private final Warnings warnings = new Warnings();
 
   /** For the library. Use {@link seriatim.client.SeriatimClient#admin}. */
   public Admin(Transport transport) {
@@ -94,6 +100,7 @@ public final class Admin extends AdminCalls {
 
   /**
    * Corrects the state of a group. Give the head's sequence if the new state derives from the old.
+   * It stores exactly this value. With a JsonSerde, it warns of each unknown field that it drops.
    */
   public <S> void setState(
       String topic,
@@ -102,7 +109,33 @@ public final class Admin extends AdminCalls {
       Serializer<? super S> serializer,
       S state,
       SetStateOptions options) {
-    setState(topic, subscription, group, Values.encode(serializer, state).toByteArray(), options);
+    ByteString written = Values.encode(serializer, state);
+    List<String> dropped =
+        serializer instanceof StateSerde serde
+            ? droppedFields(topic, subscription, group, serde, written)
+            : List.of();
+    setState(topic, subscription, group, written.toByteArray(), options);
+    for (String path : dropped) {
+      warnings.warnOnce(
+          topic
+              + "/"
+              + subscription
+              + ": Admin.setState has dropped the stored field "
+              + path
+              + ", which its type does not declare; keepUnknownFields applies only to steps,"
+              + " so declare the field or use a JsonNode");
+    }
+  }
+
+  private List<String> droppedFields(
+      String topic, String subscription, String group, StateSerde serde, ByteString written) {
+    try {
+      byte[] stored = new Admin(transport.brief()).getState(topic, subscription, group).state();
+      return serde.droppedFields(ByteString.copyFrom(stored), written);
+    } catch (IOException | RuntimeException unreadable) {
+      // A correction also repairs a state that nobody can read.
+      return List.of();
+    }
   }
 
   /**

@@ -1,7 +1,9 @@
 package seriatim.client.internal;
 
 import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** A serde that can tell which fields of a stored state its type does not declare. */
@@ -18,4 +20,7 @@ public interface StateSerde {
    */
   ByteString carryOver(
       ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn);
+
+  /** Returns the paths of the unknown fields that are lost if exactly {@code written} is stored. */
+  List<String> droppedFields(ByteString stored, ByteString written) throws IOException;
 }

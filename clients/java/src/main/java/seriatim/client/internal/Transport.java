@@ -10,4 +10,9 @@ public interface Transport {
 
   /** Makes a call that changes nothing, and whose answer is a stream. */
   <Q, R> Stream<R> stream(MethodDescriptor<Q, R> method, Q request);
+
+  /** Returns a transport for calls whose answer is not worth a long wait. */
+  default Transport brief() {
+    return this;
+  }
 }

@@ -18,6 +18,8 @@ import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -103,7 +105,17 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
       }
       JsonNode next = ExactTree.read(reader, written);
       boolean isChanged =
-          UnknownFields.carryOver(shape.get(), ExactTree.read(reader, stored), next, keeps, warn);
+          UnknownFields.carryOver(
+              shape.get(),
+              ExactTree.read(reader, stored),
+              next,
+              keeps,
+              (path, remedy) ->
+                  warn.accept(
+                      "a step drops the stored field "
+                          + path
+                          + ", which its type does not declare; "
+                          + remedy));
       return isChanged ? ExactTree.write(next) : written;
     } catch (JsonParseException notJson) {
       return written;
@@ -119,6 +131,20 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
       warn.accept(problem);
       return written;
     }
+  }
+
+  @Override
+  public List<String> droppedFields(ByteString stored, ByteString written) throws IOException {
+    var paths = new ArrayList<String>();
+    if (mayLoseFields(stored.toByteArray(), written)) {
+      UnknownFields.carryOver(
+          shape.get(),
+          ExactTree.read(reader, stored),
+          ExactTree.read(reader, written),
+          false,
+          (path, remedy) -> paths.add(path));
+    }
+    return paths;
   }
 
   private boolean mayLoseFields(byte[] stored, ByteString written) throws IOException {

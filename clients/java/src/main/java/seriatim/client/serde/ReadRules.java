@@ -3,7 +3,9 @@ package seriatim.client.serde;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
@@ -14,8 +16,11 @@ import com.fasterxml.jackson.databind.type.ArrayType;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.Calendar;
 import java.util.Date;
 import java.util.Set;
@@ -76,6 +81,12 @@ final class ReadRules extends BeanDeserializerModifier {
     if (INTEGERS.contains(type)) {
       return (parser, context, property) -> asInteger(parser);
     }
+    if (type == byte.class || type == Byte.class) {
+      return ReadRules::checkByte;
+    }
+    if (type == Instant.class || type == OffsetDateTime.class || type == ZonedDateTime.class) {
+      return new EpochSeconds(type);
+    }
     // An untyped number stays a Double, because programs cast it to that.
     if (FLOATS.contains(type) || type == Object.class || type == Number.class) {
       Rounding rounding = FLOATS.contains(type) ? Rounding.DOUBLE : Rounding.UNTYPED;
@@ -96,6 +107,16 @@ final class ReadRules extends BeanDeserializerModifier {
       };
     }
     return null;
+  }
+
+  /** Jackson takes 128 to 255 for an unsigned byte, and refuses larger numbers. */
+  private static JsonParser checkByte(
+      JsonParser parser, DeserializationContext context, BeanProperty property) throws IOException {
+    if (parser.hasToken(JsonToken.VALUE_NUMBER_INT)
+        && parser.getByteValue() != parser.getIntValue()) {
+      Losses.warn(context, property, "a byte above 127 becomes negative; declare an int");
+    }
+    return parser;
   }
 
   /** JSON has one type of number, so 3.0 and 1e3 are integers. */

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.Map;
+import java.util.function.Function;
 
 /** The members that a type declares for one place of a JSON value. */
 sealed interface Shape {
@@ -16,8 +17,12 @@ sealed interface Shape {
   /** An array. */
   record Items(Lazy item) implements Shape {}
 
-  /** A map. */
-  record Entries(Lazy value) implements Shape {}
+  /** A map. Two names are spellings of one key if {@code keyOf} gives equal objects. */
+  record Entries(Lazy value, Function<String, Object> keyOf) implements Shape {
+    Entries(Lazy value) {
+      this(value, name -> name);
+    }
+  }
 
   /** A record or a bean. An open one takes all other members too. */
   record Fields(JavaType type, Map<String, Field> byName, boolean isOpen) implements Shape {}

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerFactory;
@@ -24,6 +25,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import seriatim.client.serde.Shape.Field;
 import seriatim.client.serde.Shape.Fields;
 import seriatim.client.serde.Shape.Lazy;
@@ -62,7 +64,9 @@ record Shapes(ObjectMapper mapper) {
     }
     if (reader instanceof ContainerDeserializerBase<?> container && type.isContainerType()) {
       var content = new Lazy(() -> of(type.getContentType(), container.getContentDeserializer()));
-      return type.isMapLikeType() ? new Shape.Entries(content) : new Shape.Items(content);
+      return type.isMapLikeType()
+          ? new Shape.Entries(content, keysOf(type.getKeyType()))
+          : new Shape.Items(content);
     }
     if (reader instanceof BeanDeserializerBase bean) {
       JavaType delegate = bean.getValueInstantiator().getDelegateType(config());
@@ -95,6 +99,23 @@ record Shapes(ObjectMapper mapper) {
   private Shape of(JavaType type, JsonDeserializer<?> reader, TypeDeserializer subtypes)
       throws IOException {
     return subtypes == null ? ofExactly(type, reader) : new Union(this, type, subtypes);
+  }
+
+  private Function<String, Object> keysOf(JavaType type) {
+    KeyDeserializer annotated = type.getValueHandler();
+    if (annotated == null && type.hasRawClass(String.class)) {
+      return name -> name;
+    }
+    return name -> {
+      try {
+        DeserializationContext context = context();
+        KeyDeserializer reader =
+            annotated == null ? context.findKeyDeserializer(type, null) : annotated;
+        return reader.deserializeKey(name, context);
+      } catch (IOException | RuntimeException unreadable) {
+        return name;
+      }
+    };
   }
 
   private Fields fieldsOf(JavaType type, BeanDeserializerBase bean) throws IOException {

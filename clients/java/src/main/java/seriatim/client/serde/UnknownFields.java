@@ -6,7 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.util.function.Consumer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
 
 /** Carries the members that a type does not declare from a stored state over to the next one. */
 final class UnknownFields {
@@ -14,7 +16,10 @@ final class UnknownFields {
   private static final JsonNode NONE = MissingNode.getInstance();
 
   private final boolean keeps;
-  private final Consumer<String> warn;
+
+  /** Gets the path of each lost field, and the remedy for a step. */
+  private final BiConsumer<String, String> lost;
+
   private boolean hasPutBack;
 
   /** A value, with the object that has it. */
@@ -28,9 +33,9 @@ final class UnknownFields {
     }
   }
 
-  private UnknownFields(boolean keeps, Consumer<String> warn) {
+  private UnknownFields(boolean keeps, BiConsumer<String, String> lost) {
     this.keeps = keeps;
-    this.warn = warn;
+    this.lost = lost;
   }
 
   /** Scans the value at the parser's token, so that the usual step needs no tree. */
@@ -77,9 +82,9 @@ final class UnknownFields {
 
   /** Adds members to {@code next}, or warns of their loss. Returns whether it has added any. */
   static boolean carryOver(
-      Shape shape, JsonNode stored, JsonNode next, boolean keeps, Consumer<String> warn)
+      Shape shape, JsonNode stored, JsonNode next, boolean keeps, BiConsumer<String, String> lost)
       throws IOException {
-    var walk = new UnknownFields(keeps, warn);
+    var walk = new UnknownFields(keeps, lost);
     walk.visit(shape, new Place(stored, NONE), new Place(next, NONE), "$", false);
     return walk.hasPutBack;
   }
@@ -97,14 +102,48 @@ final class UnknownFields {
         visit(items.item().get(), place, place, path + "[]", true);
       }
     } else if (shape instanceof Shape.Entries entries) {
-      for (String key : names(stored)) {
-        visit(entries.value().get(), stored.member(key), next.member(key), path + ".*", inArray);
-      }
+      visitEntries(entries, stored, next, path + ".*", inArray);
     } else if (shape instanceof Shape.Fields fields
         && next.resolve(declared) instanceof Shape.Fields others
         && fields.type().equals(others.type())) {
       visitFields(fields, stored, next, path, inArray);
     }
+  }
+
+  private void visitEntries(
+      Shape.Entries entries, Place stored, Place next, String path, boolean inArray)
+      throws IOException {
+    Shape content = entries.value().get();
+    if (content == Shape.OPAQUE) {
+      return;
+    }
+    boolean keepsNames = true;
+    for (String name : names(stored)) {
+      keepsNames &= next.value.has(name);
+    }
+    Map<Object, String> read = keepsNames ? Map.of() : spellings(entries, stored);
+    Map<Object, String> written = keepsNames ? Map.of() : spellings(entries, next);
+    for (String name : names(stored)) {
+      Object key = keepsNames ? name : entries.keyOf().apply(name);
+      String successor = next.value.has(name) ? name : written.getOrDefault(key, name);
+      UnknownFields walk =
+          name.equals(read.getOrDefault(key, name))
+              ? this
+              : new UnknownFields(
+                  false,
+                  (field, remedy) ->
+                      lost.accept(
+                          field,
+                          "its map has one key in two spellings, so declare the keys as String"));
+      walk.visit(content, stored.member(name), next.member(successor), path, inArray);
+    }
+  }
+
+  /** Of two spellings of one key, Jackson takes the last. */
+  private static Map<Object, String> spellings(Shape.Entries entries, Place map) {
+    var byKey = new HashMap<Object, String>();
+    names(map).forEach(name -> byKey.put(entries.keyOf().apply(name), name));
+    return byKey;
   }
 
   private void visitFields(
@@ -143,13 +182,7 @@ final class UnknownFields {
   private void lose(String path, String name, String remedy) {
     String shown =
         name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX)).replaceAll("\\p{Cntrl}", "?");
-    warn.accept(
-        "a step drops the stored field "
-            + path
-            + "."
-            + shown
-            + ", which its type does not declare; "
-            + remedy);
+    lost.accept(path + "." + shown, remedy);
   }
 
   private static Iterable<String> names(Place object) {
