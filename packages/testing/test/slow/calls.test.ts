@@ -173,7 +173,7 @@ describe('a stored message without a reply', () => {
     const error = await failureOf(call('g', 5));
     expect(error).toBeInstanceOf(CallError);
     expect(error).toMatchObject({ code: 'DEADLINE', stored: true, receipt: { group: 'g', sequence: 1 } });
-    expect(error.message).toMatch(/^message 1 of group "g".* is stored.*consumer/);
+    expect(error.message).toMatch(/^message 1 of group "g".* was stored.*consumer/);
     expect(broker.now - start).toBeGreaterThanOrEqual(30_000);
     expect(broker.now - start).toBeLessThan(30_400);
     work();

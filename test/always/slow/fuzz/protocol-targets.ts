@@ -131,6 +131,8 @@ function walked(
       if ('timers' in fields) {
         const changes = (fields.timers ?? []) as readonly protocol.TimerChange[];
         fields.timers = changes.map((one) => ({
+          // The walker refuses this field, which only a step may set.
+          shared: false,
           ...one,
           message: one.message && referenceDecode('Message', one.message),
         }));
