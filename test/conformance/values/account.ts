@@ -5,6 +5,7 @@ import type { Cluster } from '@seriatim/client';
 import type { Deposit } from '../driver-protocol.ts';
 import { expectOk } from '../runner/trial.ts';
 import type { Party } from './party.ts';
+import { valueWarnings } from './warnings.ts';
 
 const SUBSCRIPTION = 'ledger';
 const GROUP = 'ann';
@@ -129,7 +130,7 @@ async function deposit(
   // A worker can end before its last step is committed.
   for (let polls = 0; polls < POLLS_MAX; polls++) {
     const state = await stored();
-    if (state !== before) return { state, warnings: answer.warnings ?? [] };
+    if (state !== before) return { state, warnings: valueWarnings(answer.warnings) };
     await sleep(POLL_MILLISECONDS);
   }
   throw new Error(`${worker} has not committed its step`);

@@ -1,6 +1,7 @@
 import type { Cluster } from '@seriatim/client';
 import type { Party } from './party.ts';
 import { BEYOND_FLOAT64, VALUES, type ValueName } from './values.ts';
+import { valueWarnings } from './warnings.ts';
 
 /** What has happened to the values. Each text names a value, its writer and its reader. */
 export interface Exchange {
@@ -63,7 +64,11 @@ async function write(party: Party, topic: string, exchange: Exchange): Promise<W
     const answer = await party.ask({ op: 'writeValue', topic, group, name });
     exchange.writes++;
     if (answer.ok)
-      written.push({ group, name, hasWarned: noteWarnings(exchange, action, name, answer.warnings ?? []) });
+      written.push({
+        group,
+        name,
+        hasWarned: noteWarnings(exchange, action, name, valueWarnings(answer.warnings)),
+      });
     else exchange.faults.push(`${action}, and fails: ${answer.message}`);
   }
   return written;
@@ -83,7 +88,7 @@ async function read(
       exchange.faults.push(`${action}, and fails: ${answer.message}`);
       continue;
     }
-    const hasWarned = noteWarnings(exchange, action, name, answer.warnings ?? []);
+    const hasWarned = noteWarnings(exchange, action, name, valueWarnings(answer.warnings));
     if (answer.equal) exchange.equalReads++;
     else if (!hasWarned && !writerHasWarned)
       exchange.faults.push(`${action} as ${answer.shown}, without a warning`);
