@@ -30,6 +30,12 @@ stamp=target/built-$1; shift
 export const maven = (args: readonly string[], directory: string, variables = {}): Promise<string> =>
   run(findProgram('mvn'), [...MAVEN_FLAGS, ...args], directory, { ...MAVEN_VARIABLES, ...variables });
 
+/** Runs checks in the library's folder. Two runs take turns, because they write the same report. */
+export function checkJavaClient(args: readonly string[]): Promise<string> {
+  const command = [findProgram('mvn'), ...MAVEN_FLAGS, '-Plint', ...args];
+  return run(findProgram('flock'), ['checkstyle.xml', ...command], JAVA_CLIENT, MAVEN_VARIABLES);
+}
+
 /** Compiles with warnings as errors, and installs. A second process waits for the first one. */
 export async function installJavaClient(): Promise<void> {
   const sources = [

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runWithGo } from '../../conformance/drivers/go.ts';
-import { installJavaClient, JAVA_CLIENT, JVM_FLAGS, maven } from '../../support/java-library.ts';
+import { checkJavaClient, installJavaClient, JAVA_CLIENT, JVM_FLAGS } from '../../support/java-library.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { developmentPython, installPythonClient, PYTHON_CLIENT } from '../../support/python-package.ts';
 import { findProgram } from '../../support/tools.ts';
@@ -99,6 +99,6 @@ describe('the sources in this folder', { concurrent: true, timeout: INSTALL_MILL
     );
     // A build empties the folder in which Checkstyle works.
     await installJavaClient();
-    await maven(['-Plint', 'checkstyle:check'], JAVA_CLIENT);
+    await checkJavaClient(['checkstyle:check']);
   });
 });

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import {
+  checkJavaClient,
   installJavaClient,
   JAVA_CLIENT,
   JVM_FLAGS,
-  maven,
   OWN_REPOSITORY,
 } from '../../support/java-library.ts';
 import { repository } from '../../support/source-files.ts';
@@ -44,7 +44,7 @@ it('has the admin calls and error codes of proto/', slow, async () => {
 
 it('passes google-java-format, Checkstyle and its unit tests', slow, async () => {
   const goals = ['spotless:check', 'checkstyle:check', 'surefire:test'];
-  await maven(['-Plint', '-Dquick', ...goals, '-DfailIfNoTests'], JAVA_CLIENT);
+  await checkJavaClient(['-Dquick', ...goals, '-DfailIfNoTests']);
 });
 
 it('compiles its code in the manual without a warning', slow, async () => {
