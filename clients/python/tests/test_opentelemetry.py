@@ -87,7 +87,7 @@ def test_a_send_gets_only_the_headers_that_fit(node, client, free_bytes, names):
 
 def traced_effects(**effects):
     task = Task("g", [Message(b"", 1, headers=TRACE)], effects=Effects(**effects))
-    contextvars.Context().run(OpenTelemetry().start_process, "t", "s", task)(None)
+    contextvars.Context().run(OpenTelemetry(TracerProvider()).start_process, "t", "s", task)(None)
     return task.effects
 
 

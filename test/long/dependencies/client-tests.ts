@@ -47,9 +47,11 @@ function go(bound: Bound, directory: string): void {
   for (const module of [GO_MODULE, join(GO_MODULE, 'seriatimotel')]) {
     for (const file of ['go.mod', 'go.sum']) cpSync(join(module, file), join(directory, file));
     const copy = `-modfile=${join(directory, 'go.mod')}`;
-    if (bound === 'newest') run(module, ['go', 'get', copy, '-u', '-t', './...']);
+    // With `-u`, Go would also ask the proxy for our own module, which is not published.
+    const libraries = readFileSync(join(module, 'go.mod'), 'utf8').match(/(?<=^\t)(?!seriatim\.)\S+/gm) ?? [];
+    if (bound === 'newest') run(module, ['go', 'get', copy, ...libraries.map((name) => `${name}@upgrade`)]);
     console.log(readFileSync(join(directory, 'go.mod'), 'utf8'));
-    run(module, ['go', 'test', copy, '-count=1', './...']);
+    run(module, ['go', 'test', copy, '-mod=mod', '-count=1', './...']);
   }
 }
 
