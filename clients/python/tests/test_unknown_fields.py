@@ -1,7 +1,7 @@
 import asyncio
 import json
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import Annotated, Literal
 from uuid import UUID, uuid4
 
 import pydantic
@@ -236,3 +236,57 @@ def test_a_field_that_differs_at_each_read_costs_no_unknown_field(steps, codec):
     step = steps(codec(Traced))('{"euros":1,"x":1}')
     step.state.cents += 5
     assert stored(step, step.state) == '{"cents":105,"x":1}'
+
+
+class Vector:
+    __hash__ = None
+
+    def __init__(self, items):
+        self.items = items
+
+    def __eq__(self, other):
+        raise ValueError("the truth value of an array is ambiguous")
+
+
+StoredVector = Annotated[list[int], pydantic.AfterValidator(Vector), pydantic.PlainSerializer(lambda one: one.items)]
+
+
+@both_codecs
+def test_a_consumed_field_does_not_undo_a_step_whose_state_cannot_be_compared(steps, codec, caplog):
+    class Track(pydantic.BaseModel):
+        points: StoredVector
+
+        @pydantic.model_validator(mode="before")
+        @classmethod
+        def migrate(cls, data):
+            return {"points": [data["point"]]} if "point" in data else data
+
+    step = steps(codec(Track))('{"point":1,"x":1}')
+    step.state.points.items.append(2)
+    assert stored(step, step.state) == '{"points":[1,2],"x":1}'
+    [text] = caplog.messages
+    assert "['state.point']" in text
+
+
+@both_codecs
+def test_warns_of_a_secret_beside_a_field_that_cannot_be_compared(codec, caplog):
+    class Hook(pydantic.BaseModel):
+        points: StoredVector
+        key: pydantic.SecretStr
+
+    codec(Hook).encode(Hook(points=[1], key="made-up"))
+    [text] = caplog.messages
+    assert "key is a secret" in text
+
+
+@both_codecs
+def test_stores_an_aliased_field_whose_validator_reads_only_another_form(steps, codec, caplog):
+    class Report(pydantic.BaseModel):
+        count: int
+        tags: Annotated[list[str], pydantic.BeforeValidator(str.split)] = pydantic.Field([], validation_alias="line")
+
+    step_of = steps(codec(Report), keeps=False)
+    text = stored(step_of(""), Report(count=1, line="a b"))
+    assert text == '{"count":1,"tags":["a","b"]}'
+    assert step_of(text).state.count == 1
+    assert "alias" in caplog.text

@@ -8,7 +8,7 @@ from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
 
 from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
 from ._json.annotated_shapes import shape_of
-from ._json.changes import Changes, differences_of
+from ._json.changes import INCOMPARABLE, Changes, differences_of
 from ._json.exact import compact, read_exactly, write_exactly
 from ._json.models import has_part, is_pydantic_model, is_verbatim, validated
 from ._json.parsers import parser_of
@@ -97,9 +97,9 @@ class TypedJson(Generic[V]):
         raise ValueError(f"a validator of {self._type_name} raised {name}")
 
     def _read_back(self, value: V, data: bytes, is_state: bool) -> Any:
-        """A field with its own serializer can be meant for other readers only."""
+        """An aliased field that the application converts can be meant for other readers only."""
         try:
-            return self._read(data, may_misread=not is_state or self._has_writers)
+            return self._read(data, may_misread=not is_state or self._has_writers or self._has_readers)
         except ValueError:
             if self._spellings.has_renamed:  # A default can break the constraints of its own field.
                 with contextlib.suppress(ValueError):
@@ -115,9 +115,12 @@ class TypedJson(Generic[V]):
                 return True
             # What differs without these members too, such as a time of reading, is not their fault.
             before, read, after = (self._read_back(state, one, is_state=True) for one in (data, merged, data))
+            differences = differences_of(before, read)
+            if INCOMPARABLE in differences and self.encode(before) != self.encode(read):
+                return False
         except Exception:  # A validator can raise anything.
             return False
-        return differences_of(before, read) <= differences_of(before, after)
+        return differences <= differences_of(before, after)
 
     # These wait for the first value, because a model can refer to one that is declared later.
     @functools.cached_property
@@ -131,6 +134,10 @@ class TypedJson(Generic[V]):
     @functools.cached_property
     def _has_writers(self) -> bool:
         return any(isinstance(one, Link) and one.has_writer for one in self._shape.reach)
+
+    @functools.cached_property
+    def _has_readers(self) -> bool:
+        return any(isinstance(one, Link) and one.has_reader for one in self._shape.reach)
 
 
 class JsonCodec(TypedJson[V]):

@@ -1,6 +1,5 @@
 """Warns when JSON changes a value. A warning names fields and types, but no values or keys."""
 
-import contextlib
 import re
 from collections.abc import Iterator, Mapping
 from datetime import datetime, time
@@ -13,6 +12,7 @@ from .exact import EXACT_INTEGER_MAX, Number, may_have_large_float, read_exactly
 from .shapes import COLLECTIONS, Shape
 
 WARNINGS_MAX = 20
+INCOMPARABLE = " can't be compared"
 # With all digits alike, a search for a fixed text finds the few values that need a closer look.
 _DIGITS_ALIKE = bytes.maketrans(b"123456789", b"000000000")
 _LONG_NUMBER = re.compile(rb"(?<![\w.\"-])(?=-?[\d.]{16})-?\d+(?:\.\d+)?(?:[eE][-+]?\d{1,3})?")
@@ -36,11 +36,12 @@ class Changes:
 
     def check_written(self, value: Any, read: Any) -> None:
         try:
-            if value != read:
-                for text in _differences(value, read, ""):
-                    self.warn(text)
-        except Exception:  # The application's `==` can raise, as that of an array does.
-            log.debug("%s can't be compared", self._name)
+            if value == read:
+                return
+        except Exception:
+            log.debug("%s%s as a whole", self._name, INCOMPARABLE)
+        for text in sorted(differences_of(value, read) - {INCOMPARABLE}):
+            self.warn(text)
 
     def check_read(self, data: bytes, value: Any) -> None:
         has_long_number = self._has_fractions and b"0" * 16 in data.translate(_DIGITS_ALIKE, b".")
@@ -56,15 +57,28 @@ class Changes:
 
 
 def differences_of(value: Any, read: Any) -> set[str]:
-    """Gives those that show before the application's `==` raises, as that of an array does."""
+    """They include INCOMPARABLE if the application's `==` raises, as that of an array does."""
     found: set[str] = set()
-    with contextlib.suppress(Exception):
+    try:
         found.update(_differences(value, read, ""))
+    except Exception:
+        found.add(INCOMPARABLE)
     return found
 
 
+def _is_equal(value: Any, read: Any) -> bool | None:
+    """Gives None if `==` raises. A cycle still raises, because its walk would not end."""
+    try:
+        return bool(value == read)
+    except RecursionError:
+        raise
+    except Exception:
+        return None
+
+
 def _differences(value: Any, read: Any, path: str) -> Iterator[str]:
-    if value == read or (isinstance(value, datetime) and isinstance(read, datetime) and str(value) == str(read)):
+    is_equal = _is_equal(value, read)
+    if is_equal or (isinstance(value, datetime) and isinstance(read, datetime) and str(value) == str(read)):
         return
     if hasattr(value, "get_secret_value"):
         yield f"{path} is a secret, so it is stored as asterisks; to store it, declare it as str"
@@ -78,6 +92,8 @@ def _differences(value: Any, read: Any, path: str) -> Iterator[str]:
     elif isinstance(value, (list, tuple)) and isinstance(read, COLLECTIONS) and len(value) == len(read):
         for pair in zip(value, read, strict=True):
             yield from _differences(*pair, f"{path}[]")
+    elif is_equal is None:
+        yield INCOMPARABLE
     elif type(value) is type(read):
         yield f"{path} will be read as another value; check its type, validators and serializers"
     else:
