@@ -11,6 +11,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import seriatim.client.internal.StateSerde;
 import seriatim.client.internal.Values;
+import seriatim.client.internal.WrappedJson;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.Serializer;
 import seriatim.proto.v1.Effects;
@@ -52,6 +53,9 @@ public final class Task {
 
   /** The JSON serdes that have read or written the present state, one for each type. */
   private List<StateSerde> stateReaders = List.of();
+
+  /** Null unless a serde of the application has read the present state. */
+  private WrappedJson wrappedState;
 
   /** The handler has the builder, so any of its texts can be malformed. */
   private boolean hasRawEffects;
@@ -199,7 +203,7 @@ public final class Task {
       return Optional.empty();
     }
     try {
-      S state = Values.decode(deserializer, bytes.toByteArray());
+      S state = decodeState(deserializer, bytes.toByteArray());
       if (deserializer instanceof StateSerde reader && !hasReadAs(reader)) {
         stateReaders =
             stateReaders.isEmpty()
@@ -218,7 +222,7 @@ public final class Task {
    * does not declare. Other JSON serdes drop them, and the worker warns once.
    */
   public <S> void setState(Serializer<? super S> serializer, S state) {
-    ByteString bytes = Values.encode(serializer, state);
+    ByteString bytes = encodeState(serializer, state);
     if (serializer instanceof StateSerde writer && !stateBytes().isEmpty()) {
       StateSerde reader =
           stateReaders.isEmpty() || hasReadAs(writer) ? writer : stateReaders.get(0);
@@ -235,6 +239,7 @@ public final class Task {
   /** Removes the group's state. */
   public void clearState() {
     recorded().clearState().setClearsState(true);
+    wrappedState = null;
   }
 
   /** Sends a message once, to a topic that the subscription names in {@code emitsTo}. */
@@ -392,6 +397,29 @@ public final class Task {
     return isStateChanged() ? effects.getState() : wire.getState();
   }
 
+  private <S> S decodeState(Deserializer<S> deserializer, byte[] bytes) {
+    if (deserializer instanceof StateSerde) {
+      return Values.decode(deserializer, bytes);
+    }
+    wrappedState = new WrappedJson();
+    return wrappedState.watch(() -> Values.decode(deserializer, bytes));
+  }
+
+  private <S> ByteString encodeState(Serializer<? super S> serializer, S state) {
+    if (wrappedState == null || serializer instanceof StateSerde) {
+      return Values.encode(serializer, state);
+    }
+    var next = new WrappedJson();
+    ByteString bytes = next.watch(() -> Values.encode(serializer, state));
+    for (String path : wrappedState.fieldsDroppedBy(next)) {
+      settings.warnOfState(
+          "a step drops the stored field "
+              + path
+              + ", which its type does not declare; a wrapper of a JSON serde can't keep it");
+    }
+    return bytes;
+  }
+
   private boolean hasReadAs(StateSerde serde) {
     for (StateSerde reader : stateReaders) {
       if (reader.type().equals(serde.type())) {
@@ -404,6 +432,7 @@ public final class Task {
   private void store(Serializer<?> serializer, ByteString state) {
     recorded().setState(state).setClearsState(state.isEmpty());
     stateReaders = serializer instanceof StateSerde writer ? List.of(writer) : List.of();
+    wrappedState = null;
   }
 
   private Effects.Builder recorded() {

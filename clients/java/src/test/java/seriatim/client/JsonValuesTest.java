@@ -30,6 +30,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -199,6 +200,21 @@ class JsonValuesTest {
   }
 
   @Test
+  void refusesAnUnsetCollectionThatAConstructorChecks() {
+    record Checked(List<String> copied, List<String> required, List<String> named) {
+      Checked {
+        copied = copied.stream().sorted().toList();
+        Objects.requireNonNull(required);
+        Objects.requireNonNull(named, "named");
+      }
+    }
+    assertEquals(List.of(), read(Checked.class, "{'required':[],'named':[]}").copied());
+    for (String json : List.of("{'copied':[],'named':[]}", "{'copied':[],'required':[]}", "{}")) {
+      assertThrows(SeriatimException.class, () -> read(Checked.class, json), json);
+    }
+  }
+
+  @Test
   void readsAWholeNumberInAnySpelling() {
     assertEquals(3, read(Integer.class, "3.0"));
     assertEquals(9007199254740993L, read(Long.class, "9007199254740993.0"));
@@ -273,6 +289,18 @@ class JsonValuesTest {
     assertEquals(List.of(), warnings.with("Levels"));
     assertEquals(
         new Levels((byte) -56, (byte) -128), read(Levels.class, "{'plain':200,'boxed':128}"));
+    assertEquals(2, warnings.with("becomes negative").size());
+  }
+
+  @Test
+  void warnsOfAByteThatWrapsInAKeyOrAnArray() {
+    record Pixels(Map<Byte, Integer> counts, byte[] row) {}
+    read(Pixels.class, "{'counts':{'127':1,'-128':1},'row':[127,-128]}");
+    assertEquals(-56, read(Pixels.class, "{'row':'yA=='}").row()[0]);
+    assertEquals(List.of(), warnings.with("Pixels"));
+    Pixels wrapped = read(Pixels.class, "{'counts':{'200':1},'row':[1,200]}");
+    assertEquals(Map.of((byte) -56, 1), wrapped.counts());
+    assertEquals(-56, wrapped.row()[1]);
     assertEquals(2, warnings.with("becomes negative").size());
   }
 

@@ -21,6 +21,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -136,6 +137,17 @@ class UnknownFieldsTest extends WithFakeNode {
     assertEquals(List.of(), warnings.with("drops"));
     assertEquals("{'2024-01-01T00:00:00Z':{'n':1}}", pass(JsonSerde.of(type), stored));
     assertEquals(1, warnings.with("$.*.x").size());
+  }
+
+  @Test
+  void warnsOfAFieldThatAWrapperOfTheSerdeDrops() throws Exception {
+    Serde<Count> framed =
+        Serde.of(COUNT, bytes -> COUNT.deserialize(Arrays.copyOfRange(bytes, 1, bytes.length)));
+    assertEquals("{'n':1}", pass(framed, "#{'n':1}"));
+    step("#{'n':1,'x':2}", task -> task.replaceState(framed, task.state(framed).orElseThrow()));
+    assertEquals(List.of(), warnings.with("drops"));
+    assertEquals("{'n':1}", pass(framed, "#{'n':1,'x':2}"));
+    assertEquals(1, warnings.with("$.x").size());
   }
 
   @Test

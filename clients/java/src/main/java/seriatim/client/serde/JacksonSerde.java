@@ -28,6 +28,7 @@ import seriatim.client.PostponeException;
 import seriatim.client.SeriatimException;
 import seriatim.client.internal.StateSerde;
 import seriatim.client.internal.Values;
+import seriatim.client.internal.WrappedJson;
 
 /** The serde that {@link JsonSerde} creates. */
 final class JacksonSerde<T> implements Serde<T>, StateSerde {
@@ -64,6 +65,7 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
       writer.writeValue(out, value);
     }
     byte[] bytes = buffer.toByteArray();
+    WrappedJson.note(this, bytes);
     try {
       Losses.checkSubclass(type, value, read(checker, bytes));
     } catch (IOException error) {
@@ -82,6 +84,7 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
   @Override
   public T deserialize(byte[] bytes) throws IOException {
     T value = read(reader, bytes);
+    WrappedJson.note(this, bytes);
     // Go writes an empty slice or map as null.
     if (value == null && type.isContainerType()) {
       return reader.readValue(

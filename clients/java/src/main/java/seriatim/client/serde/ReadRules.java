@@ -3,13 +3,14 @@ package seriatim.client.serde;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.ValueInstantiator;
+import com.fasterxml.jackson.databind.deser.std.StdKeyDeserializer;
 import com.fasterxml.jackson.databind.deser.std.StdValueInstantiator;
 import com.fasterxml.jackson.databind.node.BigIntegerNode;
 import com.fasterxml.jackson.databind.type.ArrayType;
@@ -63,6 +64,13 @@ final class ReadRules extends BeanDeserializerModifier {
   }
 
   @Override
+  public KeyDeserializer modifyKeyDeserializer(
+      DeserializationConfig config, JavaType type, KeyDeserializer own) {
+    boolean isOfJackson = own.getClass() == StdKeyDeserializer.class;
+    return isOfJackson && type.hasRawClass(Byte.class) ? WrappedBytes.watchKeys(own) : own;
+  }
+
+  @Override
   public BeanDeserializerBuilder updateBuilder(
       DeserializationConfig config, BeanDescription description, BeanDeserializerBuilder builder) {
     ValueInstantiator own = builder.getValueInstantiator();
@@ -81,8 +89,8 @@ final class ReadRules extends BeanDeserializerModifier {
     if (INTEGERS.contains(type)) {
       return (parser, context, property) -> asInteger(parser);
     }
-    if (type == byte.class || type == Byte.class) {
-      return ReadRules::checkByte;
+    if (type == byte.class || type == Byte.class || type == byte[].class) {
+      return WrappedBytes::watch;
     }
     if (type == Instant.class || type == OffsetDateTime.class || type == ZonedDateTime.class) {
       return new EpochSeconds(type);
@@ -107,16 +115,6 @@ final class ReadRules extends BeanDeserializerModifier {
       };
     }
     return null;
-  }
-
-  /** Jackson takes 128 to 255 for an unsigned byte, and refuses larger numbers. */
-  private static JsonParser checkByte(
-      JsonParser parser, DeserializationContext context, BeanProperty property) throws IOException {
-    if (parser.hasToken(JsonToken.VALUE_NUMBER_INT)
-        && parser.getByteValue() != parser.getIntValue()) {
-      Losses.warn(context, property, "a byte above 127 becomes negative; declare an int");
-    }
-    return parser;
   }
 
   /** JSON has one type of number, so 3.0 and 1e3 are integers. */
