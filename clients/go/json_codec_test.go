@@ -172,3 +172,9 @@ func TestARandomNumberWarnsExactlyIfItChanges(t *testing.T) {
 		reads[any](t, number, written, warnings...)
 	}
 }
+
+func TestJSONWarnsIfOneFieldReadsTwoMembers(t *testing.T) {
+	reads[[]card](t, `[{"LIMIT":1},{"limit":2}]`, `[{"limit":1},{"limit":2}]`)
+	reads[struct{ Ab, AB int }](t, `{"AB":2,"Ab":1}`, `{"Ab":1,"AB":2}`)
+	reads[card](t, `{"limit":1,"LIMIT":2}`, `{"limit":2}`, finding{warnSameField, "limit"})
+}

@@ -19,8 +19,14 @@ type structField struct {
 	goType reflect.Type
 	shape  *shape
 	rank   int // Among the fields with one name, only a single lowest rank counts.
+	index  int // In inOrder.
 
 	isQuoted, mayBeOmitted bool
+}
+
+// namesKind goes by the usual names, since Go can't declare a union.
+func (f *structField) namesKind() bool {
+	return strings.EqualFold(f.name, "type") || strings.EqualFold(f.name, "kind")
 }
 
 func fieldsOf(t reflect.Type) structFields {
@@ -35,6 +41,7 @@ func fieldsOf(t reflect.Type) structFields {
 		case slices.ContainsFunc(candidates.inOrder, ties):
 			fields.skipped = append(fields.skipped, f.name)
 		default:
+			f.index = len(fields.inOrder)
 			fields.inOrder = append(fields.inOrder, f)
 			fields.byName[f.name] = f
 		}

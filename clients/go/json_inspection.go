@@ -70,6 +70,7 @@ func (in *inspection) value(s *shape, isQuoted bool) *remainder {
 
 func (in *inspection) object(s *shape) (rest *remainder) {
 	start := in.at
+	isRead := make([]bool, len(s.fields.inOrder))
 	in.enter()
 	for position := 0; in.more(); position++ {
 		memberStart := in.at
@@ -85,6 +86,10 @@ func (in *inspection) object(s *shape) (rest *remainder) {
 			}
 			continue
 		}
+		if isRead[f.index] {
+			in.findings = addFinding(in.findings, in.here(warnSameField, f.name))
+		}
+		isRead[f.index] = true
 		rest = rest.with(f.name, in.child(f))
 		if in.isState && f.name != string(name) && !s.writesItself {
 			rest = rest.orNew()
@@ -95,7 +100,21 @@ func (in *inspection) object(s *shape) (rest *remainder) {
 		written := membersOf(rewritten(s.goType, in.data[start:in.at]))
 		rest.unknown = slices.DeleteFunc(rest.unknown, func(m unknownMember) bool { return written[m.name] != nil })
 	}
+	if rest != nil && slices.ContainsFunc(s.fields.inOrder, (*structField).namesKind) && rest.hasUnknown() {
+		rest.kinds, rest.path = kindsOf(s, in.data[start:in.at]), in.here(warnInherited).path
+	}
 	return rest
+}
+
+func kindsOf(s *shape, object []byte) map[string]string {
+	kinds, members := map[string]string{}, jsonScanner{data: object}
+	for members.enter(); members.more(); {
+		name, value := unquoted(members.next()), members.next()
+		if f := s.fields.find(name, 0); f != nil && f.namesKind() {
+			kinds[f.name] = string(unquoted(value))
+		}
+	}
+	return kinds
 }
 
 func (in *inspection) entries(s *shape) (rest *remainder) {

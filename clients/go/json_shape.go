@@ -41,7 +41,7 @@ const (
 // jsonType has what the JSON codec knows about a type.
 type jsonType struct {
 	shape    *shape
-	mayLose  bool      // Some part of it can round a number or cut a list.
+	mayLose  bool      // Some part of it can round a number, cut a list, or read two members as one.
 	unstored []finding // The parts that encoding/json leaves out.
 	unread   []finding // The parts that it writes and can't read.
 }
@@ -55,7 +55,8 @@ func jsonTypeOf(t reflect.Type) *jsonType {
 	shapes := shapeSet{}
 	made := &jsonType{shape: shapes.of(t)}
 	for part, s := range shapes {
-		if s.kind == shapeFloat || s.kind == shapeUntyped || s.kind == shapeList && part.Kind() == reflect.Array {
+		isArray := s.kind == shapeList && part.Kind() == reflect.Array
+		if s.kind == shapeFloat || s.kind == shapeUntyped || s.kind == shapeStruct || isArray {
 			made.mayLose = true
 		}
 	}

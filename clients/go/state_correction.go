@@ -12,7 +12,7 @@ const correctionReadTimeMax = time.Second
 
 // droppedBy lists the unknown fields that a correction would drop. A correction also repairs a
 // state that nobody can read, so this never fails, and leaves it most of its time.
-func (s *Steps[T, S, R]) droppedBy(ctx context.Context, group string, corrected []byte) (dropped []finding) {
+func (s *Steps[T, S, R]) droppedBy(ctx context.Context, group string, corrected []byte) []finding {
 	codec, isJSON := s.states.(jsonCodec[S])
 	if !isJSON {
 		return nil
@@ -28,15 +28,5 @@ func (s *Steps[T, S, R]) droppedBy(ctx context.Context, group string, corrected 
 	if err != nil || !json.Valid(stored.State) {
 		return nil
 	}
-	in := inspection{isState: true}
-	in.data = stored.State
-	mergeState(corrected, in.value(codec.shape, false), false, func(findings ...finding) {
-		for _, f := range findings {
-			switch f.warning {
-			case warnUnknownField, warnUnknownInArray, warnUnknownInCustom, warnUnknownOmitted:
-				dropped = addFinding(dropped, finding{warnUnknownCorrected, f.path})
-			}
-		}
-	})
-	return dropped
+	return droppedFields(stateRemainder(codec.shape, stored.State), corrected, warnUnknownCorrected)
 }

@@ -43,6 +43,11 @@ func (m *stateMerge) object(rest *remainder) {
 		name := unquoted(m.next())
 		// A MarshalJSON method can write any name.
 		rest.unknown = slices.DeleteFunc(rest.unknown, func(u unknownMember) bool { return u.name == string(name) })
+		if kind, isKind := rest.kinds[string(name)]; isKind && m.keepsUnknown {
+			if ahead := m.jsonScanner; string(unquoted(ahead.next())) != kind {
+				m.warn(finding{warnInherited, rest.path})
+			}
+		}
 		m.value(rest.children[string(name)])
 		delete(rest.children, string(name))
 	}

@@ -181,3 +181,25 @@ func TestAnOlderTypeLosesNothingOfARandomNewerState(t *testing.T) {
 	}
 	equal(t, log.findings(t), nil)
 }
+
+func TestAnObjectThatChangesItsKindWarnsOfItsUnknownFields(t *testing.T) {
+	type payment struct {
+		Type string `json:"type"`
+		Note string `json:"note,omitempty"`
+	}
+	toCash := func(m *map[string]payment) { (*m)["a"] = payment{Type: "cash"} }
+	keeps(t, `{"a":{"type":"card"}}`, toCash, `{"a":{"type":"cash"}}`)
+	keeps(t, `{"a":{"type":"c\u0061sh","note":"n","x":1}}`, toCash, `{"a":{"type":"cash","x":1}}`)
+	keeps(t, `{"a":{"x":1,"type":"card"}}`, toCash, `{"a":{"type":"cash","x":1}}`, finding{warnInherited, "*"})
+}
+
+func TestAWrapperOfTheJSONCodecWarnsOfALostField(t *testing.T) {
+	type wrapper struct{ Codec[card] }
+	plain, log := offlineSteps[card]()
+	steps := NewSteps(plain.topic, "s", wrapper{JSON[card]()}, Text())
+	afterStep(t, steps, `{"limit":1}`, setting(func(c *card) { c.Limit = 0 }))
+	afterStep(t, steps, `{"x":1}`, func(s *stateStep[card]) { s.ReplaceState(card{}) })
+	equal(t, log.findings(t), nil)
+	equal(t, afterStep(t, steps, `{"limit":1,"x":1}`, setting[card](nil)), `{"limit":1}`)
+	equal(t, log.findings(t), []finding{{warnUnknownInCodec, "x"}})
+}

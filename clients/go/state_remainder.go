@@ -12,7 +12,8 @@ type remainder struct {
 	children map[string]*remainder // By the name that Go writes for the field or the key.
 
 	respell func([]byte) []byte // For a number: see storedSpelling.
-	path    string              // Of that number.
+	kinds   map[string]string   // For an object with unknown fields: the fields that name its kind.
+	path    string              // Of that number or object.
 
 	lost      []finding // What can't be put back, if the new state still has this value.
 	ifOmitted []finding // What is lost if the new state leaves this value out.

@@ -15,6 +15,7 @@ type Step[T, S, R any] struct {
 	state    S
 	hasState bool
 	rest     *remainder // Of the stored state.
+	stored   []byte     // In place of rest, if the codec is not JSON.
 	effects  pb.Effects
 	err      error // The first one.
 }
@@ -33,6 +34,7 @@ func (s *Steps[T, S, R]) newStep(in *invocation) (*Step[T, S, R], error) {
 	if codec, isJSON := s.states.(jsonCodec[S]); isJSON {
 		step.state, step.rest, err = codec.read(in.task.State, true)
 	} else {
+		step.stored = in.task.State
 		step.state, err = s.states.Decode(in.task.State)
 	}
 	if err != nil {
@@ -62,14 +64,14 @@ func (s *Step[T, S, R]) SetState(state S) {
 // ReplaceState is like [Step.SetState], but stores exactly this value. It drops the unknown fields
 // without a warning, so use it to migrate a state.
 func (s *Step[T, S, R]) ReplaceState(state S) {
-	s.rest = nil
+	s.rest, s.stored = nil, nil
 	s.SetState(state)
 }
 
 // ClearState removes the group's state.
 func (s *Step[T, S, R]) ClearState() {
 	var none S
-	s.state, s.hasState, s.rest = none, false, nil
+	s.state, s.hasState, s.rest, s.stored = none, false, nil, nil
 	s.effects.State, s.effects.ClearsState = nil, true
 }
 
@@ -155,6 +157,9 @@ func (s *Step[T, S, R]) end(in *invocation, handlerErr error) error {
 	if s.err == nil && s.rest != nil && len(s.effects.State) > 0 {
 		warn := s.steps.valueLog().warnOnce
 		s.effects.State = mergeState(s.effects.State, s.rest, s.steps.keepsUnknownFields, warn)
+	}
+	if s.err == nil && s.stored != nil && len(s.effects.State) > 0 {
+		s.steps.valueLog().warnOnce(droppedByCodec[S](s.stored, s.effects.State)...)
 	}
 	in.effects = &s.effects
 	return s.err

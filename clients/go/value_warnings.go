@@ -20,6 +20,12 @@ const (
 		"remove its omitzero, so that KeepUnknownFields can keep them"
 	warnUnknownCorrected valueWarning = "CorrectState has dropped a field that the state's type does not declare; " +
 		"KeepUnknownFields is only for steps, so correct states with the newest type"
+	warnUnknownInCodec valueWarning = "a step has dropped a field that its state's type does not declare; " +
+		"KeepUnknownFields can keep it only if the states' codec is seriatim.JSON itself"
+	warnInherited valueWarning = "a step has changed the kind of an object, which has kept its unknown fields; " +
+		"use Step.ReplaceState if they belong to the old kind"
+	warnSameField valueWarning = "one field has read several members whose names differ at most in case; " +
+		"declare a field for each name"
 	warnOtherCodec valueWarning = "KeepUnknownFields has no effect, since the states' codec is not seriatim.JSON"
 	warnRenamed    valueWarning = "a step has changed the case of a field's name; " +
 		"put the stored name into the field's json tag"
