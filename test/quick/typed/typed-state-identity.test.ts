@@ -290,3 +290,40 @@ it('a consumer warns once for each array that loses filtered elements, and names
   expect(lostFields()).toEqual(['a', 'b']);
   expect(warnings()[0]).toContain('group "ann"');
 });
+
+describe('64-bit numbers after a shift', () => {
+  const [a, b, nearB] = ['1134567890123456789', '1234567890123456789', '1234567890123456790'];
+  const shifted = (ids: string[]): Promise<string> =>
+    afterStep(z.object({ ids: z.array(n) }), `{"ids":[${ids}]}`, (step) => {
+      const state: State = step.read();
+      state.ids.shift();
+      step.set(state);
+    });
+
+  it.each([[[a, b]], [[a, b, nearB]]])('keep their digits (%#)', async (ids) => {
+    expect(await shifted(ids)).toBe(`{"ids":[${ids.slice(1)}]}`);
+    expect(warnings()).toEqual([]);
+  });
+
+  it('are reported if they read like the removed one', async () => {
+    await shifted([b, nearB]);
+    expect(lostFields()).toEqual(['ids']);
+  });
+});
+
+it('warns if an object changes its kind, and keeps an unknown field', async () => {
+  const pay = z.discriminatedUnion('type', [
+    z.object({ type: z.literal('card') }),
+    z.object({ type: z.literal('cash') }),
+  ]);
+  const toCash = (stored: unknown) =>
+    afterStep(z.object({ pay }), JSON.stringify(stored), (step) => {
+      step.set({ pay: { type: 'cash' } });
+      step.end();
+    }).then(JSON.parse);
+  await toCash({ pay: { type: 'cash', x: 1 } });
+  await toCash({ x: 1, pay: { type: 'card' } });
+  expect(warnings()).toEqual([]);
+  expect(await toCash({ pay: { type: 'card', x: 1 } })).toEqual({ pay: { type: 'cash', x: 1 } });
+  expect(warnings()).toEqual([expect.stringMatching(/^SERIATIM_STATE_MIXED .* field "x"/)]);
+});

@@ -1,5 +1,5 @@
 import type { Match, Matcher } from './matcher.ts';
-import { type Origin, unknownFieldsOf } from './origins.ts';
+import { isRoundedNumber, type Origin, unknownFieldsOf } from './origins.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { StoredJson } from './stored-json.ts';
 
@@ -32,6 +32,8 @@ export interface Place {
 }
 
 const NO_PARTS: ReadonlyMap<string, Place> = new Map();
+/** A schema does not tell which field names the kind of a union. These are the usual ones. */
+const KIND_FIELDS = ['type', 'kind'];
 
 /** The value that a handler has passed to `set`, compared with the state that the step has read. */
 export class Draft {
@@ -42,6 +44,8 @@ export class Draft {
   readonly retyped: Piece[] = [];
   /** The names of fields that the schema hides, and that have no certain place in the new state. */
   readonly lost: Set<string> = new Set();
+  /** The unknown fields inside objects that have changed their kind. */
+  readonly inherited: Set<Piece> = new Set();
   /** The untouched instances of classes, with the pieces that replace them. */
   readonly instances: Map<Piece, unknown> = new Map();
   readonly #matcher: Matcher;
@@ -80,11 +84,16 @@ export class Draft {
     const origin = match?.origin;
     const isByValue = liesInByValue || match?.isByValue === true;
     const removes = origin !== undefined && this.#noteRemovals(given, origin);
+    const firstPiece = this.pieces.length;
     const parts = this.#partsOf(given, origin, name, isByValue);
     const stored = origin?.stored;
     const isRemoved = removes || (stored !== undefined && this.#removed.has(stored));
     const isUntouched = this.#wasRead && !isRemoved && isAsRead(given, parts, origin);
     const unknown = this.#unknownIn(given, origin);
+    if (this.pieces.length > firstPiece && changesKind(parts)) {
+      for (const piece of this.pieces.slice(firstPiece))
+        if (piece.type === 'unknown') this.inherited.add(piece);
+    }
     let replacement: Piece | undefined;
     let order: Piece | undefined;
     if (isUntouched && stored !== undefined && (stored.json !== given.text || !given.isWritable)) {
@@ -97,7 +106,8 @@ export class Draft {
       }
       if (given.isInstance && given.isWritable) this.instances.set(replacement, given.source);
     }
-    if (!isUntouched && given.shape === 'array' && hidesElements(origin)) this.lost.add(name);
+    if (!isUntouched && given.shape === 'array' && (hidesElements(origin) || losesDigits(parts, origin)))
+      this.lost.add(name);
     return { given, origin, isUntouched, isByValue, parts, replacement, order, unknown };
   }
 
@@ -165,6 +175,22 @@ function hidesElements(origin: Origin | undefined): boolean {
   if (origin?.stored?.shape !== 'array') return false;
   const linked = [...origin.parts.values()].filter(({ stored }) => stored !== undefined);
   return linked.length < origin.stored.parts.size;
+}
+
+/** True if an element without a match reads like a stored number that is rounded, and has none. */
+function losesDigits(parts: ReadonlyMap<string, Place>, origin: Origin | undefined): boolean {
+  const rounded = [...(origin?.parts.values() ?? [])].filter(isRoundedNumber);
+  if (rounded.length === 0) return false;
+  const matched = new Set(Array.from(parts.values(), (part) => part.origin));
+  const texts = new Set(rounded.filter((one) => !matched.has(one)).map(({ read }) => read.text));
+  return [...parts.values()].some((part) => part.origin === undefined && texts.has(part.given.text));
+}
+
+function changesKind(parts: ReadonlyMap<string, Place>): boolean {
+  return KIND_FIELDS.some((key) => {
+    const part = parts.get(key);
+    return part?.origin !== undefined && part.given.text !== part.origin.read.text;
+  });
 }
 
 function write(place: Place, kept: ReadonlySet<Piece>): string | undefined {

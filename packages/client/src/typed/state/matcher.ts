@@ -1,5 +1,4 @@
-import { isRounded } from '../rounded-numbers.ts';
-import { byUniqueKey, idOf, type Origin, unknownFieldsOf } from './origins.ts';
+import { byUniqueKey, idOf, isRoundedNumber, type Origin, unknownFieldsOf } from './origins.ts';
 import { contentOf, isEqual, type Snapshot } from './snapshot.ts';
 
 /** The value that the step has read, for a value that it has passed to `set`. */
@@ -113,6 +112,13 @@ export class Matcher {
       for (const [at, origin] of origins.entries()) offer(at, origin, false);
       return matches;
     }
+    // Neighbouring 64-bit ids read as one number. After a `shift`, their order tells them apart.
+    const shifted = outputs.indexOf(contents[0] ?? '');
+    if (shifted > 0 && startsWith(outputs.slice(shifted))) {
+      const removed = new Set(outputs.slice(0, shifted));
+      for (const [at, origin] of origins.slice(shifted).entries())
+        if (isRoundedNumber(origin) && !removed.has(origin.read.text)) offer(at, origin, true);
+    }
     const originsByValue = byValue(origins, [outputs, inputs]);
     const storedForms = new Set(inputs);
     const uniqueParts = byUniqueKey(parts.keys(), (at) => contents[at]);
@@ -171,9 +177,8 @@ function byValue(origins: readonly Origin[], forms: string[][]): Map<string, Ori
   return found;
 }
 
-const isChanged = ({ read, stored }: Origin): boolean =>
-  stored !== undefined &&
-  (stored.text !== read.text || (typeof read.source === 'number' && isRounded(stored.json)));
+const isChanged = (origin: Origin): boolean =>
+  origin.stored !== undefined && (origin.stored.text !== origin.read.text || isRoundedNumber(origin));
 
 /** The names of the fields in `origin` that are stripped, changed or rounded. */
 function hiddenFieldsOf(origin: Origin): string[] {

@@ -1,3 +1,4 @@
+import { isRounded } from '../rounded-numbers.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { StoredJson } from './stored-json.ts';
 
@@ -26,6 +27,11 @@ export function originOf(read: Snapshot, stored: StoredJson | undefined): Origin
 export function idOf(value: Tree | undefined): string | undefined {
   const id = value?.parts.get('id');
   return id?.shape === 'leaf' && id.text !== 'null' ? id.text : undefined;
+}
+
+/** True for a number that the step has read without all of its stored digits. */
+export function isRoundedNumber({ read, stored }: Origin): boolean {
+  return typeof read.source === 'number' && stored?.text === read.text && isRounded(stored.json);
 }
 
 /** The items by their keys. A key that several items share gives undefined. */

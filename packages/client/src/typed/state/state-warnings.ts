@@ -46,8 +46,17 @@ export class StateWarnings {
     }
   }
 
-  /** Warns if the new state of `group` keeps a field of a shape that the schema converts. */
+  /** Warns if the new state of `group` keeps a field of another kind, or of a converted shape. */
   checkShape(schema: StandardSchema, draft: Draft, merged: Merged, group: string): void {
+    for (const piece of draft.inherited) {
+      if (!merged.kept.has(piece)) continue;
+      const change = `a step of group ${JSON.stringify(group)} has changed the kind of an object, and set() has kept its unknown field "${shownKey(piece.name)}"`;
+      this.#warn(
+        'SERIATIM_STATE_MIXED',
+        'kind',
+        `${change}; use step.replace() if it belongs to the old kind`,
+      );
+    }
     const name = this.#mixedShapes.find(schema, draft, merged);
     if (name === undefined) return;
     const problem = `a step of group ${JSON.stringify(group)} stores a mix of two shapes: set() has kept the stored field "${shownKey(name)}", which the schema converts`;
