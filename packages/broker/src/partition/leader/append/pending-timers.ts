@@ -164,7 +164,7 @@ export class PendingTimers {
     if (timers.length > GROUP_TIMERS_MAX)
       return `the group would have ${timers.length} timers, the limit is ${GROUP_TIMERS_MAX}`;
     if (bytes > GROUP_TIMER_BYTES_MAX)
-      return `the group's timers would have ${bytes} bytes, the limit is ${GROUP_TIMER_BYTES_MAX}`;
+      return `the group's timers would have ${bytes} bytes, the limit is ${GROUP_TIMER_BYTES_MAX}, and trace headers count too`;
     if (addedCount > 0 && state.timers.count + this.#addedCount + addedCount > config.timersMax)
       return `the partition has reached its limit of ${config.timersMax} timers`;
     if (addedBytes > 0 && state.timers.bytes + this.#addedBytes + addedBytes > config.timerBytesMax)
