@@ -83,7 +83,7 @@ export interface NodeServices {
   readonly holdsTimers: () => boolean;
   /** True when all nodes know the origins of timers. */
   readonly keepsHandlerTimers: () => boolean;
-  /** True when all nodes know the streaks of failures in rows. */
+  /** True when all nodes know the streaks of failures in rows, and FLAG_WHOLE. */
   readonly keepsStreaks: () => boolean;
   /** True when all nodes know ids, and the route epochs in the answer to an append. */
   readonly knowsIds: () => boolean;

@@ -28,9 +28,14 @@ export const FLAG_POSTPONED = 128;
  * reason and the replacement belong to that timer. Needs feature level 9.
  */
 export const FLAG_TIMER_AHEAD = 256;
+/** The postponed task comes again as a whole. Needs feature level 10. Commands use the bit 512. */
+export const FLAG_WHOLE = 1024;
+
+/** Flags that end with a postponement. */
+export const FLAGS_OF_POSTPONEMENT: number = FLAG_POSTPONED | FLAG_WHOLE;
 
 /** Flags that belong to the head. They are cleared when the head is settled. */
-export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPONED | FLAG_TIMER_AHEAD;
+export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAGS_OF_POSTPONEMENT | FLAG_TIMER_AHEAD;
 
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;

@@ -181,7 +181,7 @@ it('steps, emits and calls go on while the node to which their leader began to h
     expect([shard.status().role, shard.leadsForSure()]).toEqual(['leader', false]);
   }));
 
-it('a task that is postponed as a whole waits at the next leader, and can become whole again', () =>
+it('a task that is postponed as a whole waits at the next leader, and stays whole until its delivery', () =>
   withWorkScene(STEPS, async ({ leader, follower, worker, simulation, send, sleep, until }) => {
     await send(['a1', 'a2']);
     const one = worker(follower(), { messagesPerTask: 3 });
@@ -194,11 +194,14 @@ it('a task that is postponed as a whole waits at the next leader, and can become
     await sleep(8_000);
     expect(one.tasks).toHaveLength(1);
     await until(() => one.tasks.length === 2);
-    expect(one.tasks[1]?.values).toEqual(['a1']);
-    const again = { postponeMs: 1_000, postponesWhole: true, keepsFailures: true };
-    one.answer(one.tasks[1], { outcome: TASK_OUTCOME_POSTPONED, ...again });
+    expect(one.tasks[1]?.values).toEqual(['a1', 'a2', 'a3']);
+    one.answer(one.tasks[1], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 1_000 });
     await until(() => one.tasks.length === 3);
-    expect(one.tasks[2]?.values).toEqual(['a1', 'a2', 'a3']);
+    expect(one.tasks[2]?.values).toEqual(['a1']);
+    const again = { postponeMs: 1_000, postponesWhole: true, keepsFailures: true };
+    one.answer(one.tasks[2], { outcome: TASK_OUTCOME_POSTPONED, ...again });
+    await until(() => one.tasks.length === 4);
+    expect(one.tasks[3]?.values).toEqual(['a1', 'a2', 'a3']);
   }));
 
 it('a step that is postponed without whole comes one by one from the next leader', () =>

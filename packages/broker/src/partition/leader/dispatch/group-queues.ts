@@ -7,7 +7,9 @@ import {
   FLAG_POSTPONED,
   FLAG_REWOUND,
   FLAG_SUSPECT,
+  FLAG_WHOLE,
   FLAGS_BLOCKING,
+  FLAGS_OF_POSTPONEMENT,
 } from '../../state/subscription-rows.ts';
 import { ActiveGroup, type FirstPhase } from './active-group.ts';
 import { DelayHeap } from './collections/delay-heap.ts';
@@ -48,10 +50,7 @@ export class GroupQueues {
   readonly delays: DelayHeap = new DelayHeap();
   /** Postponed groups whose task had failed. Their messages must still come one by one. */
   readonly split: Set<GroupKey> = new Set();
-  /**
-   * Groups whose step was postponed with `whole`. A new leader does not know them. It delivers the
-   * task's messages one by one, until the handler postpones with `whole` again.
-   */
+  /** Stands in for FLAG_WHOLE below feature level 10. A new leader does not know these groups. */
   readonly whole: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
@@ -404,11 +403,11 @@ export class GroupQueues {
     // These flags stop leases from being resumed. The new holder must be able to resume. Until
     // this change is replicated, a new leader refuses to resume it, and delivers the group again.
     const row = progress.rowOf(key);
-    progress.rows.setFlags(row, flags & ~(FLAG_REWOUND | FLAG_POSTPONED));
+    progress.rows.setFlags(row, flags & ~(FLAG_REWOUND | FLAGS_OF_POSTPONEMENT));
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
-      const isWhole = this.whole.delete(key);
+      const isWhole = this.whole.delete(key) || (flags & FLAG_WHOLE) !== 0;
       // A step can't end early, so the same task could be postponed at the same place for ever.
       const splits = this.split.delete(key) || this.#options.settings().steps;
       if (splits && !isWhole) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;

@@ -24,6 +24,7 @@ import {
   FLAG_PARKED,
   FLAG_POSTPONED,
   FLAG_SUSPECT,
+  FLAG_WHOLE,
 } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -342,8 +343,11 @@ export class Settlements {
     const keepsFailures = isUnhandled || asksToKeep;
     // The failure of a whole task does not count, so the next attempt must not be one again.
     if (asksToKeep && group.singleMessages > 0) groups.split.add(key);
-    if (postponesWhole(kind) && this.#options.settings().steps) groups.whole.add(key);
-    else groups.whole.delete(key);
+    groups.whole.delete(key);
+    if (postponesWhole(kind) && this.#options.settings().steps) {
+      if (this.#options.keepsStreaks()) rows.setFlags(row, rows.flags(row) | FLAG_WHOLE);
+      else groups.whole.add(key);
+    }
     rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);
     // The error is the cause of the trouble, so a rate limit must not hide it.
     const error = asksToKeep && rows.isRetrying(row) ? rows.details.get(key)?.reason : '';

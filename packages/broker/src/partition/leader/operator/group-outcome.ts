@@ -18,6 +18,7 @@ import {
   FLAG_TIMER_AHEAD,
   FLAGS_BLOCKING,
   FLAGS_OF_HEAD,
+  FLAGS_OF_POSTPONEMENT,
   type Row,
 } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -258,7 +259,7 @@ const notParked = (message: string): RefusalError => new RefusalError('GROUP_NOT
 /** See {@link isResolution}. A pause stays. */
 function resolution(operation: Operation, action: ResolvingAction, before: Row): Outcome {
   const head = operation.seen?.head ?? null;
-  const flags = before.flags & ~(FLAG_PARKED | FLAG_POSTPONED);
+  const flags = before.flags & ~(FLAG_PARKED | FLAGS_OF_POSTPONEMENT);
   const again = { failures: 0, delay: 0 };
   // Retention removed the head. The next message has not failed, so it is delivered.
   const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.state.lowWatermark);
@@ -289,7 +290,7 @@ function resolution(operation: Operation, action: ResolvingAction, before: Row):
  */
 export function parkedForDiscard({ dispatcher, key }: Operation, row: Row): Outcome | null {
   if ((row.flags & FLAG_PARKED) !== 0 || isPausedIn(dispatcher, key, row)) return null;
-  const flags = (row.flags & ~FLAG_POSTPONED) | FLAG_PARKED | FLAG_BEHIND;
+  const flags = (row.flags & ~FLAGS_OF_POSTPONEMENT) | FLAG_PARKED | FLAG_BEHIND;
   return { row: { ...row, delay: 0, flags }, settled: 0, reopened: 0 };
 }
 
