@@ -56,8 +56,10 @@ class TypedJson(Generic[V]):
         """Raises ValueError if the bytes do not fit the type."""
         if type(data) is not bytes:
             data = bytes_of(data)
-        value: V = self._read(data, may_misread=True)
-        self._changes.check_read(data, value)
+        is_rewritten = self._spellings.may_be_misread(data)
+        value: V = self._try_spellings(data, is_rewritten, may_misread=True)
+        if is_rewritten or self._changes.has_inexact_types:
+            self._changes.check_read(data, value)
         return value
 
     @abstractmethod
@@ -71,8 +73,10 @@ class TypedJson(Generic[V]):
         return False
 
     def _read(self, data: bytes, *, may_misread: bool) -> Any:
+        return self._try_spellings(data, self._spellings.may_be_misread(data), may_misread=may_misread)
+
+    def _try_spellings(self, data: bytes, is_rewritten: bool, *, may_misread: bool) -> Any:
         """Leniency comes second, so that it can't change how a union reads what fits already."""
-        is_rewritten = self._spellings.may_be_misread(data)
         try:
             return self._read_rewritten(data, is_lenient=False) if is_rewritten else self._read_as_spelled(data)
         except ValueError:
@@ -202,7 +206,7 @@ class PydanticCodec(TypedJson[V]):
         return shape_of_schema(self._adapter.core_schema)
 
     def _write(self, value: V, *, is_state: bool) -> bytes:
-        data = self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
+        data = self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings="error")
         if self._may_have_floats and b"null" in data:
             check_finite(self._adapter.dump_python, value)
         if self._is_verbatim and self._comes_back(value, data):

@@ -27,6 +27,7 @@ class Changes:
         self._has_fractions = not shape.scalars.isdisjoint((float, Decimal, Any))
         self._rounds_integers = int in shape.rounding_scalars
         self._has_times = not shape.scalars.isdisjoint((datetime, time))
+        self.has_inexact_types = self._has_fractions or self._has_times
         self._warnings: set[str] = set()
 
     def warn(self, text: str) -> None:

@@ -22,12 +22,14 @@ def plain_of(value: Any) -> Any:
     """Gives the value as dicts, lists, texts, numbers, booleans and None."""
     if type(value) in SIMPLE:
         return value
+    if type(value) is list:
+        return [plain_of(item) for item in value]
     if isinstance(value, Enum):
         return plain_of(value.value)
-    if isinstance(value, str | int | float):
+    if isinstance(value, (str, int, float)):
         return value
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        return {field.name: plain_of(getattr(value, field.name)) for field in dataclasses.fields(value)}
+        return {name: plain_of(getattr(value, name)) for name in _field_names(value.__class__)}
     if isinstance(value, Mapping):
         members = {_name_of(key): plain_of(item) for key, item in value.items()}
         if len(members) < len(value) and not all(isinstance(key, str) for key in value):
@@ -48,6 +50,11 @@ def plain_of(value: Any) -> Any:
         sort_sets(shape_of_model(value.__class__), value, plain)
         return plain
     raise TypeError(f"JSON can't hold a value of type {type(value).__name__}")
+
+
+@functools.lru_cache(1024)
+def _field_names(kind: Any) -> tuple[str, ...]:
+    return tuple(field.name for field in dataclasses.fields(kind))
 
 
 def _name_of(key: Any) -> str:
@@ -85,7 +92,7 @@ def check_classes(value: Any, parsed: Any) -> None:
         raise TypeError(f"a {names}; in a union, give each class a field with its own Literal")
     pairs: Iterable[tuple[Any, Any]] = ()
     if is_record:
-        pairs = ((getattr(value, one.name), getattr(parsed, one.name)) for one in dataclasses.fields(parsed))
+        pairs = ((getattr(value, name), getattr(parsed, name)) for name in _field_names(parsed.__class__))
     elif isinstance(parsed, dict) and isinstance(value, Mapping):
         if not parsed.keys() <= value.keys():
             raise TypeError("the keys of a JSON object must be texts, or of the declared type")

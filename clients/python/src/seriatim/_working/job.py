@@ -16,6 +16,7 @@ from .._errors import Postpone, Reject, SeriatimError, log
 from .._task import Message, Task
 from .._wire import headers_of
 from ..v1 import work_pb2 as api
+from ..v1.message_pb2 import Effects
 from .outcomes import describe_failure, result_with
 
 # A task with messages ahead starts no further call after this time.
@@ -128,6 +129,7 @@ class Job:
         task = self._task = self._next_task()
         if self._source.can_park:  # Only a step can.
             _step.set(self)
+            task.effects = Effects()  # Nearly every step needs them.
         if self.is_cancelled:
             task.cancelled.set()
         if self._setup.start_span:
@@ -150,8 +152,16 @@ class Job:
         messages = []
         for at in range(start, self._call_end):
             one = stored[at]
-            message = Message(one.value, sequences[at], one.key, headers_of(one), offsets[at], timestamps[at])
-            object.__setattr__(message, "_origin", origin)
+            message = Message.__new__(Message)  # The constructor of a frozen class is slow.
+            message.__dict__.update(
+                value=one.value,
+                sequence=sequences[at],
+                key=one.key,
+                headers=headers_of(one),
+                offset=offsets[at],
+                timestamp_ms=timestamps[at],
+                _origin=origin,
+            )
             messages.append(message)
         task = Task.__new__(Task)  # It makes `cancelled` and `effects` at their first use.
         task.group = group

@@ -60,12 +60,16 @@ def _strength(signal: Reject | Postpone) -> float:
 
 def result_with(task_id: int, effects: Effects, can_reply: bool) -> api.TaskResult:
     """Refuses the effects that would end the stream. The node checks the rest."""
-    fits = effects.ByteSize() <= 4 << 20 and len(effects.emits) + len(effects.timers) <= 1024
+    result = api.TaskResult(task=task_id, outcome=api.TASK_OUTCOME_DONE)
+    timers, replies = effects.timers, effects.replies
+    fits = effects.ByteSize() <= 4 << 20 and len(effects.emits) + len(timers) <= 1024
     require(fits, "the effects exceed 2 MiB, or 1,024 emits and timers")
-    require(all(max(one.after_ms, one.at_ms) < 2**53 for one in effects.timers), "a timer's time is out of range")
-    is_valid = len(effects.replies) <= 1024 and all(reply.sequence < 2**53 for reply in effects.replies)
-    require(is_valid, "a step has at most one reply for each of its messages")
-    result = api.TaskResult(task=task_id, outcome=api.TASK_OUTCOME_DONE, effects=effects)
-    if not can_reply:
-        del result.effects.replies[:]
+    result.effects.CopyFrom(effects)
+    if timers:  # A loop over an empty field of protobuf is slow.
+        require(all(max(one.after_ms, one.at_ms) < 2**53 for one in timers), "a timer's time is out of range")
+    if replies:
+        is_valid = len(replies) <= 1024 and all(reply.sequence < 2**53 for reply in replies)
+        require(is_valid, "a step has at most one reply for each of its messages")
+        if not can_reply:
+            del result.effects.replies[:]
     return result
