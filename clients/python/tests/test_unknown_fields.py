@@ -239,8 +239,6 @@ def test_a_field_that_differs_at_each_read_costs_no_unknown_field(steps, codec):
 
 
 class Vector:
-    __hash__ = None
-
     def __init__(self, items):
         self.items = items
 
