@@ -288,3 +288,14 @@ def test_stores_an_aliased_field_whose_validator_reads_only_another_form(steps, 
     assert text == '{"count":1,"tags":["a","b"]}'
     assert step_of(text).state.count == 1
     assert "alias" in caplog.text
+
+
+@both_codecs
+def test_the_validator_of_another_field_does_not_excuse_an_unreadable_state(steps, codec):
+    class Balance(pydantic.BaseModel):
+        owner: Annotated[str, pydantic.BeforeValidator(lambda text: text.strip())]
+        cents: int = pydantic.Field(0, ge=0, serialization_alias="amount")
+
+    step = steps(codec(Balance))("")
+    step.set_state(Balance.model_construct(owner="ann", cents=-400))
+    assert step._task._state_fault

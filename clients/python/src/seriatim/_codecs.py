@@ -103,7 +103,7 @@ class TypedJson(Generic[V]):
     def _read_back(self, value: V, data: bytes, is_state: bool) -> Any:
         """An aliased field that the application converts can be meant for other readers only."""
         try:
-            return self._read(data, may_misread=not is_state or self._has_writers or self._has_readers)
+            return self._read(data, may_misread=not is_state or self._has_writers or self._converts_renamed)
         except ValueError:
             if self._spellings.has_renamed:  # A default can break the constraints of its own field.
                 with contextlib.suppress(ValueError):
@@ -140,8 +140,16 @@ class TypedJson(Generic[V]):
         return any(isinstance(one, Link) and one.has_writer for one in self._shape.reach)
 
     @functools.cached_property
-    def _has_readers(self) -> bool:
-        return any(isinstance(one, Link) and one.has_reader for one in self._shape.reach)
+    def _converts_renamed(self) -> bool:
+        """True if a validator gets the plain value of a renamed field, or an object that has one."""
+        readers = [one for one in self._shape.reach if isinstance(one, Link) and one.has_reader]
+        structs = [one for one in self._shape.reach if isinstance(one, Struct)]
+        return any(
+            reader in field.shape.reach or struct in reader.reach
+            for struct in structs
+            for field in struct.renamed
+            for reader in readers
+        )
 
 
 class JsonCodec(TypedJson[V]):
