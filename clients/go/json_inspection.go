@@ -110,6 +110,9 @@ func kindsOf(s *shape, object []byte) map[string]string {
 	kinds, members := map[string]string{}, jsonScanner{data: object}
 	for members.enter(); members.more(); {
 		name, value := unquoted(members.next()), members.next()
+		if value[0] != '"' && !startsNumber(value) {
+			continue // An object or null names no kind, and Go can write it differently.
+		}
 		if f := s.fields.find(name, 0); f != nil && f.namesKind() {
 			kinds[f.name] = string(unquoted(value))
 		}

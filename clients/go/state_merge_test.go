@@ -193,6 +193,14 @@ func TestAnObjectThatChangesItsKindWarnsOfItsUnknownFields(t *testing.T) {
 	keeps(t, `{"a":{"x":1,"type":"card"}}`, toCash, `{"a":{"type":"cash","x":1}}`, finding{warnInherited, "*"})
 }
 
+func TestAnObjectInAFieldNamedTypeIsNoKind(t *testing.T) {
+	type product struct {
+		Type card `json:"type"`
+	}
+	const stored = `{"type":{"limit":1,"x":1}}`
+	keeps(t, stored, func(*product) {}, stored)
+}
+
 func TestAWrapperOfTheJSONCodecWarnsOfALostField(t *testing.T) {
 	type wrapper struct{ Codec[card] }
 	plain, log := offlineSteps[card]()
