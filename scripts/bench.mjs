@@ -8,6 +8,7 @@ const BENCHMARKS = {
   accounts: 'bench/accounts/run.ts',
   calls: 'bench/calls/run.ts',
   clients: 'bench/peers/languages/run-main.ts',
+  cliffs: 'bench/peers/cliffs/run-main.ts',
   console: 'bench/console.ts',
   costs: 'bench/costs/run.ts',
   fairness: 'bench/fairness.ts',

@@ -27,9 +27,9 @@ export const clientCommand = (file: string): string[] => [
   process.execPath,
   '--import',
   'tsx',
-  join(CLIENTS, file),
+  join(repository, 'bench/peers', file),
 ];
-const NODE_CLIENT = clientCommand('client-main.ts');
+const NODE_CLIENT = clientCommand('clients/client-main.ts');
 /**
  * Each batch costs a sync on each replica. Which size is faster depends on the load and the
  * machine, so each has a client. A batch gets the time to fill, as far as the load allows.
@@ -83,16 +83,16 @@ export interface NodesPlan {
   readonly ports: readonly NodePorts[];
   /** Options of Node, beside those of the program. */
   readonly flags?: readonly string[];
-  readonly settings?: object;
+  readonly settings?: (node: number) => object;
 }
 
 /** Starts the processes, and does not wait for them. */
 export function spawnNodes(sandbox: Sandbox, plan: NodesPlan): ChildProcess[] {
-  const { name, clone, ports, flags = [], settings = {} } = plan;
+  const { name, clone, ports, flags = [], settings } = plan;
   const program = nodeProgramOf(clone);
   // The program's first line has options for Node.
   const ownFlags = /^#!.*/.exec(readFileSync(program, 'utf8'))?.[0].match(/--\S+/g) ?? [];
-  return localNodes(join(sandbox.directory, name), ports, () => settings).map((node) => {
+  return localNodes(join(sandbox.directory, name), ports, settings).map((node) => {
     mkdirSync(node.directory, { recursive: true });
     writeFileSync(node.configFile, JSON.stringify(node.settings));
     const command = [process.execPath, ...ownFlags, ...flags, program, '--config', node.configFile];

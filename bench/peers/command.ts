@@ -1,4 +1,4 @@
-/** What the commands `peers` and `stalls` share: options, progress, heading and exit. */
+/** What the commands `peers`, `cliffs` and `stalls` share: options, progress, heading and exit. */
 import { availableParallelism, cpus } from 'node:os';
 import { resolve } from 'node:path';
 import { repository } from '../../test/support/source-files.ts';

@@ -85,7 +85,7 @@ export const shown = (value: number): string =>
 
 /** The quotient of two figures as {@link shown} writes them, so that a reader can check it. */
 export const ratio = (own: number, other: number): string =>
-  (Number(own.toPrecision(3)) / Number(other.toPrecision(3))).toFixed(2);
+  other === 0 ? '' : (Number(own.toPrecision(3)) / Number(other.toPrecision(3))).toFixed(2);
 
 export const range = (values: readonly number[]): string =>
   `${shown(Math.min(...values))} to ${shown(Math.max(...values))}`;

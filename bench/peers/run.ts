@@ -7,13 +7,12 @@
  * `~/.cache/seriatim-peers` or `$SERIATIM_PEERS_CACHE`. A run with `--compare` takes about 30
  * minutes. It keeps some GB of data in `$TMPDIR`, which must be on a real disk.
  */
-import { writeFileSync } from 'node:fs';
 import { type Processes, startKafka, startNats, startSeriatim } from './clusters.ts';
 import { heading, inOrderOf, progress, runCommand } from './command.ts';
 import { Disk } from './disk.ts';
 import { installKafka, installNats, VERSIONS } from './install.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
-import { itemTable, measureOwnRow, type OwnLines } from './own/own-row.ts';
+import { itemTable, keepingOnFailure, measureOwnRow, type OwnLines } from './own/own-row.ts';
 import { costTables, type Figures, linesOf, type Results, shown, table } from './report.ts';
 import { PEERS, type Peer, type Row } from './rows.ts';
 import { Sandbox } from './sandbox.ts';
@@ -51,13 +50,9 @@ async function benchmark(options: Options): Promise<string[]> {
     ...costTables(results),
   ];
   for (const row of ownRows) {
-    // A failure ends the process. The earlier rows took up to half an hour, so they are printed.
-    const printEarlierRows = (): void =>
-      writeFileSync(process.stdout.fd, `${tables().join('\n\n')}\n\nThe run ended in the row ${row.name}.\n`);
-    process.once('exit', printEarlierRows);
     const measured = areRowsNamed || !row.isOwnYardstick ? builds : builds.slice(0, 1);
-    own.push(await measureOwnRow(row, { ...options, builds: measured, sandbox, disk }));
-    process.off('exit', printEarlierRows);
+    const run = { ...options, builds: measured, sandbox, disk };
+    own.push(await keepingOnFailure(tables, row.name, () => measureOwnRow(row, run)));
   }
   return tables();
 }

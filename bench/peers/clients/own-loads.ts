@@ -36,9 +36,6 @@ export class OwnLoads {
     this.#producer = this.#cluster.producer({ timeoutMilliseconds: SEND_MILLISECONDS_MAX });
   }
 
-  /** Does nothing, and so tells that the process has started. */
-  async ping(): Promise<void> {}
-
   async create(topic: Parameters<Topics['create']>[0]): Promise<void> {
     await this.#cluster.admin.topics.create({ partitions: PARTITIONS, ...topic });
   }

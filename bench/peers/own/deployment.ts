@@ -1,18 +1,15 @@
 import type { ChildProcess } from 'node:child_process';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { clientEndpoints, type NodePorts } from '../../../scripts/lib/local-cluster.mjs';
-import { installProbe, memoryOf } from '../../support/probe.ts';
+import { installProbe, memoryOf, profiled } from '../../support/probe.ts';
 import { mean } from '../../support/statistics.ts';
 import type { OwnLoads } from '../clients/own-loads.ts';
-import { clientCommand, type NodesPlan, nodePorts, spawnNodes, untilReady } from '../clusters.ts';
-import { Dialogue } from '../processes.ts';
+import type { RateLoads } from '../clients/rate-loads.ts';
+import { clientCommand, type NodesPlan, nodePorts, pageOf, spawnNodes, untilReady } from '../clusters.ts';
+import { type Remote, remoteOf } from '../remote.ts';
 import type { Setting } from './own-row.ts';
 
-/** Calls a method of {@link OwnLoads} in its process. */
-export type Client = <Method extends keyof OwnLoads>(
-  method: Method,
-  ...args: Parameters<OwnLoads[Method]>
-) => Promise<Awaited<ReturnType<OwnLoads[Method]>>>;
+export type Client = Remote<OwnLoads>;
 
 /** The mean of the nodes, in bytes, after a garbage collection. */
 export interface NodeMemory {
@@ -24,38 +21,48 @@ export interface NodeMemory {
 
 let probe: Promise<void> | undefined;
 
-/** Lets {@link Deployment.memory} work for the nodes that start from now on. */
-export function allowMemoryProbes(): Promise<void> {
+/** Lets a deployment take the memory and the profiles of processes that start from now on. */
+export function allowProbes(): Promise<void> {
   // The probe uses libuv's pool before a node can set its size.
   process.env['UV_THREADPOOL_SIZE'] ??= '8';
   probe ??= installProbe();
   return probe;
 }
 
-/** Three nodes of one build, and their client processes. */
+/** The nodes of one build, and their client processes. */
 export class Deployment {
   readonly plan: NodesPlan;
   /** Has a folder `node-N` for each node. */
   readonly directory: string;
   readonly #sandbox: Setting['sandbox'];
   #servers: ChildProcess[] = [];
-  readonly #clients: ChildProcess[] = [];
+  readonly #clients = new Map<string, ChildProcess>();
+  readonly #profiles: string | undefined;
 
-  constructor({ sandbox, build }: Setting, ports: readonly NodePorts[]) {
-    this.plan = { name: build.folder, clone: build.clone, ports };
-    this.directory = join(sandbox.directory, build.folder);
+  constructor(
+    { sandbox, build, profile }: Setting,
+    ports: readonly NodePorts[],
+    plan: Partial<NodesPlan> = {},
+  ) {
+    this.plan = { name: build.folder, clone: build.clone, ports, ...plan };
+    this.directory = join(sandbox.directory, this.plan.name);
+    this.#profiles = profile;
     this.#sandbox = sandbox;
   }
 
   /** Starts nodes without data. */
-  static async startEmpty(setting: Setting): Promise<Deployment> {
-    const deployment = new Deployment(setting, await nodePorts());
+  static async startEmpty(setting: Setting, nodes?: number): Promise<Deployment> {
+    const deployment = new Deployment(setting, await nodePorts(nodes));
     await deployment.start();
     return deployment;
   }
 
   get endpoints(): string {
     return clientEndpoints(this.plan.ports).join(',');
+  }
+
+  get nodePids(): number[] {
+    return this.#servers.flatMap(({ pid }) => pid ?? []);
   }
 
   /** Resolves when all nodes are ready. */
@@ -65,18 +72,42 @@ export class Deployment {
   }
 
   /** Starts a client process. It connects at its first load. */
-  async client(): Promise<Client> {
-    const name = `${this.plan.name}-client-${this.#clients.length + 1}`;
-    const command = [...clientCommand('own-main.ts'), this.endpoints, this.plan.clone];
-    const dialogue = new Dialogue(name, this.#sandbox.start(name, 'client', command));
-    this.#clients.push(dialogue.process);
-    const client: Client = async (method, ...args) =>
-      JSON.parse(await dialogue.ask(JSON.stringify([method, ...args])));
-    await client('ping');
-    return client;
+  client(): Promise<Client> {
+    return this.remote('clients/own-main.ts');
   }
 
-  /** Takes some seconds. It needs {@link allowMemoryProbes}. */
+  rateClient(): Promise<Remote<RateLoads>> {
+    return this.remote('clients/rate-main.ts');
+  }
+
+  /** Starts a program of `bench/peers`, with the endpoints and the clone as its first arguments. */
+  remote<Loads>(file: string, ...args: readonly number[]): Promise<Remote<Loads>> {
+    const name = `${this.plan.name}-${basename(file, '-main.ts')}-${this.#clients.size + 1}`;
+    const command = [...clientCommand(file), this.endpoints, this.plan.clone, ...args.map(String)];
+    const child = this.#sandbox.start(name, 'client', command);
+    this.#clients.set(name, child);
+    return remoteOf(name, child);
+  }
+
+  /** The page of metrics of each node. */
+  metrics(): Promise<string[]> {
+    const metricsOf = async (node: NodePorts): Promise<string> => {
+      const page = await pageOf(node, '/metrics');
+      if (page === undefined) throw new Error(`a node of ${this.plan.name} gives no metrics`);
+      return page;
+    };
+    return Promise.all(this.plan.ports.map(metricsOf));
+  }
+
+  /** Runs `work`. With `--profile`, it writes the profiles of all processes into `folder`. */
+  profiled<T>(folder: string, work: () => Promise<T>): Promise<T> {
+    if (this.#profiles === undefined) return work();
+    const nodes = this.nodePids.map((pid, at) => [`${this.plan.name}-node-${at + 1}`, pid]);
+    const clients = [...this.#clients].map(([name, { pid }]) => [name, pid]);
+    return profiled(join(this.#profiles, folder), Object.fromEntries([...nodes, ...clients]), work);
+  }
+
+  /** Takes some seconds. It needs {@link allowProbes}. */
   async memory(): Promise<NodeMemory> {
     const nodes = await Promise.all(this.#servers.map(({ pid }) => memoryOf(pid)));
     return { live: mean(nodes.map(({ live }) => live)), own: mean(nodes.map(({ own }) => own)) };
@@ -84,7 +115,8 @@ export class Deployment {
 
   /** Kills all processes, and keeps the data. */
   async kill(): Promise<void> {
-    const processes = [...this.#clients.splice(0), ...this.#servers.splice(0)];
+    const processes = [...this.#clients.values(), ...this.#servers.splice(0)];
+    this.#clients.clear();
     await Promise.all(processes.map((child) => this.#sandbox.stop(child, 'SIGKILL')));
   }
 

@@ -1,4 +1,5 @@
 /** Rows without a peer. Each has clusters of its own, and gives several figures in a turn. */
+import { writeFileSync } from 'node:fs';
 import { type Build, inOrderOf, progress, type SharedOptions } from '../command.ts';
 import type { Disk } from '../disk.ts';
 import { type Line, OTHER, OWN, shown, table } from '../report.ts';
@@ -9,6 +10,10 @@ export interface Run extends SharedOptions {
   readonly disk: Disk;
   /** Where filled data stays for later runs. */
   readonly keep?: string | undefined;
+  /** The file of `--json`. */
+  readonly json?: string | undefined;
+  /** Where CPU profiles go. */
+  readonly profile?: string | undefined;
 }
 
 /** What a row needs to measure one build. */
@@ -76,6 +81,20 @@ export async function measureOwnRow(row: OwnRow, run: Run): Promise<OwnLines> {
   });
   const { results, perItem = [] } = row.lines((part = 1) => Math.round(items * part).toLocaleString('en-US'));
   return { results: results.map(lineOf), perItem: perItem.map(lineOf) };
+}
+
+/** A failure ends the process. The earlier rows took long, so their `tables` are printed then. */
+export async function keepingOnFailure<T>(
+  tables: () => string[],
+  row: string,
+  measure: () => Promise<T>,
+): Promise<T> {
+  const print = (): void =>
+    writeFileSync(process.stdout.fd, `${tables().join('\n\n')}\n\nThe run ended in the row ${row}.\n`);
+  process.once('exit', print);
+  const result = await measure();
+  process.off('exit', print);
+  return result;
 }
 
 export const itemTable = (rows: readonly OwnLines[]): string =>

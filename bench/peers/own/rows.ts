@@ -4,7 +4,7 @@ import { median } from '../../support/statistics.ts';
 import { nodePorts, spawnNodes, untilReady } from '../clusters.ts';
 import { poll } from '../processes.ts';
 import { Bystander, millisecondsOf, PHASE_MILLISECONDS_MIN, type Phase, timed } from './bystander.ts';
-import { allowMemoryProbes, Deployment, memoryLines, memoryPerItem } from './deployment.ts';
+import { allowProbes, Deployment, memoryLines, memoryPerItem } from './deployment.ts';
 import type { OwnRow, Sample } from './own-row.ts';
 
 const COUNT_PAUSE_MILLISECONDS = 250;
@@ -96,7 +96,7 @@ const start: OwnRow = {
   name: 'start',
   lines: () => ({ results: [['start of an empty node, in ms', 'start']] }),
   async open({ sandbox, build: { folder, clone } }) {
-    const plan = { name: folder, clone, ports: await nodePorts(1), settings: SINGLE_NODE_SETTINGS };
+    const plan = { name: folder, clone, ports: await nodePorts(1), settings: () => SINGLE_NODE_SETTINGS };
     const startOnce = async (): Promise<number> => {
       const begun = performance.now();
       const nodes = spawnNodes(sandbox, plan);
@@ -129,7 +129,7 @@ const topics: OwnRow = {
     perItem: [[`${count()} topics: time to create one, in ms`, 'each'], ...memoryLines(`${count()} topics`)],
   }),
   async open(setting) {
-    await allowMemoryProbes();
+    await allowProbes();
     const namesOf = (prefix: string, count: number): string[] =>
       Array.from({ length: Math.round(count) }, (_, number) => `${prefix}-${number}`);
     return {

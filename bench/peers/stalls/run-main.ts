@@ -19,7 +19,7 @@ import {
   sharedUsage,
 } from '../command.ts';
 import { Disk } from '../disk.ts';
-import { allowMemoryProbes } from '../own/deployment.ts';
+import { allowProbes } from '../own/deployment.ts';
 import { itemTable, measureOwnRow, type OwnLines } from '../own/own-row.ts';
 import { table } from '../report.ts';
 import { Sandbox } from '../sandbox.ts';
@@ -32,7 +32,7 @@ await runCommand(USAGE, parseOptions, async (options) => {
   const sandbox = new Sandbox();
   const disk = new Disk(sandbox.directory);
   progress(`Starting in ${sandbox.directory}`);
-  await allowMemoryProbes();
+  await allowProbes();
   const measured: OwnLines[] = [];
   for (const row of options.rows) measured.push(await measureOwnRow(row, { ...options, sandbox, disk }));
   const results = measured.flatMap((lines) => lines.results);

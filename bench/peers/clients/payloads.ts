@@ -1,0 +1,81 @@
+/** What the loads send. A codec would shrink one repeated value to nothing, so values differ. */
+import { randomBytes, randomInt, randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import type { Message } from './topic.ts';
+
+/** Larger than any batch, so that no codec sees a value twice. KafkaClient.java has the same. */
+const RANDOM_POOL_BYTES = 16 * 1024 * 1024;
+const ORDERS = 20_000;
+const ORDER_BYTES = 200;
+const WORDS = ['please', 'leave', 'parcel', 'at', 'the', 'door', 'gift', 'call', 'before', 'noon'];
+/** A prime, so that the messages visit all groups, and not in the order of their creation. */
+const GROUP_STEP = 7_919;
+
+export const KNOWN_GROUPS = 10_000;
+
+export const knownGroup = (number: number, groups: number): string => `g${(number * GROUP_STEP) % groups}`;
+
+/** Gives the items in their order, again and again. */
+export function cycle<Item>(items: readonly Item[]): () => Item {
+  let next = 0;
+  return () => items[next++ % items.length] as Item;
+}
+
+const randomPools = new Map<number, () => Uint8Array>();
+
+/** Gives values that no codec can shrink. */
+export function randomValues(bytes: number): () => Uint8Array {
+  let values = randomPools.get(bytes);
+  if (values === undefined) {
+    const pool = randomBytes(RANDOM_POOL_BYTES);
+    const length = Math.floor(pool.length / bytes);
+    values = cycle(Array.from({ length }, (_, at) => pool.subarray(at * bytes, (at + 1) * bytes)));
+    randomPools.set(bytes, values);
+  }
+  return values;
+}
+
+/** Events of 200 bytes of JSON in the known groups, with fixed names and random ids. */
+export function madeUpOrders(): Message[] {
+  return Array.from({ length: ORDERS }, (_, number) => {
+    const group = knownGroup(number, KNOWN_GROUPS);
+    const order = {
+      group,
+      id: randomUUID(),
+      at: Date.now() + 37 * number,
+      customer: randomUUID(),
+      cents: randomInt(100_000),
+      currency: 'EUR',
+      note: '',
+    };
+    const room = ORDER_BYTES - JSON.stringify(order).length;
+    while (order.note.length < room) order.note += `${WORDS[randomInt(WORDS.length)]} `;
+    order.note = order.note.slice(0, room);
+    return { group, value: Buffer.from(JSON.stringify(order)) };
+  });
+}
+
+/** Each line of the file is a message: a JSON object with a `group`. The file may be gzipped. */
+export function jsonMessages(file: string): Message[] {
+  const bytes = file.endsWith('.gz') ? gunzipSync(readFileSync(file)) : readFileSync(file);
+  return bytes
+    .toString()
+    .trimEnd()
+    .split('\n')
+    .map((line, at) => {
+      const group = groupOf(line);
+      if (typeof group !== 'string' || group === '') {
+        throw new Error(`Line ${at + 1} of ${file} must be a JSON object with a text in "group".`);
+      }
+      return { group, value: Buffer.from(line) };
+    });
+}
+
+function groupOf(line: string): unknown {
+  try {
+    return JSON.parse(line).group;
+  } catch {
+    return undefined;
+  }
+}

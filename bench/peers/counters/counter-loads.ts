@@ -1,0 +1,46 @@
+import { closedLoop } from '../clients/closed-loop.ts';
+
+/** Adds 1 to the counter of a key, once for each id, and returns the total. */
+export type Add = (key: string, id: string) => Promise<number>;
+
+/** How a caller reaches the counter. Each system has some of these ways. */
+export type Way = 'SDK' | 'HTTP' | 'transaction' | 'procedure';
+
+export interface CallLoad {
+  readonly callers: number;
+  readonly keys: number;
+  readonly seconds: number;
+}
+
+export const HOT_KEY: CallLoad = { callers: 64, keys: 1, seconds: 1 };
+export const MANY_KEYS: CallLoad = { callers: 256, keys: 10_000, seconds: 2.5 };
+
+/** Puts the same calls on each system. */
+export class CounterLoads {
+  readonly #ways: Partial<Record<Way, Add>>;
+  #calls = 0;
+
+  constructor(ways: Partial<Record<Way, Add>>) {
+    this.#ways = ways;
+  }
+
+  /** Throws unless the system counts, and answers a repeated id with its first reply. */
+  async check(way: Way): Promise<void> {
+    const totals: number[] = [];
+    for (const id of ['a', 'a', 'b']) totals.push(await this.#add(way, `check-${way}`, id));
+    if (totals.join() !== '1,1,2') throw new Error(`${way}: the totals are ${totals}, not 1,1,2`);
+  }
+
+  /** Each call has a random key and a new id. Returns the calls per second. */
+  call(way: Way, { callers, keys, seconds }: CallLoad): Promise<number> {
+    return closedLoop(callers, seconds, () =>
+      this.#add(way, `g${Math.floor(Math.random() * keys)}`, `id-${this.#calls++}`),
+    );
+  }
+
+  async #add(way: Way, key: string, id: string): Promise<number> {
+    const total = await this.#ways[way]?.(key, id);
+    if (total === undefined || !(total >= 1)) throw new Error(`${way}: the total of ${key} is ${total}`);
+    return total;
+  }
+}
