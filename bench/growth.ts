@@ -3,12 +3,13 @@
  * faster than the work. NAME chooses the cases whose name contains it. PROGRAM is another build of
  * `seriatim-node`. It needs Linux, because it reads /proc.
  */
-import { randomBytes } from 'node:crypto';
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrderedProducer, RejectMessage } from '@seriatim/client';
 import { peakBytesOf, readBy } from '../test/support/cost.ts';
 import { ImageWatch, logBytes, megabytes } from '../test/support/image-watch.ts';
 import { ProcessCluster } from '../test/support/process-cluster.ts';
+import { randomValues } from './support/values.ts';
 
 const KIB = 1024;
 const MESSAGES_PER_CALL = 1_000;
@@ -130,12 +131,12 @@ async function fill(
   groupOf: (number: number) => string,
 ): Promise<void> {
   const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 300_000 });
-  const value = randomBytes(bytes);
+  const value = randomValues(bytes);
   const calls: Promise<unknown>[] = [];
   for (let from = 0; !isDone(from); from += MESSAGES_PER_CALL) {
     const messages = Array.from({ length: MESSAGES_PER_CALL }, (_, at) => ({
       group: groupOf(from + at),
-      value,
+      value: value(),
     }));
     calls.push(producer.send(TOPIC, messages));
     if (calls.length >= CALLS_AT_ONCE) await calls.shift();

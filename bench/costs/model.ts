@@ -2,6 +2,7 @@
  * The cost model. It measures loads that differ in one thing only, such as the number of runs. The
  * difference is the cost of that thing.
  */
+import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { OrderedProducer } from '@seriatim/client';
@@ -33,7 +34,7 @@ export async function measureCosts(
   const sending = (topic: string, count: number, groups: number, size: number): Promise<Cost> => {
     const messages = Array.from({ length: count }, (_, index) => ({
       group: `group-${String(index % groups).padStart(10, '0')}`,
-      value: Buffer.alloc(size),
+      value: randomBytes(size),
     }));
     const step: Step = async () => (await producer.sendOrderedMessages(topic, messages)).length;
     return perUnit([process.pid, ...nodes], roundMilliseconds, step);
