@@ -5,10 +5,11 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/local-cluster.mjs';
-import { until } from '../../scripts/lib/node-process.mjs';
 import { freePortRange } from '../../test/support/free-ports.ts';
 import { repository } from '../../test/support/source-files.ts';
+import { type FileSizes, fileSizes } from './file-sizes.ts';
 import { poll } from './processes.ts';
+import type { Kind } from './rows.ts';
 import type { Sandbox } from './sandbox.ts';
 
 export interface Processes {
@@ -16,11 +17,14 @@ export interface Processes {
   readonly client: ChildProcess;
   /** The addresses for clients. */
   readonly endpoints: readonly string[];
+  /** The client's settings suit only rows of this kind. By default, they suit all rows. */
+  readonly kind?: Kind;
+  /** The files in which one replica keeps its messages. */
+  readonly segments?: () => FileSizes;
 }
 
 export const REPLICAS = 3;
 const NODES = [0, 1, 2];
-const START_MILLISECONDS_MAX = 60_000;
 const CLIENTS = join(repository, 'bench/peers/clients');
 /** Without the condition `seriatim-source`, so that a clone's library loads its compiled files. */
 export const clientCommand = (file: string): string[] => [
@@ -31,13 +35,16 @@ export const clientCommand = (file: string): string[] => [
 ];
 const NODE_CLIENT = clientCommand('clients/client-main.ts');
 /**
- * Each batch costs a sync on each replica. Which size is faster depends on the load and the
+ * Each batch costs a sync on each replica. The best size and codec depend on the load and the
  * machine, so each has a client. A batch gets the time to fill, as far as the load allows.
  */
-const KAFKA_BATCHES = [
-  { name: 'Kafka, 256 KiB', bytes: 256 * 1024, lingerMilliseconds: 50 },
-  { name: 'Kafka, 1 MB', bytes: 1_000_000, lingerMilliseconds: 20 },
-];
+const KAFKA_CLIENTS = [
+  { name: '256 KiB', kind: 'bulk', bytes: 256 * 1024, lingerMilliseconds: 50, codec: 'none' },
+  { name: '1 MB', kind: 'bulk', bytes: 1_000_000, lingerMilliseconds: 20, codec: 'none' },
+  { name: 'lz4', kind: 'json', bytes: 256 * 1024, lingerMilliseconds: 50, codec: 'lz4' },
+  { name: 'snappy', kind: 'json', bytes: 256 * 1024, lingerMilliseconds: 50, codec: 'snappy' },
+  { name: 'zstd', kind: 'json', bytes: 256 * 1024, lingerMilliseconds: 50, codec: 'zstd' },
+] as const;
 /** The heap and the collector of Kafka's own start scripts. */
 const KAFKA_JVM_FLAGS = [
   '-Xms1G',
@@ -125,7 +132,8 @@ export async function startSeriatim(
   await untilReady(plan);
   const endpoints = clientEndpoints(plan.ports);
   const client = [...NODE_CLIENT, endpoints.join(','), clone];
-  return { servers, endpoints, client: sandbox.start(`${name}-client`, 'client', client) };
+  const segments = (): FileSizes => fileSizes(join(sandbox.directory, name, 'node-1/segments'));
+  return { servers, endpoints, segments, client: sandbox.start(`${name}-client`, 'client', client) };
 }
 
 export async function startNats(sandbox: Sandbox, program: string): Promise<Processes> {
@@ -144,11 +152,7 @@ export async function startNats(sandbox: Sandbox, program: string): Promise<Proc
     writeFileSync(file, JSON.stringify(settings, null, 2));
     return sandbox.start(name, 'server', [program, '--config', file]);
   });
-  for (const node of NODES) {
-    const log = join(sandbox.directory, `nats-${node + 1}.log`);
-    const isReady = (): boolean => readFileSync(log, 'utf8').includes('Server is ready');
-    await until('the start of NATS', START_MILLISECONDS_MAX, isReady);
-  }
+  for (const node of NODES) await sandbox.untilLogged(`nats-${node + 1}`, 'Server is ready');
   const client = [...NODE_CLIENT, endpoints.join(',')];
   return { servers, endpoints, client: sandbox.start('nats-client', 'client', client) };
 }
@@ -157,7 +161,11 @@ export async function startNats(sandbox: Sandbox, program: string): Promise<Proc
  * Returns the same brokers with each client, by its name. A client waits for the brokers by itself.
  * It also sets how topics and producers sync.
  */
-export async function startKafka(sandbox: Sandbox, java: readonly string[]): Promise<Map<string, Processes>> {
+export async function startKafka(
+  sandbox: Sandbox,
+  java: readonly string[],
+  kinds: readonly Kind[],
+): Promise<Map<string, Processes>> {
   const first = await freePortRange(6);
   const endpoints = NODES.map((node) => local(first + node));
   const controllers = NODES.map((node) => local(first + 3 + node));
@@ -190,13 +198,14 @@ export async function startKafka(sandbox: Sandbox, java: readonly string[]): Pro
   };
   const servers = await Promise.all(NODES.map(startNode));
   const program = [...java, '-Xmx1G', join(CLIENTS, 'KafkaClient.java'), endpoints.join(',')];
+  // The index files are sparse, so only the logs count.
+  const segments = (): FileSizes => fileSizes(join(sandbox.directory, 'kafka-1'), /^[^_].*\.log$/);
+  const clients = KAFKA_CLIENTS.filter(({ kind }) => kinds.includes(kind));
   return new Map(
-    KAFKA_BATCHES.map(({ name, bytes, lingerMilliseconds }) => {
-      const command = [...program, String(bytes), String(lingerMilliseconds)];
-      return [
-        name,
-        { servers, endpoints, client: sandbox.start(`kafka-client-${bytes}`, 'client', command) },
-      ];
+    clients.map(({ name, kind, bytes, lingerMilliseconds, codec }) => {
+      const command = [...program, String(bytes), String(lingerMilliseconds), codec];
+      const client = sandbox.start(`kafka-client-${bytes}-${codec}`, 'client', command);
+      return [`Kafka, ${name}`, { servers, endpoints, client, kind, segments }];
     }),
   );
 }

@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
@@ -49,12 +48,4 @@ export class Disk {
     // The seventh field counts the sectors that were written.
     return Number(readFileSync(this.#counters, 'utf8').trim().split(/\s+/)[6]) * SECTOR_BYTES;
   }
-}
-
-/** The length of the files under a directory whose relative paths match. */
-export function bytesIn(directory: string, paths: RegExp = /./): number {
-  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
-    .filter((path) => paths.test(path))
-    .map((path) => statSync(join(directory, path), { throwIfNoEntry: false }))
-    .reduce((sum, file) => sum + (file?.isFile() ? file.size : 0), 0);
 }

@@ -1,11 +1,23 @@
-/** Fetches each peer from its registry into the cache, at its first use. */
-import { join } from 'node:path';
+/** Finds the peers' programs. It fetches those that have a registry at their first use. */
+import { execFileSync } from 'node:child_process';
+import { realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { findPostgres } from '../../test/support/servers.ts';
 import { repository } from '../../test/support/source-files.ts';
 import { findProgram } from '../../test/support/tools.ts';
 import { cached, run } from './cache.ts';
+import type { CallPeer } from './counters/rows.ts';
 import type { Peer } from './rows.ts';
 
-export const VERSIONS: Readonly<Record<Peer, string>> = { NATS: '2.15.3', Kafka: '4.4.0' };
+export const VERSIONS = { NATS: '2.15.3', Kafka: '4.4.0', Restate: '1.7.12' } as const;
+const RESTATE_SDK_VERSION = '1.17.2';
+/** The package without a platform in its name reports each install to a third party. */
+export const RESTATE_SERVER: string = `@restatedev/restate-server-linux-${process.arch}`;
+
+export function versionOf(peer: Peer | CallPeer): string {
+  if (peer !== 'PostgreSQL') return VERSIONS[peer];
+  return execFileSync(findPostgres(), ['--version'], { encoding: 'utf8' }).split(/\s/)[2] ?? '';
+}
 
 /** Returns the path of the server's program. */
 export function installNats(): string {
@@ -34,7 +46,28 @@ export function installKafka(): readonly string[] {
   return [java, '-cp', join(folder, '*')];
 }
 
-function toolFor(peer: Peer, name: string, ...otherDirectories: string[]): string {
+/** Returns a folder whose `node_modules` has the server and the SDK. */
+export function installRestate(): string {
+  return cached(`restate-${VERSIONS.Restate}-${RESTATE_SDK_VERSION}`, (target) => {
+    const packages = [
+      `${RESTATE_SERVER}@${VERSIONS.Restate}`,
+      `@restatedev/restate-sdk@${RESTATE_SDK_VERSION}`,
+    ];
+    const options = [`--prefix=${target}`, '--ignore-scripts', '--no-audit', '--no-fund'];
+    run(toolFor('Restate', 'npm'), ['install', ...options, ...packages], { cwd: target });
+  });
+}
+
+/** The directory of the system's own PostgreSQL, which the tests use too. */
+export function postgresPrograms(): string {
+  try {
+    return dirname(realpathSync(findPostgres()));
+  } catch {
+    throw new Error('PostgreSQL is missing. Install the package postgresql, or pass --without postgresql.');
+  }
+}
+
+function toolFor(peer: Peer | CallPeer, name: string, ...otherDirectories: string[]): string {
   try {
     return findProgram(name, otherDirectories);
   } catch {

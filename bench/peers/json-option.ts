@@ -1,6 +1,7 @@
 /** `--json FILE`, which `peers` and `cliffs` share. */
-import { basename } from 'node:path';
-import { jsonMessages } from './clients/payloads.ts';
+import { writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { jsonMessages, madeUpOrders } from './clients/payloads.ts';
 import { callersPath } from './command.ts';
 
 export const JSON_USAGE = `
@@ -13,6 +14,14 @@ export function jsonOption(value: string | undefined): string | undefined {
   const file = callersPath(value);
   jsonMessages(file);
   return file;
+}
+
+/** Writes the messages as plain lines, so that all clients send the same. Returns the path. */
+export function plainCopy(file: string | undefined, directory: string): string {
+  const messages = file === undefined ? madeUpOrders() : jsonMessages(file);
+  const copy = join(directory, 'messages.ndjson');
+  writeFileSync(copy, messages.map(({ value }) => Buffer.from(value)).join('\n'));
+  return copy;
 }
 
 export const jsonNote = (file: string | undefined): string =>

@@ -14,6 +14,8 @@ export interface Figures {
   readonly cpuMicrosPerMessage: number;
   /** Only for bulk, and only if the disk has counters. */
   readonly diskBytesPerByte?: number | undefined;
+  /** Only for JSON: what the segments of one replica have gained. */
+  readonly storedBytesPerMessage?: number;
   /** How many nodes lead the topic. */
   readonly leaders?: number | undefined;
 }
@@ -30,14 +32,16 @@ export interface Line {
   readonly other: readonly number[];
 }
 
-/** One figure of each row. Of a peer's settings, those with the best result count. */
+/** One figure of each row. A peer's fastest settings count, or for stored bytes its smallest. */
 export function linesOf(results: Results, figure: keyof Figures): Line[] {
   return [...results].map(([{ title }, rounds]) => {
     const valuesOf = (system: string, wanted = figure): number[] =>
       (rounds.get(system) ?? []).flatMap((one) => one[wanted] ?? []);
+    const merit = (system: string): number =>
+      figure === 'storedBytesPerMessage' ? -median(valuesOf(system)) : median(valuesOf(system, 'result'));
     const [peer] = [...rounds.keys()]
       .filter((system) => system !== OWN && system !== OTHER)
-      .sort((a, b) => median(valuesOf(b, 'result')) - median(valuesOf(a, 'result')));
+      .sort((a, b) => merit(b) - merit(a));
     const against = peer === undefined ? undefined : { name: peer, values: valuesOf(peer) };
     return { title, own: valuesOf(OWN), against, other: valuesOf(OTHER) };
   });

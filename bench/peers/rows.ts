@@ -6,7 +6,7 @@ export const PEERS = ['NATS', 'Kafka'] as const;
 export type Peer = (typeof PEERS)[number];
 
 /** Rows of one kind run the same code, so they share a warm-up. */
-export type Kind = 'light' | 'busy' | 'bulk' | 'consume';
+export type Kind = 'light' | 'busy' | 'bulk' | 'json' | 'consume';
 
 export interface Row {
   /** For `--rows`. */
@@ -78,6 +78,7 @@ export const ROWS: readonly Row[] = [
   callers(256, 'known'),
   bulk('bulk-100', 'bulk, 100 B', 100, 32_000),
   bulk('bulk-1k', 'bulk, 1 KiB', 1024, 16_000),
+  { ...bulk('json', 'bulk, JSON', MESSAGE_BYTES, 32_000), kind: 'json' },
   {
     name: 'run',
     title: '`run()`, empty handler, new groups',

@@ -1,11 +1,12 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { endWithStarter } from '../../scripts/lib/node-process.mjs';
+import { endWithStarter, until } from '../../scripts/lib/node-process.mjs';
 
 const TMPFS_TYPE = 0x01021994;
+const START_MILLISECONDS_MAX = 60_000;
 const LOG_LINES_MAX = 25;
 /** A killed server may still create a file while its directory is removed. */
 const REMOVE_RETRIES_MAX = 5;
@@ -35,12 +36,18 @@ export class Sandbox {
    * Starts a process. If it fails, the benchmark prints the end of its log and exits. A `client`
    * has pipes for standard input and output. Only a `tool` is expected to end.
    */
-  start(name: string, role: 'server' | 'client' | 'tool', command: readonly string[]): ChildProcess {
+  start(
+    name: string,
+    role: 'server' | 'client' | 'tool',
+    command: readonly string[],
+    options: SpawnOptions = {},
+  ): ChildProcess {
     const logFile = join(this.directory, `${name}.log`);
     const log = openSync(logFile, 'a');
     const [program = '', ...args] = [...this.#wrapper, ...command];
     // Its own process group keeps Ctrl-C from it, which would look like a failure.
     const child = spawn(program, args, {
+      ...options,
       stdio: role === 'client' ? ['pipe', 'pipe', log] : ['ignore', log, log],
       detached: true,
     });
@@ -56,6 +63,12 @@ export class Sandbox {
       process.exit(1);
     });
     return child;
+  }
+
+  /** Waits for the text with which a server says that it has started. */
+  untilLogged(name: string, text: string): Promise<void> {
+    const isLogged = (): boolean => readFileSync(join(this.directory, `${name}.log`), 'utf8').includes(text);
+    return until(`the start of ${name}`, START_MILLISECONDS_MAX, isLogged);
   }
 
   /** Kills all processes, and removes their data. */

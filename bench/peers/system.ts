@@ -2,6 +2,7 @@ import type { Answer, CallersLoad, Command } from './clients/commands.ts';
 import { type Processes, REPLICAS } from './clusters.ts';
 import { progress } from './command.ts';
 import type { Disk } from './disk.ts';
+import { growthOf } from './file-sizes.ts';
 import { awaitIdle, cpuMicrosOfAll, Dialogue } from './processes.ts';
 import type { Figures } from './report.ts';
 import {
@@ -25,20 +26,28 @@ const MOVE_SECONDS_MAX = 16;
 /** Two systems can share their servers, so the names of topics are counted for all. */
 let heavyTopics = 0;
 
+const isBulk = ({ kind }: Row): boolean => kind === 'bulk' || kind === 'json';
+
 /** A running cluster with its client process: one column of the table. */
 export class System {
   readonly name: string;
   readonly #processes: Processes;
   readonly #client: Dialogue;
   readonly #disk: Disk;
+  readonly #jsonFile: string;
   /** Heavy loads fill the disk, so their topic is deleted again and again. */
   #heavyTopic: string | undefined;
 
-  constructor(name: string, processes: Processes, disk: Disk) {
+  constructor(name: string, processes: Processes, disk: Disk, jsonFile: string) {
     this.name = name;
     this.#processes = processes;
     this.#client = new Dialogue(name, processes.client);
     this.#disk = disk;
+    this.#jsonFile = jsonFile;
+  }
+
+  suits({ kind }: Row): boolean {
+    return (this.#processes.kind ?? kind) === kind;
   }
 
   /**
@@ -65,7 +74,9 @@ export class System {
     const { load } = row;
     const topic = await this.#open(row);
     if (row.followsLoad && load.type === 'callers') await this.#interrupt(load, topic);
-    const diskBytesBefore = row.kind === 'bulk' ? await this.#disk.settle() : 0;
+    const diskBytesBefore = isBulk(row) ? await this.#disk.settle() : 0;
+    const segments = row.kind === 'json' ? this.#processes.segments : undefined;
+    const segmentsBefore = segments?.();
     const leadIn = 'seconds' in load ? await this.#ask({ ...load, topic, seconds: LEAD_IN_SECONDS }) : {};
     const { messages = 0, p99Milliseconds, seconds, cpuMicros } = await this.#timed({ ...load, topic });
     const figures = {
@@ -73,11 +84,15 @@ export class System {
       cpuMicrosPerMessage: cpuMicros / messages,
     };
     const leaders = await this.#leaders(topic);
-    if (row.kind !== 'bulk' || load.type !== 'callers') return { ...figures, leaders };
+    if (!isBulk(row) || load.type !== 'callers') return { ...figures, leaders };
 
     await this.#awaitIdle();
     const diskBytes = (await this.#disk.settle()) - diskBytesBefore;
-    const storedBytes = (messages + (leadIn.messages ?? 0)) * load.bytes * REPLICAS;
+    const sent = messages + (leadIn.messages ?? 0);
+    if (segments !== undefined) {
+      return { ...figures, leaders, storedBytesPerMessage: growthOf(segments(), segmentsBefore) / sent };
+    }
+    const storedBytes = sent * load.bytes * REPLICAS;
     return {
       ...figures,
       leaders,
@@ -113,14 +128,16 @@ export class System {
   }
 
   /** Each kind has its own topic, because a topic's load can decide where its leaders are. */
-  async #open({ kind, followsLoad }: Row): Promise<string> {
+  async #open(row: Row): Promise<string> {
+    const { kind, followsLoad } = row;
     let topic: string = kind;
-    if (kind === 'bulk' || followsLoad) {
+    if (isBulk(row) || followsLoad) {
       this.#heavyTopic ??= `heavy-${++heavyTopics}`;
       topic = this.#heavyTopic;
     }
     const groups = kind === 'consume' ? BACKLOG_GROUPS : KNOWN_GROUPS;
-    await this.#ask({ type: 'open', topic, partitions: PARTITIONS, groups, bytes: MESSAGE_BYTES });
+    const json = kind === 'json' ? this.#jsonFile : undefined;
+    await this.#ask({ type: 'open', topic, partitions: PARTITIONS, groups, bytes: MESSAGE_BYTES, json });
     if (kind === 'consume') await this.#ask({ type: 'subscribe', topic });
     return topic;
   }

@@ -19,7 +19,7 @@ import { findProgram } from './tools.ts';
 /** Debian keeps each version of Postgres in a folder here, and not on the PATH. */
 const DEBIAN_POSTGRES = '/usr/lib/postgresql';
 /** Postgres refuses to run as root. */
-const NOBODY = { uid: 65_534, gid: 65_534 };
+export const NOBODY = { uid: 65_534, gid: 65_534 };
 
 /** A server that runs. */
 export interface Server {
@@ -28,14 +28,19 @@ export interface Server {
   stop(): Promise<void>;
 }
 
+/** The path of the server's program. Throws if it is not installed. */
+export function findPostgres(): string {
+  const versions = existsSync(DEBIAN_POSTGRES) ? readdirSync(DEBIAN_POSTGRES) : [];
+  const debian = versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'));
+  return findProgram('postgres', debian);
+}
+
 /** By default, the server does not flush its files. */
 export function startPostgres(
   settings: Readonly<Record<string, string>> = { fsync: 'off' },
 ): Promise<Server> {
   return start('ready to accept connections', 'SIGQUIT', (directory, port) => {
-    const versions = existsSync(DEBIAN_POSTGRES) ? readdirSync(DEBIAN_POSTGRES) : [];
-    const debian = versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'));
-    const path = findProgram('postgres', debian);
+    const path = findPostgres();
     const data = join(directory, 'data');
     mkdirSync(data);
     const isRoot = process.getuid?.() === 0;

@@ -37,6 +37,8 @@ export interface Open {
   /** The default is 1. The groups take turns. */
   readonly messagesPerGroup?: number;
   readonly bytes: number;
+  /** A plain file of JSON lines. All loads send these, whatever groups and bytes they name. */
+  readonly json?: string | undefined;
 }
 
 /** `subscribe` replaces the topic's subscription with one that starts at the first message. */

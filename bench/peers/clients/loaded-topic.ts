@@ -1,34 +1,35 @@
-import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile } from '../../support/statistics.ts';
-import type { Answer, CallersLoad, RateLoad } from './commands.ts';
+import { cycle, randomValues } from '../../support/values.ts';
+import type { Answer, CallersLoad, Open, RateLoad } from './commands.ts';
+import { jsonMessages, knownGroup } from './payloads.ts';
 import type { Message, Topic } from './topic.ts';
 
 const FILL_MESSAGES_PER_CALL = 1_000;
-/** A prime, so that the messages visit all groups, and not in the order of their creation. */
-const GROUP_STEP = 7_919;
 
 /** Puts the same loads on a topic of Seriatim and on a stream of NATS. */
 export class LoadedTopic {
   readonly topic: Topic;
   readonly #knownGroups: number;
+  readonly #nextLine: (() => Message) | undefined;
   #sent = 0;
 
-  constructor(topic: Topic, knownGroups: number) {
+  constructor(topic: Topic, { groups, json }: Open) {
     this.topic = topic;
-    this.#knownGroups = knownGroups;
+    this.#knownGroups = groups;
+    this.#nextLine = json === undefined ? undefined : cycle(jsonMessages(json));
   }
 
   /** Stores messages in each known group. */
   async fill(bytes: number, messagesPerGroup: number): Promise<void> {
-    const value = randomBytes(bytes);
+    const value = randomValues(bytes);
     for (let left = this.#knownGroups * messagesPerGroup; left > 0; left -= FILL_MESSAGES_PER_CALL) {
       await this.topic.sendMany(this.#nextMany(Math.min(left, FILL_MESSAGES_PER_CALL), 'known', value));
     }
   }
 
   async callers({ callers, messagesPerCall, groups, bytes, seconds }: CallersLoad): Promise<Answer> {
-    const value = randomBytes(bytes);
+    const value = randomValues(bytes);
     const before = this.#sent;
     const end = performance.now() + seconds * 1000;
     const caller = async (): Promise<void> => {
@@ -43,7 +44,7 @@ export class LoadedTopic {
 
   /** A latency starts at the call, because the lateness of a timer is not the system's. */
   async rate({ perSecond, bytes, seconds }: RateLoad): Promise<Answer> {
-    const value = randomBytes(bytes);
+    const value = randomValues(bytes);
     const timedSend = async (): Promise<number> => {
       const called = performance.now();
       await this.topic.send(this.#next('known', value));
@@ -65,15 +66,16 @@ export class LoadedTopic {
     return { messages: this.#knownGroups };
   }
 
-  #next(groups: CallersLoad['groups'], value: Uint8Array): Message {
+  #next(groups: CallersLoad['groups'], value: () => Uint8Array): Message {
     const number = this.#sent++;
+    if (this.#nextLine !== undefined) return this.#nextLine();
     return {
-      group: groups === 'new' ? `n${number}` : `g${(number * GROUP_STEP) % this.#knownGroups}`,
-      value,
+      group: groups === 'new' ? `n${number}` : knownGroup(number, this.#knownGroups),
+      value: value(),
     };
   }
 
-  #nextMany(count: number, groups: CallersLoad['groups'], value: Uint8Array): Message[] {
+  #nextMany(count: number, groups: CallersLoad['groups'], value: () => Uint8Array): Message[] {
     const messages: Message[] = [];
     while (messages.length < count) messages.push(this.#next(groups, value));
     return messages;

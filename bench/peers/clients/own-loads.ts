@@ -4,6 +4,7 @@ import type { Cluster, OrderedProducer } from '@seriatim/client';
 import type { ClientLibrary } from '../../../packages/cli/src/bench/bench-consume.ts';
 import { bulkSend } from '../../support/bulk-send.ts';
 import { median } from '../../support/statistics.ts';
+import { randomValues } from '../../support/values.ts';
 
 const VALUE = randomBytes(100);
 const PARTITIONS = 8;
@@ -15,7 +16,7 @@ const WARM_UP_CALLERS = 16;
 const HOPS = 5;
 const HOP_GROUPS = 16;
 const TOPICS_AT_ONCE = 4;
-const BALLAST = { group: 'ballast', value: randomBytes(64 * 1024) };
+const BALLAST_BYTES = 64 * 1024;
 const BALLAST_MESSAGES = 8;
 
 type Topics = Cluster['admin']['topics'];
@@ -69,7 +70,9 @@ export class OwnLoads {
 
   /** Makes the topic's log grow by 512 KiB, and its state hardly at all. */
   async addBallast(topic: string): Promise<void> {
-    await this.#producer.send(topic, Array(BALLAST_MESSAGES).fill(BALLAST));
+    const value = randomValues(BALLAST_BYTES);
+    const messages = Array.from({ length: BALLAST_MESSAGES }, () => ({ group: 'ballast', value: value() }));
+    await this.#producer.send(topic, messages);
   }
 
   /** Makes many single sends, so that compilers optimize their path in the client and the nodes. */

@@ -1,40 +1,18 @@
-/** What the loads send. A codec would shrink one repeated value to nothing, so values differ. */
-import { randomBytes, randomInt, randomUUID } from 'node:crypto';
+/** The groups and the JSON that the loads send. */
+import { randomInt, randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { KNOWN_GROUPS } from '../rows.ts';
 import type { Message } from './topic.ts';
 
-/** Larger than any batch, so that no codec sees a value twice. KafkaClient.java has the same. */
-const RANDOM_POOL_BYTES = 16 * 1024 * 1024;
-const ORDERS = 20_000;
+/** More than a bulk load has in flight. */
+const ORDERS = 40_000;
 const ORDER_BYTES = 200;
 const WORDS = ['please', 'leave', 'parcel', 'at', 'the', 'door', 'gift', 'call', 'before', 'noon'];
 /** A prime, so that the messages visit all groups, and not in the order of their creation. */
 const GROUP_STEP = 7_919;
 
-export const KNOWN_GROUPS = 10_000;
-
 export const knownGroup = (number: number, groups: number): string => `g${(number * GROUP_STEP) % groups}`;
-
-/** Gives the items in their order, again and again. */
-export function cycle<Item>(items: readonly Item[]): () => Item {
-  let next = 0;
-  return () => items[next++ % items.length] as Item;
-}
-
-const randomPools = new Map<number, () => Uint8Array>();
-
-/** Gives values that no codec can shrink. */
-export function randomValues(bytes: number): () => Uint8Array {
-  let values = randomPools.get(bytes);
-  if (values === undefined) {
-    const pool = randomBytes(RANDOM_POOL_BYTES);
-    const length = Math.floor(pool.length / bytes);
-    values = cycle(Array.from({ length }, (_, at) => pool.subarray(at * bytes, (at + 1) * bytes)));
-    randomPools.set(bytes, values);
-  }
-  return values;
-}
 
 /** Events of 200 bytes of JSON in the known groups, with fixed names and random ids. */
 export function madeUpOrders(): Message[] {

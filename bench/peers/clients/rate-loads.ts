@@ -1,8 +1,10 @@
 import type { Cluster, OrderedMessage, OrderedProducer, WithTimers } from '@seriatim/client';
 import type { ClientLibrary } from '../../../packages/cli/src/bench/bench-consume.ts';
 import { bulkSend, secondsSince } from '../../support/bulk-send.ts';
+import { cycle, randomValues } from '../../support/values.ts';
+import { KNOWN_GROUPS } from '../rows.ts';
 import { closedLoop } from './closed-loop.ts';
-import { cycle, jsonMessages, KNOWN_GROUPS, knownGroup, madeUpOrders, randomValues } from './payloads.ts';
+import { jsonMessages, knownGroup, madeUpOrders } from './payloads.ts';
 import type { Message } from './topic.ts';
 
 const BULK_MESSAGES_PER_CALL = 250;

@@ -31,7 +31,7 @@ function beside(load: 'bulk' | 'timers' | 'replay', title: string, backlog = 0):
     async open(setting) {
       const deployment = await Deployment.startEmpty(setting);
       const [quiet, loud] = await Promise.all([deployment.client(), deployment.rateClient()]);
-      let turns = 0;
+      let topics = 0;
       let topic = 'loud';
       for (const name of ['quiet', topic]) await quiet('create', { name });
       await loud('fill', topic, setting.items);
@@ -45,16 +45,20 @@ function beside(load: 'bulk' | 'timers' | 'replay', title: string, backlog = 0):
         return { result, p50: percentile(times, 50), p99: percentile(times, 99) };
       };
       const run = (): Promise<number> => loud(load, topic, LOUD_SECONDS);
+      // Timers stay in memory, and would make each run slower than the one before.
+      const dropTimers = async (): Promise<void> => {
+        if (load !== 'timers') return;
+        await quiet('delete', topic);
+        topic = `loud-${++topics}`;
+        await quiet('create', { name: topic });
+        await loud('timers', topic, 0);
+      };
       return {
         async turn() {
-          // Timers stay in memory, and would make each round slower than the one before.
-          if (load === 'timers') {
-            await quiet('delete', topic);
-            topic = `loud-${++turns}`;
-            await quiet('create', { name: topic });
-          }
+          await dropTimers();
           // This comes first, because nodes may hold a load back for a while after a quiet send.
           const rateAlone = await run();
+          await dropTimers();
           await setting.disk.settle();
           const alone = await watch(() => sleep(QUIET_ALONE_SECONDS * 1000));
           const { result: rate, p50, p99 } = await deployment.profiled(load, () => watch(run));

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { KNOWN_GROUPS } from '../clients/payloads.ts';
 import { nodePorts, REPLICAS } from '../clusters.ts';
-import { bytesIn } from '../disk.ts';
+import { fileSizes, growthOf } from '../file-sizes.ts';
 import { Deployment } from '../own/deployment.ts';
 import type { OwnRow, Setting, Trial } from '../own/own-row.ts';
+import { KNOWN_GROUPS } from '../rows.ts';
 import { workOf } from './node-counts.ts';
 
 const TOPIC = 'sends';
@@ -50,16 +50,16 @@ export const json: OwnRow = {
     await admin('create', { name: TOPIC });
     if (setting.json !== undefined) await client('useFile', setting.json);
     await client('bulk', TOPIC, 6 * setting.warmUpFactor);
-    for (const load of ['read', 'replay'] as const) await client(load, TOPIC, 1.5 * setting.warmUpFactor);
+    for (const load of ['read', 'replay'] as const) await client(load, TOPIC, 2 * setting.warmUpFactor);
     return {
       async turn() {
         const send = await deployment.profiled('send', () => client('bulk', TOPIC, 2));
         await setting.disk.settle();
         const read = await deployment.profiled('read', () => client('read', TOPIC, 1));
-        const consume = await deployment.profiled('consume', () => client('replay', TOPIC, 1));
+        const consume = await deployment.profiled('consume', () => client('replay', TOPIC, 1.5));
         const { messages } = await admin('count', TOPIC);
         return {
-          bytes: bytesIn(join(deployment.directory, 'node-1/segments')) / messages,
+          bytes: growthOf(fileSizes(join(deployment.directory, 'node-1/segments'))) / messages,
           send,
           read,
           consume,

@@ -1,4 +1,5 @@
 import { closedLoop } from '../clients/closed-loop.ts';
+import type { Remote } from '../remote.ts';
 
 /** Adds 1 to the counter of a key, once for each id, and returns the total. */
 export type Add = (key: string, id: string) => Promise<number>;
@@ -15,6 +16,13 @@ export interface CallLoad {
 export const HOT_KEY: CallLoad = { callers: 64, keys: 1, seconds: 1 };
 export const MANY_KEYS: CallLoad = { callers: 256, keys: 10_000, seconds: 2.5 };
 
+/** A running system. */
+export interface Counters {
+  readonly caller: Remote<CounterLoads>;
+  /** Ends the processes that must not be killed. */
+  close?(): Promise<void>;
+}
+
 /** Puts the same calls on each system. */
 export class CounterLoads {
   readonly #ways: Partial<Record<Way, Add>>;
@@ -26,8 +34,9 @@ export class CounterLoads {
 
   /** Throws unless the system counts, and answers a repeated id with its first reply. */
   async check(way: Way): Promise<void> {
+    const key = `check-${this.#calls++}`;
     const totals: number[] = [];
-    for (const id of ['a', 'a', 'b']) totals.push(await this.#add(way, `check-${way}`, id));
+    for (const id of ['a', 'a', 'b']) totals.push(await this.#add(way, key, id));
     if (totals.join() !== '1,1,2') throw new Error(`${way}: the totals are ${totals}, not 1,1,2`);
   }
 

@@ -1,5 +1,5 @@
 import { Agent, request } from 'node:http';
-import { cycle } from '../clients/payloads.ts';
+import { cycle } from '../../support/values.ts';
 import type { Add } from './counter-loads.ts';
 
 /** With a timeout, the agent closes an idle connection before the time that the server names. */

@@ -90,7 +90,10 @@ export async function keepingOnFailure<T>(
   measure: () => Promise<T>,
 ): Promise<T> {
   const print = (): void =>
-    writeFileSync(process.stdout.fd, `${tables().join('\n\n')}\n\nThe run ended in the row ${row}.\n`);
+    writeFileSync(
+      process.stdout.fd,
+      `${tables().filter(Boolean).join('\n\n')}\n\nThe run ended in the row ${row}.\n`,
+    );
   process.once('exit', print);
   const result = await measure();
   process.off('exit', print);

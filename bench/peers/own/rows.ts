@@ -5,6 +5,7 @@ import { nodePorts, spawnNodes, untilReady } from '../clusters.ts';
 import { poll } from '../processes.ts';
 import { Bystander, millisecondsOf, PHASE_MILLISECONDS_MIN, type Phase, timed } from './bystander.ts';
 import { allowProbes, Deployment, memoryLines, memoryPerItem } from './deployment.ts';
+import { distantBulk } from './distant-bulk.ts';
 import type { OwnRow, Sample } from './own-row.ts';
 
 const COUNT_PAUSE_MILLISECONDS = 250;
@@ -156,4 +157,4 @@ const topics: OwnRow = {
 };
 
 /** `topics` is last, because its probe would slow down the starts of `start`. */
-export const OWN_ROWS: readonly OwnRow[] = [timers, steps, start, topics];
+export const OWN_ROWS: readonly OwnRow[] = [distantBulk, timers, steps, start, topics];

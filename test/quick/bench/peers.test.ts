@@ -36,6 +36,21 @@ describe('the report', () => {
     expect(speedOf(bySystem)[2]).toBe('| a row | 2 (2 to 2) | large: 4 (3 to 5) | 0.50 |');
   });
 
+  it("takes the peer's fastest codec for the rate, and its smallest for the stored bytes", () => {
+    const json = (result: number, storedBytesPerMessage: number): Figures[] => [
+      { result, storedBytesPerMessage, cpuMicrosPerMessage: 1 },
+    ];
+    const results = resultsOf({ Seriatim: json(1, 60), lz4: json(3, 80), zstd: json(2, 50) });
+    expect(linesOf(results, 'result')[0]?.against).toEqual({ name: 'lz4', values: [3] });
+    expect(linesOf(results, 'storedBytesPerMessage')[0]?.against).toEqual({ name: 'zstd', values: [50] });
+  });
+
+  it('gives no ratio to zero', () => {
+    expect(speedOf({ Seriatim: rounds(0), 'other clone': rounds(0) })[2]).toBe(
+      '| a row | 0 (0 to 0) | 0 (0 to 0) |  |',
+    );
+  });
+
   it('gives the mean of written bytes and the leading nodes, if a row has them', () => {
     const bulk = (diskBytesPerByte: number, leaders: number): Figures => ({
       result: 1,
@@ -83,6 +98,9 @@ describe('the options', () => {
     expect(parseOptions([]).peers).toEqual(['NATS', 'Kafka']);
     expect(parseOptions(['--without', 'kafka']).peers).toEqual(['NATS']);
     expect(parseOptions(['--rows', 'bulk']).peers).toEqual(['Kafka']);
+    expect(parseOptions(['--rows', 'bulk']).callPeers).toEqual([]);
+    expect(parseOptions(['--rows', 'calls-http']).callPeers).toEqual(['Restate']);
+    expect(parseOptions(['--without', 'restate']).callPeers).toEqual(['PostgreSQL']);
   });
 
   it.each([
