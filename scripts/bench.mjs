@@ -6,7 +6,6 @@ import { root, runSource } from './lib/prepare.mjs';
 
 const BENCHMARKS = {
   accounts: 'bench/accounts/run.ts',
-  calls: 'bench/calls/run.ts',
   clients: 'bench/peers/languages/run-main.ts',
   cliffs: 'bench/peers/cliffs/run-main.ts',
   console: 'bench/console.ts',
@@ -15,6 +14,7 @@ const BENCHMARKS = {
   followers: 'bench/followers.ts',
   growth: 'bench/growth.ts',
   history: 'bench/history/run.ts',
+  ids: 'bench/ids/run.ts',
   limits: 'bench/limits/run.ts',
   'one-address': 'bench/one-address.ts',
   'partial-failures': 'bench/partial-failures.ts',

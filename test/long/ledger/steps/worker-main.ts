@@ -49,11 +49,6 @@ const HANDLERS = {
       step.reply(reply);
     });
   },
-  echo: () =>
-    untyped().run(({ value }, step) => {
-      step.set(value);
-      step.reply(value);
-    }),
   async postgres() {
     const { runPostgresLedger } = await import('./postgres-ledger.ts');
     await runPostgresLedger(cluster, TOPIC);
