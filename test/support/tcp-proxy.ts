@@ -86,7 +86,9 @@ export class TcpProxy {
       one.on('error', () => {});
       one.on('close', () => {
         this.#pairs.delete(pair);
-        other.destroy();
+        // The end of a connection must not overtake its delayed bytes.
+        if (this.#delay === 0) other.destroy();
+        else setTimeout(() => other.destroySoon(), this.#delay);
       });
     }
   }
