@@ -11,7 +11,7 @@ const STATE_BYTES = 1_000;
 export const hotCalls: OwnRow = {
   name: 'hot-key',
   lines: () => ({ results: [['64 callers on one key', 'calls']] }),
-  open: (setting) => openCalls(setting, 'SDK', HOT_KEY, 6),
+  open: (setting) => openCalls(setting, 'SDK', HOT_KEY, 4),
 };
 
 export const manyCalls: OwnRow = {
@@ -23,13 +23,13 @@ export const manyCalls: OwnRow = {
       ['256 callers: leading nodes after a turn', 'leading nodes'],
     ],
   }),
-  open: (setting) => openCalls(setting, 'SDK', MANY_KEYS, 16),
+  open: (setting) => openCalls(setting, 'SDK', MANY_KEYS, 14),
 };
 
 export const httpCalls: OwnRow = {
   name: 'http',
   lines: () => ({ results: [['256 callers over HTTP', 'calls']] }),
-  open: (setting) => openCalls(setting, 'HTTP', { ...MANY_KEYS, seconds: 2 }, 9),
+  open: (setting) => openCalls(setting, 'HTTP', MANY_KEYS, 7),
 };
 
 export const manyStates: OwnRow = {

@@ -4,8 +4,8 @@ import { percentile } from '../../support/statistics.ts';
 import { Deployment } from '../own/deployment.ts';
 import type { OwnRow } from '../own/own-row.ts';
 
-const QUIET_WARM_UP_SECONDS = 4;
-const LOUD_WARM_UP_SECONDS = 4;
+const QUIET_WARM_UP_SECONDS = 3;
+const LOUD_WARM_UP_SECONDS = 3;
 const QUIET_ALONE_SECONDS = 1;
 /** With and without the quiet topic, so that the two rates have the same share of ramp-up. */
 const LOUD_SECONDS = 2;

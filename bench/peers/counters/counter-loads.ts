@@ -14,7 +14,7 @@ export interface CallLoad {
 }
 
 export const HOT_KEY: CallLoad = { callers: 64, keys: 1, seconds: 1 };
-export const MANY_KEYS: CallLoad = { callers: 256, keys: 10_000, seconds: 2.5 };
+export const MANY_KEYS: CallLoad = { callers: 256, keys: 10_000, seconds: 2 };
 
 /** A running system. */
 export interface Counters {
