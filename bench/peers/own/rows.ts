@@ -4,7 +4,8 @@ import { median } from '../../support/statistics.ts';
 import { nodePorts, spawnNodes, untilReady } from '../clusters.ts';
 import { poll } from '../processes.ts';
 import { Bystander, millisecondsOf, PHASE_MILLISECONDS_MIN, type Phase, timed } from './bystander.ts';
-import { allowMemoryProbes, Deployment, memoryLines, memoryPerItem } from './deployment.ts';
+import { allowProbes, Deployment, memoryLines, memoryPerItem } from './deployment.ts';
+import { distantBulk } from './distant-bulk.ts';
 import type { OwnRow, Sample } from './own-row.ts';
 
 const COUNT_PAUSE_MILLISECONDS = 250;
@@ -96,7 +97,7 @@ const start: OwnRow = {
   name: 'start',
   lines: () => ({ results: [['start of an empty node, in ms', 'start']] }),
   async open({ sandbox, build: { folder, clone } }) {
-    const plan = { name: folder, clone, ports: await nodePorts(1), settings: SINGLE_NODE_SETTINGS };
+    const plan = { name: folder, clone, ports: await nodePorts(1), settings: () => SINGLE_NODE_SETTINGS };
     const startOnce = async (): Promise<number> => {
       const begun = performance.now();
       const nodes = spawnNodes(sandbox, plan);
@@ -129,7 +130,7 @@ const topics: OwnRow = {
     perItem: [[`${count()} topics: time to create one, in ms`, 'each'], ...memoryLines(`${count()} topics`)],
   }),
   async open(setting) {
-    await allowMemoryProbes();
+    await allowProbes();
     const namesOf = (prefix: string, count: number): string[] =>
       Array.from({ length: Math.round(count) }, (_, number) => `${prefix}-${number}`);
     return {
@@ -156,4 +157,4 @@ const topics: OwnRow = {
 };
 
 /** `topics` is last, because its probe would slow down the starts of `start`. */
-export const OWN_ROWS: readonly OwnRow[] = [timers, steps, start, topics];
+export const OWN_ROWS: readonly OwnRow[] = [distantBulk, timers, steps, start, topics];
