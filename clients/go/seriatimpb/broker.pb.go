@@ -305,7 +305,7 @@ const (
 	// May or may not be stored; see the partition error that names its index. Repeat the run to find
 	// out.
 	MessageStatus_MESSAGE_STATUS_UNKNOWN MessageStatus = 3
-	// Only for a run with an id: another send with that id has stored it, and the receipt is that
+	// Only for a run or part with an id: another send with that id is stored, and the receipt is that
 	// send's. The run has used none of its producer's sequences, and has changed no timer.
 	MessageStatus_MESSAGE_STATUS_REPEAT MessageStatus = 4
 )
@@ -2456,6 +2456,21 @@ type OrderedProduceRequest struct {
 	// age. If the group may have stored the run and ended since, the node stores nothing, and refuses
 	// the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
 	RunAgesMs []uint64 `protobuf:"varint,9,rep,packed,name=run_ages_ms,json=runAgesMs,proto3" json:"run_ages_ms,omitempty"`
+	// Left out, or one value per run: the number of its parts, up to 1,024; 0: it has none. A part is
+	// one send, so sends with ids can share a run. A run with parts needs a `producer_id`, and has no
+	// value in `run_ids` and no timer changes. Send it only if the producer's `feature_level` is at
+	// least 10.
+	//
+	// The broker stores all parts of a run or none. It stores none if a part gets
+	// MESSAGE_STATUS_REPEAT, ID_REUSED or TOO_MANY_IDS. The response then names every such part, and
+	// the others have MESSAGE_STATUS_NOT_APPLIED without an error. Send those again as one run, with
+	// the same sequence and age. Any other error is about the whole run.
+	RunParts []uint32 `protobuf:"varint,10,rep,packed,name=run_parts,json=runParts,proto3" json:"run_parts,omitempty"`
+	// Number of messages in each part, at least 1, run after run. The parts of a run cover it.
+	PartLengths []uint32 `protobuf:"varint,11,rep,packed,name=part_lengths,json=partLengths,proto3" json:"part_lengths,omitempty"`
+	// One value per part: its id, as in `run_ids`; empty: none. A run with two equal ids is refused
+	// with INVALID_REQUEST.
+	PartIds []string `protobuf:"bytes,12,rep,name=part_ids,json=partIds,proto3" json:"part_ids,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2551,6 +2566,27 @@ func (x *OrderedProduceRequest) GetRunIds() []string {
 func (x *OrderedProduceRequest) GetRunAgesMs() []uint64 {
 	if x != nil {
 		return x.RunAgesMs
+	}
+	return nil
+}
+
+func (x *OrderedProduceRequest) GetRunParts() []uint32 {
+	if x != nil {
+		return x.RunParts
+	}
+	return nil
+}
+
+func (x *OrderedProduceRequest) GetPartLengths() []uint32 {
+	if x != nil {
+		return x.PartLengths
+	}
+	return nil
+}
+
+func (x *OrderedProduceRequest) GetPartIds() []string {
+	if x != nil {
+		return x.PartIds
 	}
 	return nil
 }
@@ -3664,7 +3700,7 @@ type PartitionError struct {
 	CurrentSequence uint64 `protobuf:"varint,7,opt,name=current_sequence,json=currentSequence,proto3" json:"current_sequence,omitempty"`
 	// As the trailer `seriatim-retry`. Nodes of earlier releases leave it false.
 	Retryable bool `protobuf:"varint,8,opt,name=retryable,proto3" json:"retryable,omitempty"`
-	// Only with ID_REUSED. An error that has it is about one run.
+	// Only with ID_REUSED. An error that has it is about one run, or one part.
 	FirstReceipt  *FirstReceipt `protobuf:"bytes,9,opt,name=first_receipt,json=firstReceipt,proto3" json:"first_receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5502,7 +5538,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
 	"\x06opened\x18\a \x01(\bR\x06opened\x12#\n" +
-	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\x8e\x03\n" +
+	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\xe9\x03\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -5514,7 +5550,11 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x16run_expected_sequences\x18\x06 \x03(\x04R\x14runExpectedSequences\x120\n" +
 	"\x06timers\x18\a \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x12\x17\n" +
 	"\arun_ids\x18\b \x03(\tR\x06runIds\x12\x1e\n" +
-	"\vrun_ages_ms\x18\t \x03(\x04R\trunAgesMs\x120\n" +
+	"\vrun_ages_ms\x18\t \x03(\x04R\trunAgesMs\x12\x1b\n" +
+	"\trun_parts\x18\n" +
+	" \x03(\rR\brunParts\x12!\n" +
+	"\fpart_lengths\x18\v \x03(\rR\vpartLengths\x12\x19\n" +
+	"\bpart_ids\x18\f \x03(\tR\apartIds\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +

@@ -886,7 +886,7 @@ export const MESSAGE_STATUS_NOT_APPLIED = 2;
  */
 export const MESSAGE_STATUS_UNKNOWN = 3;
 /**
- * Only for a run with an id: another send with that id has stored it, and the receipt is that
+ * Only for a run or part with an id: another send with that id is stored, and the receipt is that
  * send's. The run has used none of its producer's sequences, and has changed no timer.
  */
 export const MESSAGE_STATUS_REPEAT = 4;
@@ -1558,6 +1558,25 @@ export interface OrderedProduceRequest {
    * the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
    */
   readonly runAgesMs?: readonly number[];
+  /**
+   * Left out, or one value per run: the number of its parts, up to 1,024; 0: it has none. A part is
+   * one send, so sends with ids can share a run. A run with parts needs a `producer_id`, and has no
+   * value in `run_ids` and no timer changes. Send it only if the producer's `feature_level` is at
+   * least 10.
+   *
+   * The broker stores all parts of a run or none. It stores none if a part gets
+   * MESSAGE_STATUS_REPEAT, ID_REUSED or TOO_MANY_IDS. The response then names every such part, and
+   * the others have MESSAGE_STATUS_NOT_APPLIED without an error. Send those again as one run, with
+   * the same sequence and age. Any other error is about the whole run.
+   */
+  readonly runParts?: readonly number[];
+  /** Number of messages in each part, at least 1, run after run. The parts of a run cover it. */
+  readonly partLengths?: readonly number[];
+  /**
+   * One value per part: its id, as in `run_ids`; empty: none. A run with two equal ids is refused
+   * with INVALID_REQUEST.
+   */
+  readonly partIds?: readonly string[];
 }
 
 export interface ListTimersRequest {
@@ -1757,7 +1776,7 @@ export interface PartitionError {
   readonly currentSequence: number;
   /** As the trailer `seriatim-retry`. Nodes of earlier releases leave it false. */
   readonly retryable?: boolean;
-  /** Only with ID_REUSED. An error that has it is about one run. */
+  /** Only with ID_REUSED. An error that has it is about one run, or one part. */
   readonly firstReceipt?: FirstReceipt | null;
 }
 

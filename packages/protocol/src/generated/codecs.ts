@@ -53,6 +53,9 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   if (from.timers?.length) for (const one of from.timers) messageField(writer, 7, one, writeTimerChange);
   if (from.runIds?.length) for (const one of from.runIds) stringItem(writer, 8, one);
   writer.packedField(9, from.runAgesMs ?? NONE);
+  writer.packedField(10, from.runParts ?? NONE);
+  writer.packedField(11, from.partLengths ?? NONE);
+  if (from.partIds?.length) for (const one of from.partIds) stringItem(writer, 12, one);
 }
 
 /** Appends the fields of OrderedProduceResponse. */

@@ -223,7 +223,7 @@ class _MessageStatusEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._
     out.
     """
     MESSAGE_STATUS_REPEAT: _MessageStatus.ValueType  # 4
-    """Only for a run with an id: another send with that id has stored it, and the receipt is that
+    """Only for a run or part with an id: another send with that id is stored, and the receipt is that
     send's. The run has used none of its producer's sequences, and has changed no timer.
     """
 
@@ -241,7 +241,7 @@ MESSAGE_STATUS_UNKNOWN: MessageStatus.ValueType  # 3
 out.
 """
 MESSAGE_STATUS_REPEAT: MessageStatus.ValueType  # 4
-"""Only for a run with an id: another send with that id has stored it, and the receipt is that
+"""Only for a run or part with an id: another send with that id is stored, and the receipt is that
 send's. The run has used none of its producer's sequences, and has changed no timer.
 """
 global___MessageStatus = MessageStatus
@@ -1157,6 +1157,9 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     TIMERS_FIELD_NUMBER: builtins.int
     RUN_IDS_FIELD_NUMBER: builtins.int
     RUN_AGES_MS_FIELD_NUMBER: builtins.int
+    RUN_PARTS_FIELD_NUMBER: builtins.int
+    PART_LENGTHS_FIELD_NUMBER: builtins.int
+    PART_IDS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
@@ -1216,6 +1219,29 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         """
 
     @property
+    def run_parts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Left out, or one value per run: the number of its parts, up to 1,024; 0: it has none. A part is
+        one send, so sends with ids can share a run. A run with parts needs a `producer_id`, and has no
+        value in `run_ids` and no timer changes. Send it only if the producer's `feature_level` is at
+        least 10.
+
+        The broker stores all parts of a run or none. It stores none if a part gets
+        MESSAGE_STATUS_REPEAT, ID_REUSED or TOO_MANY_IDS. The response then names every such part, and
+        the others have MESSAGE_STATUS_NOT_APPLIED without an error. Send those again as one run, with
+        the same sequence and age. Any other error is about the whole run.
+        """
+
+    @property
+    def part_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Number of messages in each part, at least 1, run after run. The parts of a run cover it."""
+
+    @property
+    def part_ids(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """One value per part: its id, as in `run_ids`; empty: none. A run with two equal ids is refused
+        with INVALID_REQUEST.
+        """
+
+    @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """1 to `request_messages_max`, each with a message group; the order within a group is kept."""
 
@@ -1231,9 +1257,12 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         timers: collections.abc.Iterable[seriatim.v1.message_pb2.TimerChange] | None = ...,
         run_ids: collections.abc.Iterable[builtins.str] | None = ...,
         run_ages_ms: collections.abc.Iterable[builtins.int] | None = ...,
+        run_parts: collections.abc.Iterable[builtins.int] | None = ...,
+        part_lengths: collections.abc.Iterable[builtins.int] | None = ...,
+        part_ids: collections.abc.Iterable[builtins.str] | None = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
 
@@ -1732,7 +1761,7 @@ class PartitionError(google.protobuf.message.Message):
 
     @property
     def first_receipt(self) -> global___FirstReceipt:
-        """Only with ID_REUSED. An error that has it is about one run."""
+        """Only with ID_REUSED. An error that has it is about one run, or one part."""
 
     def __init__(
         self,
