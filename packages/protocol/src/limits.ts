@@ -36,6 +36,8 @@ export const GRPC_MESSAGE_BYTES_MAX: number = 8 * 1024 * 1024;
 
 /** Maximum UTF-8 bytes of the id of a send. */
 export const SEND_ID_BYTES_MAX = 256;
+/** Maximum number of parts in one run. */
+export const RUN_PARTS_MAX = 1024;
 /** Maximum UTF-8 bytes of a producer's name. The minimum is 1. */
 export const PRODUCER_NAME_BYTES_MAX = 256;
 /** Maximum bytes of `OpenWriterRequest.instance`. */

@@ -3,7 +3,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
 import type { AwakeGroups } from '../control/awake-groups.ts';
-import { IDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { IDS_LEVEL, RUN_PARTS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 
 /**
  * This node's copy of the meta state does not have what a request names. The copy may be behind, so
@@ -131,6 +131,11 @@ export function requireIds(state: MetaView, findRun?: FindRun): void {
   requireLevel(state, IDS_LEVEL, 'ids', findRun);
 }
 
+/** Like {@link requireTimers}, for `run_parts`. */
+export function requireParts(state: MetaView): void {
+  requireLevel(state, RUN_PARTS_LEVEL, 'parts');
+}
+
 /** Like {@link requireTimers}, for `run_ages_ms`. */
 export function requireRunAges(state: MetaView, ages: readonly number[]): void {
   requireLevel(state, IDS_LEVEL, 'run ages', () => {
@@ -147,7 +152,7 @@ export function requireTimers(state: MetaView, findRun?: FindRun): void {
 function requireLevel(
   { featureLevel }: MetaView,
   level: number,
-  what: 'ids' | 'run ages' | 'timers',
+  what: 'ids' | 'parts' | 'run ages' | 'timers',
   findRun?: FindRun,
 ): void {
   if (featureLevel >= level) return;

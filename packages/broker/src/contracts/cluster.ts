@@ -50,6 +50,8 @@ export interface AppendBatch {
   readonly timers?: readonly (RunTimers | null)[] | undefined;
   /** The id of each run, see contracts/ids.ts. Missing if none has one. Since feature level 9. */
   readonly ids?: Int32Array | undefined;
+  /** Missing if no run has parts. Since feature level 10. */
+  readonly parts?: readonly (RunParts | null)[] | undefined;
   /** Only for runs from an outbox, which have no producer. Since feature level 8. */
   readonly forwarded?: ForwardedRuns | undefined;
 }
@@ -63,6 +65,29 @@ export interface ForwardedRuns {
   readonly source: string;
   readonly first: readonly number[];
   readonly last: readonly number[];
+}
+
+/** The sends that share a run. Such a run has no id of its own, and changes no timers. */
+export interface RunParts {
+  /** Messages in each part. */
+  readonly count: readonly number[];
+  /** The id of each part, see contracts/ids.ts. */
+  readonly ids: Int32Array;
+}
+
+/** Why a part can't be stored. Its run is RUN_REFUSED, and has no {@link RunError}. */
+export interface PartVerdict {
+  readonly run: number;
+  /** The place of the part's first message in its run, and the number of its messages. */
+  readonly first: number;
+  readonly count: number;
+  /** Null: the part is a repeat. */
+  readonly refusal: Pick<RunError, 'code' | 'message'> | null;
+  /** As in the row of a run with this outcome, see {@link AppendReceipt}. */
+  readonly offset: number;
+  readonly sequence: number;
+  /** Where the original is stored, if the group has moved since. */
+  readonly earlierStay: { readonly partition: number; readonly routeEpoch: number } | null;
 }
 
 /** What one run of a batch does to the timers of its group. */
@@ -122,6 +147,7 @@ export interface AppendReceipt {
   readonly errors: readonly RunError[];
   readonly elsewhere?: readonly StoredElsewhere[];
   readonly cancels?: readonly CancellingRun[];
+  readonly verdicts?: readonly PartVerdict[];
 }
 /** The whole batch was refused (`notApplied`), or its outcome is unknown. */
 export interface AppendRefusal {

@@ -11,6 +11,9 @@ export function hasId(ids: Int32Array | undefined, run: number): ids is Int32Arr
   return ids !== undefined && ids[run * RUN_ID_WORDS] !== 0;
 }
 
+/** True if one of the runs or parts in `ids` has an id. */
+export const hasAnyId = (ids: Int32Array | undefined): boolean => ids?.some((word) => word !== 0) === true;
+
 /** Ends the text of ID_REUSED. */
 export const REUSED_ID_ADVICE =
   'That send is stored, and this one is not. If both are the same request, use the first receipt: another id would store it twice';

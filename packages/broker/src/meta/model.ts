@@ -86,6 +86,8 @@ export const AWAIT_ROUTE_LEVEL = 9;
 export const FENCES_LEVEL = 10;
 /** No leader seals a group that has more ids than its limit. */
 export const EXCESS_IDS_LEVEL = 10;
+/** A run can have parts, each with its own id. */
+export const RUN_PARTS_LEVEL = 10;
 /** Producers without a name don't displace the named ones of a group. */
 export const KEEP_NAMED_LEVEL = 10;
 /** Rows say since when their head fails, and subscriptions can retry for a time. */

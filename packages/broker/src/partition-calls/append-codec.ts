@@ -12,7 +12,8 @@
  * - its id as five u32, see contracts/ids.ts (in version 5)
  *
  * In version 4, {@link FORWARDED} follows the runs. Version 6 says `isAlwaysFenced`, and a whole
- * request of a lower version follows its first byte.
+ * request of another version follows its first byte. Version 7 has {@link PARTS}, and then a whole
+ * request of a version up to 5.
  *
  * An answer has u8 version and u8 type. A refusal (type 1) continues with u8 "not applied", text
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
@@ -22,6 +23,7 @@
  * - runs that another partition stores (since version 2): v run, v partition; since version 4,
  *   which also has the status of a repeat, v route epoch
  * - runs that cancel timers (since version 3): v run, and a list with a flag for each change
+ * - verdicts of parts (since version 5), see {@link partVerdicts}
  *
  * A node uses the lowest version that has the needed fields, so older nodes understand the rest.
  */
@@ -34,14 +36,16 @@ import {
   type AppendRefusal,
   type CancellingRun,
   type ForwardedRuns,
+  type PartVerdict,
   RUN_REPEAT,
   RUN_UNKNOWN,
   type RunError,
+  type RunParts,
   type RunTimers,
   type StoredElsewhere,
 } from '../contracts/cluster.ts';
 import { RUN_ID_WORDS } from '../contracts/ids.ts';
-import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
+import { type Field, flag, list, nullable, readVersion, record, text, varint } from '../peer/codec.ts';
 import { RUN_TIMERS } from '../peer/timer-codec.ts';
 import { withSafeAdvice } from './legacy.ts';
 
@@ -55,12 +59,29 @@ const VERSION_WITH_IDS = 5;
 const VERSION_ALWAYS_FENCED = 6;
 /** Of an answer. */
 const VERSION_WITH_REPEATS = 4;
+const VERSION_WITH_PARTS = 7;
+/** Of an answer. */
+const VERSION_WITH_VERDICTS = 5;
 const RECEIPT = 0;
 const REFUSAL = 1;
 /** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
 const RUNS_MAX = 1_000_000;
 
 const FORWARDED = record<ForwardedRuns>({ source: text, first: list(varint), last: list(varint) });
+
+const COUNTS = list(varint);
+const PARTS = list(
+  nullable<RunParts>({
+    write(writer, { count, ids }) {
+      COUNTS.write(writer, count);
+      for (const word of ids) writer.u32(word >>> 0);
+    },
+    read(reader) {
+      const count = COUNTS.read(reader);
+      return { count, ids: new Int32Array(count.length * RUN_ID_WORDS).map(() => reader.u32()) };
+    },
+  }),
+);
 
 /** Encodes a request in parts. The last part is the batch's own body, not a copy. */
 export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
@@ -70,6 +91,7 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
   const withoutIds = forwarded ? VERSION_FORWARDED : ofClient;
   const version = ids ? VERSION_WITH_IDS : withoutIds;
   if (batch.isAlwaysFenced) writer.u8(VERSION_ALWAYS_FENCED);
+  if (batch.parts) PARTS.write(writer.u8(VERSION_WITH_PARTS), batch.parts);
   writer.u8(version);
   writer.varint(batch.shard);
   writer.varint(batch.producerId);
@@ -99,8 +121,19 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
-  if (bytes[0] !== VERSION_ALWAYS_FENCED) return decodeRequest(bytes);
-  return { ...decodeRequest(bytes.subarray(1)), isAlwaysFenced: true };
+  if (bytes[0] !== VERSION_ALWAYS_FENCED) return decodeWithParts(bytes);
+  return { ...decodeWithParts(bytes.subarray(1)), isAlwaysFenced: true };
+}
+
+function decodeWithParts(bytes: Uint8Array): AppendBatch {
+  if (bytes[0] !== VERSION_WITH_PARTS) return decodeRequest(bytes);
+  const reader = new ByteReader(bytes, 1);
+  const parts = PARTS.read(reader);
+  const batch = decodeRequest(bytes.subarray(reader.position));
+  const covers = (one: RunParts | null, run: number): boolean =>
+    one === null || one.count.reduce((sum, count) => sum + count, 0) === batch.count[run];
+  if (!parts.every(covers)) throw new DecodeError('the parts of a run do not add up to it');
+  return { ...batch, parts };
 }
 
 function decodeRequest(bytes: Uint8Array): AppendBatch {
@@ -168,6 +201,19 @@ const storedInStays = list(
   record<Required<StoredElsewhere>>({ run: varint, partition: varint, routeEpoch: varint }),
 );
 const cancellingRuns = list(record<CancellingRun>({ run: varint, cancelled: list(flag) }));
+const partVerdicts = list(
+  record<PartVerdict>({
+    run: varint,
+    first: varint,
+    count: varint,
+    refusal: nullable(record<Pick<RunError, 'code' | 'message'>>({ code: errorCode, message: text })),
+    offset: varint,
+    sequence: varint,
+    earlierStay: nullable(
+      record<NonNullable<PartVerdict['earlierStay']>>({ partition: varint, routeEpoch: varint }),
+    ),
+  }),
+);
 
 export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   if (answer.type === 'refusal') {
@@ -175,13 +221,14 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     refusalFields.write(writer, answer);
     return writer.view();
   }
-  const { elsewhere = [], cancels } = answer;
+  const { elsewhere = [], cancels, verdicts } = answer;
   const isLong = elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined);
   const withoutCancels = isLong ? VERSION_WITH_EXPECTATIONS : VERSION;
   const withoutRepeats = cancels ? VERSION_WITH_CANCELS : withoutCancels;
   const hasRepeats =
     answer.status.includes(RUN_REPEAT) || elsewhere.some((one) => one.routeEpoch !== undefined);
-  const version = hasRepeats ? VERSION_WITH_REPEATS : withoutRepeats;
+  const withoutVerdicts = hasRepeats ? VERSION_WITH_REPEATS : withoutRepeats;
+  const version = verdicts ? VERSION_WITH_VERDICTS : withoutVerdicts;
   const writer = new ByteWriter(32 + answer.status.length * 12);
   writer.u8(version).u8(RECEIPT);
   writer.varint(answer.timestamp);
@@ -198,19 +245,20 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     writer.string(error.message);
     if (version > VERSION) writer.varint((error.currentSequence ?? -1) + 1);
   }
-  if (hasRepeats) {
+  if (version >= VERSION_WITH_REPEATS) {
     const stays = elsewhere.map((one) => ({ routeEpoch: 0, ...one }));
     storedInStays.write(writer, stays);
   } else if (version > VERSION) storedElsewhere.write(writer, elsewhere);
   if (version >= VERSION_WITH_CANCELS) cancellingRuns.write(writer, cancels ?? []);
+  if (verdicts) partVerdicts.write(writer, verdicts);
   return writer.view();
 }
 
 /** Throws a DecodeError for malformed bytes. */
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader, VERSION_WITH_REPEATS);
-  const hasRepeats = version === VERSION_WITH_REPEATS;
+  const version = readVersion(reader, VERSION_WITH_VERDICTS);
+  const hasRepeats = version >= VERSION_WITH_REPEATS;
   const isLong = version > VERSION;
   const type = reader.u8();
   if (type === REFUSAL) return { type: 'refusal', ...refusalFields.read(reader) };
@@ -243,5 +291,6 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const elsewhere = isLong ? (hasRepeats ? storedInStays : storedElsewhere).read(reader) : [];
   const placed = elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
   const cancels = version >= VERSION_WITH_CANCELS ? cancellingRuns.read(reader) : [];
-  return cancels.length > 0 ? { ...placed, cancels } : placed;
+  const whole = cancels.length > 0 ? { ...placed, cancels } : placed;
+  return version === VERSION_WITH_VERDICTS ? { ...whole, verdicts: partVerdicts.read(reader) } : whole;
 }

@@ -11,6 +11,7 @@ import { type Buffer, isUtf8 } from 'node:buffer';
 import type { TimerChange } from '../generated/api.ts';
 import { DEFAULT_LIMITS, type ProduceLimits, SEND_ID_BYTES_MAX } from '../limits.ts';
 import { TIMER_HEADERS_MAX } from '../timers.ts';
+import { checkParts, noParts, type WalkedParts } from './run-parts.ts';
 import { checkTimerValues, walkTimer } from './timer-walker.ts';
 import { WalkCursor } from './walk-cursor.ts';
 
@@ -54,6 +55,8 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly runIdBounds?: readonly number[] | undefined;
   /** Left out, or one value per run: for a retry, milliseconds since its first attempt; else 0. */
   readonly runAgesMs?: readonly number[] | undefined;
+  /** Left out if the request gives no parts. */
+  readonly parts?: WalkedParts | undefined;
   /** Left out if there are none. The router checks that they fit the messages. */
   readonly timers?: readonly TimerChange[] | undefined;
   /** For each timer change, how many messages precede it in the request. */
@@ -74,7 +77,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 15];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -115,6 +118,7 @@ export class MessageWalker {
     let timerPlaces: number[] | undefined;
     let runIdBounds: number[] | undefined;
     let runAgesMs: number[] | undefined;
+    let parts: WalkedParts | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -149,10 +153,19 @@ export class MessageWalker {
         timers.push(this.#timer(bytes, timers.length));
       } else if (tag === 0x42) {
         runIdBounds ??= [];
-        this.#runId(bytes, runIdBounds);
+        this.#id(bytes, 'run_ids', runIdBounds);
       } else if (tag === 0x4a || tag === 0x48) {
         runAgesMs ??= [];
         at.repeated(tag === 0x4a, 'run_ages_ms', Number.MAX_SAFE_INTEGER, countMax, runAgesMs);
+      } else if (tag === 0x52 || tag === 0x50) {
+        parts ??= noParts();
+        at.repeated(tag === 0x52, 'run_parts', UINT32_MAX, countMax, parts.counts);
+      } else if (tag === 0x5a || tag === 0x58) {
+        parts ??= noParts();
+        at.repeated(tag === 0x5a, 'part_lengths', UINT32_MAX, countMax, parts.lengths);
+      } else if (tag === 0x62) {
+        parts ??= noParts();
+        this.#id(bytes, 'part_ids', parts.idBounds);
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
     // Field by field: spreading objects costs more than walking a small request.
@@ -172,10 +185,13 @@ export class MessageWalker {
       runExpectedSequences,
       runIdBounds,
       runAgesMs,
+      // Some encoders write a packed field that has no values.
+      parts: parts?.counts.length || parts?.lengths.length || parts?.idBounds.length ? parts : undefined,
       timers,
       timerPlaces,
     };
     this.#checkRuns(walked);
+    if (walked.parts !== undefined) checkParts(at, walked.parts, walked);
     return walked;
   }
 
@@ -291,18 +307,19 @@ export class MessageWalker {
     at.position = position;
   }
 
-  #runId(bytes: Buffer, bounds: number[]): void {
+  #id(bytes: Buffer, field: 'run_ids' | 'part_ids', bounds: number[]): void {
     const at = this.#at;
-    const run = bounds.length / 2;
+    const index = bounds.length / 2;
     const limit = this.#limits.requestMessagesMax;
-    if (run === limit) throw at.fail('too many run_ids, at least', limit + 1, limit, 'BATCH_TOO_LARGE');
-    at.runIndex = run;
+    if (index === limit) throw at.fail(`too many ${field}, at least`, limit + 1, limit, 'BATCH_TOO_LARGE');
+    if (field === 'run_ids') at.runIndex = index;
     const length = at.length(at.position);
     const start = at.position;
     at.position += length;
-    if (length > SEND_ID_BYTES_MAX) throw at.fail(`id ${run} has too many bytes`, length, SEND_ID_BYTES_MAX);
+    if (length > SEND_ID_BYTES_MAX)
+      throw at.fail(`id ${index} has too many bytes`, length, SEND_ID_BYTES_MAX);
     if (at.position > bytes.length) throw at.cut();
-    if (!isText(bytes, start, at.position)) throw at.fail(`id ${run} is not UTF-8`);
+    if (!isText(bytes, start, at.position)) throw at.fail(`id ${index} is not UTF-8`);
     bounds.push(start, at.position);
     at.runIndex = -1;
   }

@@ -147,6 +147,14 @@ function walked(
         delete fields.runIdBounds;
         Object.assign(fields, { runIds: runIds.map(String) });
       }
+      if ('parts' in fields) {
+        const parts = fields.parts as protocol.WalkedOrderedProduce['parts'];
+        const { counts = [], lengths = [], idBounds = [] } = parts ?? {};
+        const partIds = lengths.map((_, part) => buffer.subarray(idBounds[2 * part], idBounds[2 * part + 1]));
+        ok(partIds.every(isUtf8), 'the id of a part is not UTF-8');
+        delete fields.parts;
+        Object.assign(fields, { runParts: counts, partLengths: lengths, partIds: partIds.map(String) });
+      }
       deepStrictEqual({ ...fields, messages }, referenceDecode(type, bytes));
     },
   });

@@ -1,7 +1,7 @@
 /** Builds one {@link AppendBatch} per partition out of a request's runs. */
 import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
-import type { AppendBatch, PartitionView, RunTimers } from '../../contracts/cluster.ts';
+import type { AppendBatch, PartitionView, RunParts, RunTimers } from '../../contracts/cluster.ts';
 import { RUN_ID_WORDS } from '../../contracts/ids.ts';
 import { PLAIN_RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { RequestRuns } from './request-runs.ts';
@@ -71,6 +71,7 @@ function buildBatch(
     bodyEnd: [] as number[],
     body,
     ids: idsOfRuns(walked, runs, list),
+    parts: runs.parts && list.map((run) => runs.parts?.[run] ?? null),
   };
   let length = 0;
   for (const run of list) {
@@ -89,7 +90,8 @@ function buildBatch(
     batch.count.push(end - first);
     batch.producerSequence.push(runs.producerSequence[run] ?? 0);
     // The id is the seed, so a run with another id never counts as a producer's retry.
-    const seed = (batch.ids?.[batch.checksum.length * RUN_ID_WORDS] ?? 0) >>> 0;
+    const parts = runs.parts?.[run];
+    const seed = parts ? seedOf(parts) : (batch.ids?.[batch.checksum.length * RUN_ID_WORDS] ?? 0) >>> 0;
     batch.checksum.push(crc32(new Uint8Array(buffer, byteOffset + runStart, length - runStart), seed));
     batch.bodyEnd.push(length);
   }
@@ -102,6 +104,13 @@ function buildBatch(
         );
   if (runs.expectedSequence.length === 0) return full;
   return { ...full, expectedSequence: list.map((run) => runs.expectedSequence[run] ?? 0) };
+}
+
+/** Covers the ids of the parts, and where each part ends. */
+function seedOf({ count, ids }: RunParts): number {
+  const mix = (seed: number, length: number, part: number): number =>
+    (Math.imul(seed ^ (ids[part * RUN_ID_WORDS] as number), 0x01000193) + length) >>> 0;
+  return count.reduce(mix, 0);
 }
 
 /** The checksums cover the changes, so a run with other changes never counts as a retry. */

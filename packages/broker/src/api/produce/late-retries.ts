@@ -17,6 +17,7 @@ import {
   type WalkedOrderedProduce,
 } from '@seriatim/protocol';
 import type { MemorySettings, RunError, TopicView } from '../../contracts/cluster.ts';
+import { hasAnyId } from '../../contracts/ids.ts';
 import type { RequestRuns } from './request-runs.ts';
 
 /** Time for a change of settings to reach the partitions' leaders. */
@@ -61,9 +62,11 @@ export function probesOf(
 ): ReadonlyMap<number, ProbeMiss> {
   const probes = new Map<number, ProbeMiss>();
   for (const retry of list) {
+    // One id keeps the group, and so its record of the producer.
+    const hasId = retry.hasId || hasAnyId(runs.parts?.[retry.run]?.ids);
     const miss =
       unconfirmed === null
-        ? refusalForAge(retry, runs.timers?.[retry.run]?.timersOnly === true, topic, clock)
+        ? refusalForAge({ ...retry, hasId }, runs.timers?.[retry.run]?.timersOnly === true, topic, clock)
         : ({ code: 'NOT_READY', message: unconfirmed.message } as const);
     if (miss !== null) probes.set(retry.run, miss);
   }

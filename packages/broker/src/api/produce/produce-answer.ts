@@ -22,6 +22,7 @@ import {
 import {
   type AppendReceipt,
   type CancellingRun,
+  type PartVerdict,
   RUN_DUPLICATE,
   RUN_REFUSED,
   RUN_REPEAT,
@@ -69,6 +70,8 @@ export class ProduceAnswer {
   /** The CancelResult of each cancel that has one. */
   #cancelResults: Map<WantedChange, number> | null = null;
   #successful = 0;
+  /** A status has no room for the verdicts of parts. */
+  #hasVerdicts = false;
 
   constructor(
     messages: number,
@@ -91,18 +94,21 @@ export class ProduceAnswer {
     for (const run of planned.runs) this.#partitionOf(run, partition);
     if (answer.type === 'refusal') {
       const { code, message, notApplied } = answer;
-      for (const run of planned.runs) this.#fail(run, partition, code, message, notApplied, leader);
+      for (const run of planned.runs)
+        this.#fail(run, this.#error(run, partition, code, message, notApplied, leader));
       return;
     }
     this.#addReceipt(planned, answer, leader, probes);
     if (answer.cancels !== undefined) this.#addCancels(planned, answer.cancels);
+    for (const verdict of answer.verdicts ?? []) this.#addVerdict(planned, verdict, leader);
   }
 
   /** Adds runs that got no route, and why. */
   unrouted(runs: readonly number[], error: unknown): void {
     const refusal =
       error instanceof RefusalError ? error : new RefusalError('INTERNAL', String(error), { cause: error });
-    for (const run of runs) this.#fail(run, NO_PARTITION, refusal.code, refusal.message, true, 0);
+    for (const run of runs)
+      this.#fail(run, this.#error(run, NO_PARTITION, refusal.code, refusal.message, true, 0));
   }
 
   /** True if a run was sent to a partition that does not take its group any more. */
@@ -117,8 +123,10 @@ export class ProduceAnswer {
    */
   encode(unfitReason: string | null, timers: readonly WantedChange[] = []): Buffer {
     const errors = [...this.#errors.values()];
-    if (this.#successful === 0 && unfitReason !== null) throwIfAllRetryable(errors, unfitReason);
-    if (this.#successful === 0) throwIfAlike(errors, this.#runs);
+    const mayThrow = this.#successful === 0 && !this.#hasVerdicts;
+    if (mayThrow && unfitReason !== null) throwIfAllRetryable(errors, unfitReason);
+    if (mayThrow) throwIfAlike(errors, this.#runs);
+    if (this.#hasVerdicts) for (const { messageIndexes } of errors) messageIndexes.sort((a, b) => a - b);
     const results = this.#cancelResults;
     return encodeOrderedProduceResponse({
       partitionResponses: this.#responses,
@@ -188,11 +196,36 @@ export class ProduceAnswer {
       const { code, message, currentSequence } = miss === undefined ? error : { ...miss, currentSequence: 0 };
       const first =
         code === 'ID_REUSED' ? firstReceiptOf(planned, receipt, error.run, elsewhere?.get(error.run)) : null;
-      this.#fail(run, partition, code, message, notApplied, leader, currentSequence, first);
+      this.#fail(run, this.#error(run, partition, code, message, notApplied, leader, currentSequence, first));
     }
     if (messages === 0) return;
     if (baseOffset === Number.POSITIVE_INFINITY) baseOffset = 0;
     this.#responses.push({ partition, messages, baseOffset, timestampMs: receipt.timestamp, leader });
+  }
+
+  /** A request with parts gives its runs, so its messages are in the order of the runs. */
+  #addVerdict(planned: PlannedBatch, verdict: PartVerdict, leader: number): void {
+    const { count, refusal, offset, sequence } = verdict;
+    const run = planned.runs[verdict.run] as number;
+    const first = (this.#runs.start[run] as number) + verdict.first;
+    const here = planned.partition.partition;
+    const partition = verdict.earlierStay?.partition ?? here;
+    const routeEpoch = verdict.earlierStay?.routeEpoch ?? (planned.batch.routeEpoch[verdict.run] as number);
+    this.#hasVerdicts = true;
+    if (refusal !== null) {
+      const receipt = sequence === 0 ? null : { partition, offset, sequence, routeEpoch };
+      const error = this.#error(run, here, refusal.code, refusal.message, true, leader, 0, receipt);
+      for (let at = 0; at < count; at++) error.messageIndexes.push(first + at);
+      return;
+    }
+    this.#successful += count;
+    for (let at = 0; at < count; at++) {
+      this.#statuses[first + at] = MESSAGE_STATUS_REPEAT;
+      this.#partitions[first + at] = partition;
+      this.#offsets[first + at] = offset + at;
+      this.#sequences[first + at] = sequence + at;
+      this.#routeEpochs[first + at] = routeEpoch;
+    }
   }
 
   #partitionOf(run: number, partition: number): void {
@@ -202,7 +235,8 @@ export class ProduceAnswer {
     }
   }
 
-  #fail(
+  /** Finds or adds an error. One with a first receipt is never shared. */
+  #error(
     run: number,
     partition: number,
     code: ErrorCode,
@@ -211,8 +245,9 @@ export class ProduceAnswer {
     leader: number,
     currentSequence = 0,
     firstReceipt: FirstReceipt | null = null,
-  ): void {
-    const key = firstReceipt === null ? `${partition} ${code} ${notApplied} ${message}` : `run ${run}`;
+  ): OpenError {
+    const key =
+      firstReceipt === null ? `${partition} ${code} ${notApplied} ${message}` : `${this.#errors.size}`;
     let error = this.#errors.get(key);
     if (error === undefined) {
       const leaderAddress = this.#leaderAddress(leader);
@@ -220,10 +255,14 @@ export class ProduceAnswer {
       error = { partition, code, message, notApplied, firstReceipt, run, ...rest };
       this.#errors.set(key, error);
     }
+    return error;
+  }
+
+  #fail(run: number, error: OpenError): void {
     const end = this.#runs.start[run + 1] ?? 0;
     for (let at = this.#runs.start[run] ?? 0; at < end; at++) {
       const index = this.#runs.order[at] ?? 0;
-      this.#statuses[index] = notApplied ? MESSAGE_STATUS_NOT_APPLIED : MESSAGE_STATUS_UNKNOWN;
+      this.#statuses[index] = error.notApplied ? MESSAGE_STATUS_NOT_APPLIED : MESSAGE_STATUS_UNKNOWN;
       error.messageIndexes.push(index);
     }
   }

@@ -33,6 +33,7 @@ import {
   readyTopic,
   requireIds,
   requirePartition,
+  requireParts,
   requireProducer,
   requireRunAges,
   requireTimers,
@@ -226,6 +227,7 @@ export class ProduceHandler {
     const { runIdBounds, timers } = walked;
     const { state } = this.#context;
     if (timers !== undefined) requireTimers(state, () => runOfGroup(walked, timers[0]?.group ?? ''));
+    if (walked.parts !== undefined) requireParts(state);
     if (runIdBounds !== undefined) requireIds(state, () => firstRunWithId(runIdBounds));
   }
 

@@ -4,8 +4,9 @@
  * group's route is looked up once per request.
  */
 import { RefusalError, type WalkedOrderedProduce } from '@seriatim/protocol';
-import type { MetaView, RunTimers, TopicView } from '../../contracts/cluster.ts';
+import type { MetaView, RunParts, RunTimers, TopicView } from '../../contracts/cluster.ts';
 import type { ApiContext } from '../context.ts';
+import { partsOfRuns } from './run-ids.ts';
 
 /** No route is known. */
 export const UNROUTED = -1;
@@ -28,6 +29,8 @@ export interface RequestRuns {
   readonly routeEpoch: number[];
   /** Start and end of each run's id in the request. Missing if it has no ids. */
   readonly idBounds?: readonly number[] | undefined;
+  /** Missing if the request has no parts. */
+  readonly parts?: readonly (RunParts | null)[] | undefined;
   /** Missing if the request changes no timers. */
   readonly timers?: readonly (RunTimers | null)[];
 }
@@ -77,6 +80,7 @@ export class RunBuilder {
       producerSequence,
       expectedSequence,
       idBounds,
+      parts: partsOfRuns(walked),
       partition: [],
       routeEpoch: [],
     };

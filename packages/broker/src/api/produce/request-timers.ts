@@ -38,6 +38,7 @@ export function timersOfRuns(
     const found = byGroup.get(group) ?? null;
     byGroup.delete(group);
     if (found === null) return null;
+    if (runs.parts?.[run]) throw invalid(group, 'has a timer change, so its run must have no parts');
     const messages = runs.order.subarray(runs.start[run], runs.start[run + 1]);
     if (found.timersOnly && messages.some((one) => hasContent(walked, one)))
       throw invalid(group, 'has timers_only, so its messages must have no field but the group');

@@ -3,10 +3,10 @@
  * request does this. Logs and images have the results, so the functions must never change.
  */
 import { ByteReader, crc32 } from '@seriatim/bytes';
-import { MESSAGE_TIMESTAMP_TAG, type WalkedMessages } from '@seriatim/protocol';
+import { MESSAGE_TIMESTAMP_TAG, type WalkedMessages, type WalkedOrderedProduce } from '@seriatim/protocol';
+import type { RunParts, RunTimers } from '../../contracts/cluster.ts';
 import { ID_CHECKSUM, RUN_ID_WORDS } from '../../contracts/ids.ts';
 import type { WantedChange } from '../../contracts/timers.ts';
-import type { RequestRuns } from './request-runs.ts';
 
 const MESSAGE_VALUE_TAG = 0x12;
 /** Words of zeros that end a hash, so that the last bytes reach all its bits. */
@@ -14,10 +14,18 @@ const FINAL_WORDS = 2;
 /** The checksum of placeholders begins here, so that they differ from empty messages. */
 const PLACEHOLDER_SEED = 0x9e3779b1;
 
+/** The columns of `RequestRuns` that an id depends on. */
+interface RunsWithIds {
+  readonly idBounds?: readonly number[] | undefined;
+  readonly order: Uint32Array;
+  readonly start: Uint32Array;
+  readonly timers?: readonly (RunTimers | null)[];
+}
+
 /** The ids of the runs in `list`, in that order. Undefined: none of them has one. */
 export function idsOfRuns(
   walked: WalkedMessages,
-  { idBounds, order, start, timers }: RequestRuns,
+  { idBounds, order, start, timers }: RunsWithIds,
   list: readonly number[],
 ): Int32Array | undefined {
   if (idBounds === undefined) return undefined;
@@ -32,16 +40,51 @@ export function idsOfRuns(
     hashId(walked.buffer, from, to, ids, row * RUN_ID_WORDS);
     const ofRun = timers?.[run];
     let checksum = ofRun?.timersOnly ? PLACEHOLDER_SEED : 0;
-    for (let at = start[run] as number; at < (start[run + 1] as number); at++) {
-      const message = order[at] as number;
-      reader.open(walked.buffer, (walked.starts[message] as number) + 1, walked.ends[message]);
-      reader.varint();
-      checksum = withValue(checksum, reader);
-    }
+    for (let at = start[run] as number; at < (start[run + 1] as number); at++)
+      checksum = withValue(checksum, atFields(reader, walked, order[at] as number));
     if (ofRun) checksum = withChanges(checksum, ofRun.changes);
     ids[row * RUN_ID_WORDS + ID_CHECKSUM] = checksum;
   }
   return ids;
+}
+
+/** The parts of each run. A part's id has the same words as if the part were a run. */
+export function partsOfRuns(walked: WalkedOrderedProduce): (RunParts | null)[] | undefined {
+  if (walked.parts === undefined) return undefined;
+  const { counts, lengths, idBounds } = walked.parts;
+  const reader = new ByteReader(walked.buffer);
+  const ids = new Int32Array(lengths.length * RUN_ID_WORDS);
+  let part = 0;
+  let message = 0;
+  return counts.map((count, run) => {
+    if (count === 0) {
+      message += walked.runLengths[run] as number;
+      return null;
+    }
+    const first = part;
+    for (; part < first + count; part++) {
+      const start = message;
+      message += lengths[part] as number;
+      const from = idBounds[2 * part] as number;
+      const to = idBounds[2 * part + 1] as number;
+      if (from === to) continue;
+      hashId(walked.buffer, from, to, ids, part * RUN_ID_WORDS);
+      let checksum = 0;
+      for (let at = start; at < message; at++) checksum = withValue(checksum, atFields(reader, walked, at));
+      ids[part * RUN_ID_WORDS + ID_CHECKSUM] = checksum;
+    }
+    return {
+      count: lengths.slice(first, part),
+      ids: ids.subarray(first * RUN_ID_WORDS, part * RUN_ID_WORDS),
+    };
+  });
+}
+
+/** Moves the reader to the first field of a message. */
+function atFields(reader: ByteReader, { buffer, starts, ends }: WalkedMessages, message: number): ByteReader {
+  reader.open(buffer, (starts[message] as number) + 1, ends[message]);
+  reader.varint();
+  return reader;
 }
 
 /** The first run that has an id. `idBounds` has the start and the end of each run's id. */

@@ -22,9 +22,11 @@ export class AppendHeader {
   baseOffset = 0;
   records = 0;
   bodyStart = 0;
-  /** How many runs have an id, and where these begin. */
+  /** How many ids the runs have, and where these begin. */
   ids = 0;
   idsStart = 0;
+  /** Where the ids' places in their runs begin. They end at `timersStart`, and may be left out. */
+  partsStart = 0;
   /** Where the timer changes and marks begin. They end at the body. */
   timersStart = 0;
   runs = 0;
@@ -74,9 +76,11 @@ export class AppendHeader {
     this.#readRuns(reader, data.length);
     this.ids = 0;
     this.timersStart = reader.position;
-    if (reader.done || reader.varint() !== this.runs + 1) return;
+    const section = reader.done ? 0 : reader.varint() - this.runs;
+    if (section !== 1 && section !== 2) return;
     this.ids = reader.varint();
     this.idsStart = reader.advance(this.ids * LOGGED_ID_BYTES);
+    this.partsStart = section === 2 ? reader.advance(reader.varint()) : reader.position;
     this.timersStart = reader.position;
   }
 

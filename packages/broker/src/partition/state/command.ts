@@ -31,7 +31,8 @@
  *   - with a producer: v producer's first sequence
  *   - u32 CRC-32, v body bytes
  * - since feature level 9, if runs have ids: v runs + 1, v ids, each (u32 run, 16 bytes hash of the
- *   id, u32 checksum of the values)
+ *   id, u32 checksum of the values). Since feature level 10, if runs have parts: v runs + 2, the
+ *   same, and bytes with a v for each id: the messages of its run that follow its part
  * - since feature level 8, for each run that changes timers: v run, v placeholders, the changes
  *   (timer-list.ts). A run with placeholders has 0 records.
  * - if runs come from an outbox: v runs again. Then for each such run, up to the body: v run · 2,

@@ -16,6 +16,9 @@ export class AppendBuilder {
   readonly #names = new ByteWriter(64);
   readonly #rows = new ByteWriter(64);
   readonly #ids = new ByteWriter(64);
+  /** For each id, the messages of its run that follow its part. */
+  readonly #following = new ByteWriter(64);
+  #hasParts = false;
   readonly #timers = new ByteWriter(64);
   readonly #marks = new ByteWriter(64);
   #source = '';
@@ -42,6 +45,8 @@ export class AppendBuilder {
     this.#names.reset();
     this.#rows.reset();
     this.#ids.reset();
+    this.#following.reset();
+    this.#hasParts = false;
     this.#timers.reset();
     this.#marks.reset();
     this.#source = '';
@@ -98,11 +103,13 @@ export class AppendBuilder {
     this.#records += count;
   }
 
-  /** Adds the id of the next run. It is the one of `run` in `ids`. */
-  id(ids: Int32Array, run: number): void {
+  /** Adds id `at` of `ids` to the next run, in which `following` messages come after its send. */
+  id(ids: Int32Array, at: number, following = 0): void {
+    this.#following.varint(following);
+    this.#hasParts ||= following > 0;
     this.#ids.u32(this.#runs);
     for (let word = 0; word < RUN_ID_WORDS; word++)
-      this.#ids.u32((ids[run * RUN_ID_WORDS + word] as number) >>> 0);
+      this.#ids.u32((ids[at * RUN_ID_WORDS + word] as number) >>> 0);
   }
 
   /** Adds the timer changes of the next run. */
@@ -138,9 +145,10 @@ export class AppendBuilder {
     const ids = this.#ids.length / LOGGED_ID_BYTES;
     if (ids > 0)
       this.#rows
-        .varint(this.#runs + 1)
+        .varint(this.#runs + (this.#hasParts ? 2 : 1))
         .varint(ids)
         .raw(this.#ids.view());
+    if (this.#hasParts) this.#rows.varint(this.#following.length).raw(this.#following.view());
     if (this.#timers.length > 0) this.#rows.raw(this.#timers.view());
     if (this.#marks.length > 0) this.#rows.varint(this.#runs).raw(this.#marks.view());
     const bodyStart = 6 + head.length + this.#rows.length;

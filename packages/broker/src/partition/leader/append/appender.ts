@@ -158,7 +158,7 @@ export class Appender {
       return Promise.resolve(appendRefusal('NOT_READY', message));
     }
     // This leader would deliver the message to a handler that can't reply.
-    if (batch.ids !== undefined && !this.#options.knowsIds()) {
+    if ((batch.ids ?? batch.parts) !== undefined && !this.#options.knowsIds()) {
       const message = "the partition's leader has not heard yet that the upgrade is finished; try again";
       return Promise.resolve(appendRefusal('NOT_READY', message));
     }

@@ -3,9 +3,10 @@ import {
   type OldRoute,
   RUN_DUPLICATE,
   RUN_REPEAT,
+  type RunParts,
   type RunTimers,
 } from '../../../contracts/cluster.ts';
-import { hasId } from '../../../contracts/ids.ts';
+import { hasAnyId, hasId } from '../../../contracts/ids.ts';
 import { nameKey } from '../../state/former-groups.ts';
 import { FIRST_GROUP, type GroupNumber, NO_GROUP, numberAfter } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
@@ -20,6 +21,7 @@ import type { PendingTimers } from './pending-timers.ts';
 import {
   RunChecker,
   VERDICT_DUPLICATE,
+  VERDICT_PARTS,
   VERDICT_REPEAT,
   VERDICT_REUSED,
   VERDICT_TAKE,
@@ -260,8 +262,8 @@ export class EntryPlanner {
   }
 
   /** Why the replicas have no memory for the ids of a batch, or for the replies that they get. */
-  #idComplaint({ ids }: AppendBatch): string | null {
-    if (ids === undefined || this.#memory === undefined) return null;
+  #idComplaint({ ids, parts }: AppendBatch): string | null {
+    if ((ids ?? parts) === undefined || this.#memory === undefined) return null;
     return this.#memory.complaint('ids', 'producer') ?? this.#memory.complaint('replies', 'producer');
   }
 
@@ -284,7 +286,7 @@ export class EntryPlanner {
       let verdict = checker.check(batch, run, this.#nextGroup);
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
         verdict = checker.checkMark(batch, batch.forwarded, run);
-      if (verdict === VERDICT_TAKE && idComplaint !== null && hasId(batch.ids, run))
+      if (verdict === VERDICT_TAKE && idComplaint !== null && bringsIds(batch, run))
         verdict = checker.refuse('OVERLOADED', idComplaint);
       if (verdict === VERDICT_TAKE && timers !== null)
         verdict = this.#takeTimers(pending, timers, batch.count[run] as number, timerComplaint);
@@ -302,6 +304,8 @@ export class EntryPlanner {
         pending.timestamp = checker.timestamp;
       } else if (verdict === VERDICT_REPEAT) {
         this.#answerAgain(pending, RUN_REPEAT, false);
+      } else if (verdict === VERDICT_PARTS) {
+        pending.refuseParts(checker.verdicts);
       } else if (verdict === VERDICT_REUSED) {
         this.#noteEarlierStay(pending);
         pending.refuseReused(checker.message, checker.offset, checker.sequence);
@@ -376,6 +380,8 @@ export class EntryPlanner {
       if (count === 0) this.#ids.add(group, batch.ids, run, 0, 0);
       else this.#ids.add(group, batch.ids, run, offset + count - 1, first + count - 1);
     }
+    const parts = batch.parts?.[run];
+    if (parts) this.#takeIds(parts, count, offset, first);
     this.#builder.run(group, place, count, routeEpoch, first, sequence, checksum, bodyBytes);
     this.#pending.push(
       group,
@@ -389,6 +395,17 @@ export class EntryPlanner {
       offset,
       this.#timestamp,
     );
+  }
+
+  /** Adds the ids of a run of `messages` that begins at `offset` and `sequence`. */
+  #takeIds({ count, ids }: RunParts, messages: number, offset: number, sequence: number): void {
+    let end = 0;
+    for (let part = 0; part < count.length; part++) {
+      end += count[part] as number;
+      if (!hasId(ids, part)) continue;
+      this.#builder.id(ids, part, messages - end);
+      this.#ids.add(this.#checker.group, ids, part, offset + end - 1, sequence + end - 1);
+    }
   }
 
   #declare({ batch }: PendingBatch, run: number): void {
@@ -406,6 +423,9 @@ export class EntryPlanner {
     return number;
   }
 }
+
+const bringsIds = ({ ids, parts }: AppendBatch, run: number): boolean =>
+  hasId(ids, run) || hasAnyId(parts?.[run]?.ids);
 
 /** Adds `change` to the count of each key, and removes keys whose count is 0. */
 function count<Key>(counts: Map<Key, number>, keys: readonly Key[], change: 1 | -1): void {

@@ -4,6 +4,7 @@ import {
   type AppendBatch,
   type AppendReceipt,
   type CancellingRun,
+  type PartVerdict,
   RUN_DUPLICATE,
   RUN_REFUSED,
   RUN_REPEAT,
@@ -63,6 +64,7 @@ export class PendingBatch {
   #errors: RunError[] = [];
   #elsewhere: StoredElsewhere[] = [];
   #cancels: CancellingRun[] | null = null;
+  #verdicts: PartVerdict[] | null = null;
   #outcome = OUTCOME_CONFIRMED;
   readonly #answer: (answer: AppendAnswer) => void;
 
@@ -70,7 +72,8 @@ export class PendingBatch {
     this.batch = batch;
     this.deadline = deadline;
     const ofTimers = batch.timers?.reduce((sum, run) => sum + timerBytes(run?.changes ?? []), 0) ?? 0;
-    this.bytes = batch.body.length + ofTimers;
+    const ofParts = batch.parts?.reduce((sum, run) => sum + (run?.ids.byteLength ?? 0), 0) ?? 0;
+    this.bytes = batch.body.length + ofTimers + ofParts;
     this.charge = BATCH_BYTES + RUN_BYTES * batch.runs + this.bytes;
     this.#answer = answer;
   }
@@ -89,6 +92,7 @@ export class PendingBatch {
     this.#errors = [];
     this.#elsewhere = [];
     this.#cancels = null;
+    this.#verdicts = null;
   }
 
   /** Call it before {@link store} for the same run. */
@@ -120,8 +124,19 @@ export class PendingBatch {
   }
 
   refuse(code: ErrorCode, message: string, currentSequence?: number): void {
-    this.refused++;
     this.#errors.push({ run: this.#status.length, code, message, currentSequence });
+    this.#addRefused();
+  }
+
+  /** Like any refusal, the verdicts count only when the entries in flight are committed. */
+  refuseParts(verdicts: readonly PartVerdict[]): void {
+    this.#verdicts ??= [];
+    this.#verdicts.push(...verdicts);
+    this.#addRefused();
+  }
+
+  #addRefused(): void {
+    this.refused++;
     this.#status.push(RUN_REFUSED);
     this.#offsets.push(0);
     this.#sequences.push(0);
@@ -161,7 +176,8 @@ export class PendingBatch {
 
   #receipt(): AppendReceipt {
     if (this.duplicatesInFlight > 0) this.#status = this.#status.map((status) => status % IN_FLIGHT);
-    const receipt = this.#rows(this.#errors);
+    const rows = this.#rows(this.#errors);
+    const receipt = this.#verdicts === null ? rows : { ...rows, verdicts: this.#verdicts };
     return this.#cancels === null ? receipt : { ...receipt, cancels: this.#cancels };
   }
 

@@ -1,10 +1,10 @@
 import type { ErrorCode } from '@seriatim/protocol';
-import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
+import type { AppendBatch, ForwardedRuns, PartVerdict, RunParts } from '../../../contracts/cluster.ts';
 import { hasId, ID_CHECKSUM, REUSED_ID_ADVICE, RUN_ID_WORDS } from '../../../contracts/ids.ts';
 import { lastFormerEpoch, nameKey } from '../../state/former-groups.ts';
 import { type GroupNumber, NO_GROUP } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
-import { type IdRow, lastOffsetIn, lastSequenceIn } from '../../state/ids/id-row.ts';
+import { hasEqualIds, type IdRow, lastOffsetIn, lastSequenceIn } from '../../state/ids/id-row.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { WriterFences } from '../../state/writer-fences.ts';
 import {
@@ -30,8 +30,11 @@ export const VERDICT_REFUSE = 2;
 export const VERDICT_REPEAT = 3;
 /** Like VERDICT_REFUSE, and the fields have the receipt of the last message with the run's id. */
 export const VERDICT_REUSED = 4;
+/** The run is refused because of some of its parts: their verdicts are in the checker's field. */
+export const VERDICT_PARTS = 5;
 
 const CURRENT = 0;
+const NO_ORIGINAL = { offset: 0, sequence: 0, earlierStay: null };
 
 /**
  * Decides whether a run is stored, is a duplicate, or is refused. It looks at the applied state and
@@ -62,6 +65,8 @@ export class RunChecker {
   message = '';
   /** The group's last sequence; only for SEQUENCE_CONFLICT. */
   currentSequence: number | null = null;
+  /** Valid only for VERDICT_PARTS. */
+  verdicts: PartVerdict[] = [];
 
   /**
    * Groups that take no more appends, with the number of commands in flight that end or move them.
@@ -130,6 +135,8 @@ export class RunChecker {
       newest >= 0 ? this.#pending.lastSequence(newest) : this.#state.records.lastSequence(group);
     const verdict = batch.producerId === 0 ? VERDICT_TAKE : this.#checkWriter(batch, run, newest, routeEpoch);
     if (verdict !== VERDICT_TAKE) return verdict;
+    const parts = batch.parts?.[run];
+    if (parts) return this.#checkParts(batch, run, parts, routeEpoch);
     const original = hasId(batch.ids, run) ? this.#findId(batch.ids, run, routeEpoch) : null;
     return original === null ? this.#checkUnseen(batch, run) : this.#checkRepeat(batch, run, original);
   }
@@ -151,7 +158,37 @@ export class RunChecker {
   /** Checks the first run of a route epoch. */
   #checkFirst(batch: AppendBatch, run: number): number {
     const verdict = this.#checkUnknownWriter(batch, run, 0);
-    return verdict === VERDICT_TAKE ? this.#checkUnseen(batch, run) : verdict;
+    if (verdict === VERDICT_REFUSE) return verdict;
+    const parts = batch.parts?.[run];
+    return parts ? this.#checkParts(batch, run, parts, null) : this.#checkUnseen(batch, run);
+  }
+
+  /**
+   * Checks all parts, so that the producer needs only one more attempt. `routeEpoch` is null for the
+   * first run of an epoch, which repeats nothing.
+   */
+  #checkParts(batch: AppendBatch, run: number, parts: RunParts, routeEpoch: number | null): number {
+    const { count, ids } = parts;
+    if (hasEqualIds(ids))
+      return this.refuse('INVALID_REQUEST', 'two parts of a run have the same id; send them in two runs');
+    const ofRun = this.#checkExpectation(batch, run);
+    this.verdicts = [];
+    let newIds = 0;
+    for (let part = 0, first = 0; part < count.length; first += count[part++] as number) {
+      if (!hasId(ids, part)) continue;
+      const original = routeEpoch === null ? null : this.#findId(ids, part, routeEpoch);
+      if (original === null && ofRun !== VERDICT_TAKE) continue;
+      const verdict = original ? this.#checkRepeat(parts, part, original) : this.#checkRoomForId(newIds);
+      if (verdict === VERDICT_TAKE) newIds++;
+      else this.#noteVerdict(verdict, run, first, count[part] as number);
+    }
+    return this.verdicts.length > 0 ? VERDICT_PARTS : ofRun;
+  }
+
+  #noteVerdict(verdict: number, run: number, first: number, count: number): void {
+    const refusal = verdict === VERDICT_REPEAT ? null : { code: this.code, message: this.message };
+    const { offset, sequence, earlierStay = null } = verdict === VERDICT_REFUSE ? NO_ORIGINAL : this;
+    this.verdicts.push({ run, first, count, refusal, offset, sequence, earlierStay });
   }
 
   /** The row of the group's run with the same id, in flight or applied. */
@@ -165,19 +202,20 @@ export class RunChecker {
     return row !== null && records.routeEpoch(this.group) === routeEpoch ? row : null;
   }
 
-  #checkRepeat(batch: AppendBatch, run: number, original: IdRow): number {
+  /** `sends` are the runs of a batch, or the parts of a run. */
+  #checkRepeat(sends: AppendBatch | RunParts, at: number, original: IdRow): number {
     const last = lastSequenceIn(original);
     this.offset = lastOffsetIn(original);
     this.sequence = last;
     this.earlierStay =
       last === 0 || this.inFlight ? undefined : this.#state.records.earlierStay(this.group, last);
-    if (original.rows[original.at + ID_CHECKSUM] !== batch.ids?.[run * RUN_ID_WORDS + ID_CHECKSUM]) {
+    if (original.rows[original.at + ID_CHECKSUM] !== sends.ids?.[at * RUN_ID_WORDS + ID_CHECKSUM]) {
       const message = `an earlier send to this group has the same id, but other values or timers (its last sequence is ${last}). ${REUSED_ID_ADVICE}`;
       this.refuse('ID_REUSED', message);
       return VERDICT_REUSED;
     }
     // Placeholders have no offset and no sequence.
-    const before = last === 0 ? 0 : (batch.count[run] as number) - 1;
+    const before = last === 0 ? 0 : (sends.count[at] as number) - 1;
     this.offset -= before;
     this.sequence -= before;
     return VERDICT_REPEAT;
@@ -186,19 +224,20 @@ export class RunChecker {
   /** Checks a run that repeats no other. */
   #checkUnseen(batch: AppendBatch, run: number): number {
     const verdict = this.#checkExpectation(batch, run);
-    return verdict === VERDICT_TAKE && hasId(batch.ids, run) ? this.#checkRoomForId() : verdict;
+    return verdict === VERDICT_TAKE && hasId(batch.ids, run) ? this.#checkRoomForId(0) : verdict;
   }
 
-  #checkRoomForId(): number {
+  /** `earlier`: the new ids in the earlier parts of the run. */
+  #checkRoomForId(earlier: number): number {
     const { groupIdsMax } = this.#limits;
     const { ids } = this.#state;
-    const size = ids.size + this.#pendingIds.size;
+    const size = ids.size + this.#pendingIds.size + earlier;
     // Moves have a limit of their own, so they take nothing from the other groups.
     const refusal = this.#limits.partitionRefusal(size - ids.movedSize);
     if (refusal !== null) return this.refuse('TOO_MANY_IDS', refusal);
-    const isFull =
-      size >= groupIdsMax && ids.countOf(this.group) + this.#pendingIds.countOf(this.group) >= groupIdsMax;
-    if (!isFull || this.#limits.mayExceed(this.group, this.#pendingIds.countOf(this.group)))
+    if (size < groupIdsMax) return VERDICT_TAKE;
+    const pending = earlier + this.#pendingIds.countOf(this.group);
+    if (ids.countOf(this.group) + pending < groupIdsMax || this.#limits.mayExceed(this.group, pending))
       return VERDICT_TAKE;
     return this.refuse('TOO_MANY_IDS', this.#limits.groupRefusal(this.group));
   }

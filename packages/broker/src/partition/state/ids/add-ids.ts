@@ -13,17 +13,30 @@ const row: IdRow = newRow();
 /** Adds the ids of an append command to the table. `header` has read `data`. */
 export function addIds(table: IdTable, header: AppendHeader, data: Uint8Array): void {
   const reader = new ByteReader(data, header.idsStart, header.timersStart);
+  const parts = new ByteReader(data, header.partsStart, header.timersStart);
   const stamp = stampOfTime(header.timestamp);
   let end = header.baseOffset;
-  for (let run = -1; !reader.done; ) {
+  let following = 0;
+  for (let run = -1, left = header.ids; left > 0; left--) {
     const next = reader.u32();
     const group = header.group[next] as GroupNumber;
-    mustHold(next > run && next < header.runs && group >= 0, 'append command: an id has no group');
+    const isLater = next > run || (next === run && following > 0);
+    mustHold(isLater && next < header.runs && group >= 0, 'append command: an id has no group');
     while (run < next) end += header.count[++run] as number;
     for (let word = 0; word < RUN_ID_WORDS; word++) id[word] = reader.u32();
     const count = header.count[run] as number;
+    following = parts.done ? 0 : parts.varint();
+    mustHold(following === 0 || following < count, 'append command: a part is outside its run');
     if (count === 0) setRun(row, id, 0, group, 0, 0);
-    else setRun(row, id, 0, group, end - 1, (header.firstSequence[run] as number) + count - 1);
+    else
+      setRun(
+        row,
+        id,
+        0,
+        group,
+        end - following - 1,
+        (header.firstSequence[run] as number) + count - following - 1,
+      );
     setWindow(row, stamp, false);
     table.add(row);
   }

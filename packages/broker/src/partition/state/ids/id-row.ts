@@ -83,6 +83,20 @@ export const hasHash = ({ rows, at }: IdRow, ids: Int32Array, from: number): boo
   rows[at + 2] === ids[from + 2] &&
   rows[at + 3] === ids[from + 3];
 
+/** True if two of these ids have the same hash. */
+export function hasEqualIds(ids: Int32Array): boolean {
+  const keys = new Set<number>();
+  for (let from = 0; from < ids.length; from += RUN_ID_WORDS) {
+    if (ids[from] === 0) continue;
+    const key = indexKey(ids, from, 0);
+    if (keys.has(key)) {
+      for (let at = 0; at < from; at += RUN_ID_WORDS) if (hasHash({ rows: ids, at }, ids, from)) return true;
+    }
+    keys.add(key);
+  }
+  return false;
+}
+
 /** 30 evenly spread bits, by which an index finds the id that begins at `ids[from]`. */
 export function indexKey(ids: Int32Array, from: number, group: number): number {
   let key = mixed(SEED ^ group);

@@ -1,0 +1,113 @@
+import {
+  MESSAGE_STATUS_DUPLICATE as DUPLICATE,
+  MESSAGE_STATUS_NOT_APPLIED as NOT_APPLIED,
+  PROBE_SEQUENCE,
+  MESSAGE_STATUS_REPEAT as REPEAT,
+} from '@seriatim/protocol';
+import { describe, expect, test } from 'vitest';
+import { batchWithIds, idTopic } from '../../partition/leader/ids/sending.ts';
+import { timerNodes } from '../timer-nodes.ts';
+
+/** Sends a run in which each letter of `ids` is a part with one message. */
+async function sender(messageGroup: string, featureLevel?: number) {
+  const { send } = await timerNodes(featureLevel);
+  return (sequence: number, ids: string, values = ids, head: object = {}, timers: object[] = []) =>
+    send(
+      [...values].map((value) => ({ messageGroup, value: Buffer.from(value) })),
+      timers,
+      {
+        producerId: 1,
+        producerEpoch: 1,
+        runSequences: [sequence],
+        runLengths: [ids.length],
+        runParts: [ids.length],
+        partLengths: [...ids].map(() => 1),
+        partIds: [...ids],
+        ...head,
+      },
+    );
+}
+
+describe.each([
+  ['local', 'a'],
+  ['remote', 'b'],
+])('a run with parts in a %s partition', (_, group) => {
+  test('stores nothing, and names every part that it cannot store', async () => {
+    const send = await sender(group);
+    await send(1, 'xyz');
+    expect(await send(4, 'zvxy', '1vx2')).toMatchObject({
+      statuses: [NOT_APPLIED, NOT_APPLIED, REPEAT, NOT_APPLIED],
+      sequences: [0, 0, 1, 0],
+      partitionErrors: [
+        { code: 'ID_REUSED', messageIndexes: [0], firstReceipt: { offset: 2, sequence: 3 } },
+        { code: 'ID_REUSED', messageIndexes: [3], firstReceipt: { offset: 1, sequence: 2 } },
+      ],
+    });
+    expect((await send(4, 'vx', 'v1')).partitionErrors).toMatchObject([{ messageIndexes: [1] }]);
+    expect((await send(4, 'v')).sequences).toEqual([4]);
+  });
+
+  test('is a retry only with the same ids, and a probe stores nothing', async () => {
+    const send = await sender(group);
+    const probe = () => send(1, 'xy', 'xy', { runExpectedSequences: [PROBE_SEQUENCE] });
+    expect((await probe()).partitionErrors).toMatchObject([{ code: 'SEQUENCE_CONFLICT' }]);
+    await send(1, 'xy');
+    expect(await probe()).toMatchObject({ statuses: [DUPLICATE, DUPLICATE], sequences: [1, 2] });
+    await expect(send(1, 'xz', 'xy')).rejects.toMatchObject({ code: 'WRITER_UNKNOWN' });
+  });
+});
+
+test.each([
+  [{ partIds: ['x', 'x'] }, 'the same id'],
+  [{ partIds: ['x'] }, 'part_ids has 1 values'],
+  [{ partLengths: [2, 0] }, 'a part has no messages'],
+  [{ partLengths: [1, 2] }, 'has 2 messages, its parts'],
+  [{ runParts: [1] }, 'the sum of run_parts'],
+  [{ runParts: [] }, 'run_parts has 0 values'],
+  [{ runIds: ['z'] }, 'must be empty'],
+  [{ producerId: 0, runSequences: [], runIds: [''] }, 'need a producer_id'],
+])('a run with %j is refused', async (head, text) => {
+  const send = await sender('a');
+  const refusal = { code: 'INVALID_REQUEST', message: expect.stringContaining(text) };
+  await expect(send(1, 'xy', 'xy', head)).rejects.toMatchObject(refusal);
+});
+
+test('parts need feature level 10, and a run without timers', async () => {
+  const [early, send] = [await sender('a', 9), await sender('a')];
+  await expect(early(1, 'xy')).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  await expect(send(1, 'xy', 'xy', {}, [{ cancel: true }])).rejects.toMatchObject({ code: 'INVALID_TIMER' });
+});
+
+function batchWithParts(letters: string, producer: number) {
+  const ids = batchWithIds([...letters].map((id) => ({ id }))).ids as Int32Array;
+  const values = [...letters].map(() => ':x');
+  return {
+    ...batchWithIds([{ values, sequence: 1 }], producer),
+    parts: [{ ids, count: values.map(() => 1) }],
+  };
+}
+
+test.each([{ groupIdsMax: 3 }, { idsMax: 3 }])('each part counts for %j, also in flight', async (config) => {
+  const { at, counts, done } = await idTopic({ config });
+  const { clock, partition } = at();
+  const batches = [batchWithParts('xy', 1), batchWithParts('vxw', 2)];
+  const [, answer] = await done(Promise.all(batches.map((one) => partition.append(one, clock.time + 1_000))));
+  expect(answer).toMatchObject({
+    verdicts: [
+      { first: 1, refusal: null, offset: 0, sequence: 1 },
+      { first: 2, refusal: { code: 'TOO_MANY_IDS' }, sequence: 0 },
+    ],
+  });
+  expect(counts()).toEqual([2]);
+});
+
+test('a part gets no receipt of an original that is lost', async () => {
+  const { at, begin, done } = await idTopic();
+  const { clock, partition, shard } = at();
+  void begin([{ id: 'x' }]);
+  clock.turn();
+  const answer = partition.append(batchWithParts('xy', 1), clock.time + 1_000);
+  clock.turn();
+  shard.lose(shard.committed);
+  expect(await done(answer)).toMatchObject({ type: 'refusal', code: 'NOT_LEADER' });
+});
