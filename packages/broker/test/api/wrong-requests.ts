@@ -110,10 +110,10 @@ export const wrong: readonly (readonly [
   [
     'an unknown field of the request',
     'OrderedProduce',
-    request(field(10, 'x'), message(value, group('g'))),
+    request(field(14, 'x'), message(value, group('g'))),
     'INVALID_REQUEST',
     INVALID,
-    /10/,
+    /14/,
   ],
   [
     'a wrong wire type',

@@ -42,7 +42,7 @@ describe('calls between nodes', () => {
   });
 
   test.each([
-    [1, '07', 'INVALID_REQUEST', 'request of another node: version 7 is not known here'],
+    [1, '08', 'INVALID_REQUEST', 'request of another node: version 8 is not known here'],
     [1, '0105', 'INVALID_REQUEST', 'request of another node: bytes end early: 1 needed at byte 2 of 2'],
     [3, '6e756c6c', 'INVALID_REQUEST', 'question of the meta leader must be an object'],
     [4, '02', 'INVALID_REQUEST', 'request of another node: version 2 is not known here'],
@@ -75,12 +75,12 @@ describe('calls between nodes', () => {
   });
 
   test('have an unknown outcome if the answer is of a newer version', async () => {
-    const calls = { call: async () => Uint8Array.of(5), handle: () => {} };
+    const calls = { call: async () => Uint8Array.of(6), handle: () => {} };
     await expect(
       callPeer(calls, PEER, PARTITION_STATUS, { shard: 5 as ShardId }, 1_000),
     ).rejects.toMatchObject({
       code: 'INTERNAL',
-      message: expect.stringContaining('version 5'),
+      message: expect.stringContaining('version 6'),
       outcome: 'unknown',
     });
   });

@@ -58,8 +58,8 @@ export function isRetryable(code: string): boolean {
 }
 
 /**
- * An earlier message of the same group failed, so this one was not sent. `cause` is the earlier
- * failure.
+ * An earlier message of the same group failed, so this one was held back. `cause` is the earlier
+ * failure. The outcome is unknown only if both were in an attempt that got no answer.
  *
  * A deadline, a signal, a SEQUENCE_CONFLICT or a refused id fails only the messages that waited.
  * Any other failure halts the group: all further messages fail with this error until you call

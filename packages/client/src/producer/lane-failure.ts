@@ -40,8 +40,9 @@ const CONDITION_FAILED: ReadonlySet<string> = new Set(['SEQUENCE_CONFLICT', 'ID_
  * True if a run that failed for good halts its group. A refused condition concerns only its own
  * send, so later calls go on: a producer that serves many web requests must not stop for one.
  */
-export function haltsGroup({ id, unknown, first }: Run, { code }: RunRefusal): boolean {
-  if (first.call.independent || first.call.order.neverHalts === true) return false;
+export function haltsGroup({ id, unknown, first, parts }: Run, { code }: RunRefusal): boolean {
+  const mayHalt = ({ call }: Segment): boolean => !call.independent && call.order.neverHalts !== true;
+  if (!mayHalt(first) && !parts?.some(({ segment }) => mayHalt(segment))) return false;
   const lacksIds = code === 'UNSUPPORTED' && id !== undefined && !unknown;
   return !CONDITION_FAILED.has(code) && !lacksIds;
 }
@@ -144,11 +145,14 @@ export function failFromFirst(lane: Lane, error: SeriatimError): void {
 export function abandonLane(lane: Lane, reason: FailureReason | null): void {
   const { run } = lane;
   let dropped: SeriatimError | null = null;
+  let ended: Run | null = null;
   if (run !== null) {
     const uncertain = run.unknown || run.inFlight;
     const segments = segmentsOf(run);
     // The run is sent again as it is while one of its calls waits, with all of its messages.
-    const continues = uncertain || segments.some(({ call }) => call.abandoned === null);
+    // A shared run ends with the first send that is given up, so that this send is never stored.
+    const waits = ({ call }: Segment): boolean => call.abandoned === null;
+    const continues = uncertain || (run.parts === null ? segments.some(waits) : segments.every(waits));
     for (const segment of segments) {
       const { abandoned } = segment.call;
       if (abandoned === null || segment.answered) continue;
@@ -158,6 +162,7 @@ export function abandonLane(lane: Lane, reason: FailureReason | null): void {
       if ((segment.behind ?? lane.first)?.call.abandoned === null) run.givenUp ??= error;
     }
     if (!continues) {
+      ended = run;
       dropped = run.givenUp;
       lane.run = null;
       lane.nextSequence = run.firstSequence;
@@ -174,6 +179,7 @@ export function abandonLane(lane: Lane, reason: FailureReason | null): void {
     failSegment(segment, error);
     dropped ??= error;
   }
+  if (ended !== null) returnSends(ended);
   if (dropped === null) return;
   const earlier = new GroupHaltedError(dropped);
   for (const segment of behind) failSegment(segment, earlier);
@@ -189,6 +195,12 @@ export function returnRun(run: Run): void {
   lane.identity = null;
   lane.spoiledIdentity = run.identity;
   lane.renewed = true;
+  returnSends(run);
+}
+
+/** Returns the messages of a run that is certainly not stored to the head of their queue. */
+export function returnSends(run: Run): void {
+  const { lane } = run;
   const segments = segmentsOf(run);
   if (run.givenUp !== null) {
     const error = new GroupHaltedError(run.givenUp);
@@ -208,6 +220,14 @@ export function dropRun(run: Run, now: number): void {
   lane.keepsIdentitySince = now;
   lane.nextSequence = run.firstSequence;
   if (givenUp !== null) failWaiting(lane, new GroupHaltedError(givenUp));
+}
+
+/**
+ * Fails a part that stood behind a refused one. It was sent with that one, so it has the same
+ * outcome.
+ */
+export function failBehind(segment: Segment, cause: SeriatimError): void {
+  failSegment(segment, Object.assign(new GroupHaltedError(cause), { outcome: cause.outcome }));
 }
 
 function failSegment(segment: Segment, error: SeriatimError): void {

@@ -1,11 +1,11 @@
 /**
  * A lane holds the messages of one group of one topic: one run in flight, and the others waiting
  * behind it. The content of a run never changes until it is settled, because the broker recognises
- * a retry only if it is an exact repetition.
+ * a retry only if it is an exact repetition. Only the broker's verdicts make a shared run shorter.
  */
 
 import { Buffer } from 'node:buffer';
-import type { FirstReceipt, ReachedLimit } from '@seriatim/protocol';
+import type { FirstReceipt, OrderedProduceResponse, ReachedLimit } from '@seriatim/protocol';
 import type { GroupHaltedError, SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { Backoff, type BackoffConfig } from '../runtime/backoff.ts';
@@ -37,7 +37,8 @@ export interface Run {
   readonly lane: Lane;
   readonly identity: ProducerIdentity;
   readonly firstSequence: number;
-  readonly count: number;
+  /** Number of messages in its bytes. */
+  count: number;
   /** Number of timer changes in its bytes. */
   readonly timerChanges: number;
   /** True if its messages are placeholders. */
@@ -75,6 +76,8 @@ export interface Run {
   readonly expected: number;
   /** The id of its send. A run with an id holds that whole send, and no other one. */
   readonly id: string | undefined;
+  /** Only for a shared run: one part for each segment. Such a run has no `id`. */
+  readonly parts: readonly Part[] | null;
   /** The run shares no larger request, so that a failure affects fewer runs. 0: it goes alone. */
   requestBytesMax: number;
   /** Number of attempts that no node answered; see `request-exchange.ts`. */
@@ -85,6 +88,24 @@ export interface Run {
   /** Why the last attempt failed. */
   refusal: RunRefusal | null;
 }
+
+/** One send in a shared run; see `shared-run.ts`. */
+export interface Part {
+  readonly segment: Segment;
+  readonly id: string | undefined;
+  /** The size of its messages in a request. */
+  readonly bytes: number;
+  /** Null while its messages are in the run's bytes. */
+  verdict: PartVerdict | null;
+}
+
+export type PartVerdict =
+  | { readonly type: 'receipt'; readonly response: OrderedProduceResponse; readonly row: number }
+  | { readonly type: 'refused'; readonly refusal: RunRefusal }
+  /** It waits while the run tries another part alone. */
+  | { readonly type: 'deferred'; readonly bytes: Buffer }
+  /** An earlier part of an ordered run is refused. */
+  | { readonly type: 'behind' };
 
 /** Why an attempt failed. `code` comes from the broker, and may be unknown to this version. */
 export interface RunRefusal {
@@ -107,6 +128,9 @@ export function segmentsOf(run: Run): Segment[] {
     segments.push(segment);
   return segments;
 }
+
+/** Copies the run's bytes out of its first request. */
+export const copyOf = (bytes: Buffer, run: Run): Buffer => Buffer.from(bytes.subarray(run.start, run.end));
 
 /** True if a caller still waits for a message of the run. */
 export function isAwaited(run: Run): boolean {

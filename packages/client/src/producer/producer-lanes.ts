@@ -144,13 +144,14 @@ export class ProducerLanes {
     retryChannel.publish(event);
   }
 
-  /** Fails a run that was refused for good. */
-  fail(run: Run, refusal: RunRefusal): void {
+  /** Fails a run that was refused for good. Returns its error. */
+  fail(run: Run, refusal: RunRefusal): SeriatimError {
     this.beforeFailure();
     const error = failRun(run, refusal, this.#cluster.clock.now());
     // A producer that is not idempotent keeps no order.
     if (this.#config.idempotent && haltsGroup(run, refusal)) this.halt(run.lane, error);
     if (refusal.code === 'PRODUCER_FENCED' && this.#config.producerName !== null) this.fence(error);
+    return error;
   }
 
   /**

@@ -2,11 +2,12 @@ import type { Buffer } from 'node:buffer';
 import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
-import type { Lane, LaneQueue, ProducerIdentity, Run, TopicLanes } from './lane.ts';
+import type { Lane, LaneQueue, Part, ProducerIdentity, Run, TopicLanes } from './lane.ts';
 import { ageOf, needsAge, needsProbe } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
-import type { Segment, SegmentQueue } from './segment-queue.ts';
+import { idOf, type Segment, type SegmentQueue } from './segment-queue.ts';
 import type { SendOrder } from './send-call.ts';
+import { openParts, partBytes, partFields, sharingSends } from './shared-run.ts';
 
 /** An encoded OrderedProduce request. */
 export interface BuiltRequest {
@@ -34,10 +35,7 @@ const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQU
 /** True if the messages that a call has for one group must go into one run. */
 const isWhole = ({ expectedSequence, id }: SendOrder): boolean => (expectedSequence ?? id) !== undefined;
 
-/** The id of the send that a segment begins with. */
-const idOf = ({ call: { order }, head }: Segment): string | undefined => order.id ?? order.ids?.[head];
-
-/** True if the send that a segment begins with shares its run with no other send. */
+/** True if the send that a segment begins with can share a run only as a part. */
 const goesAlone = (segment: Segment): boolean =>
   segment.call.independent || isWhole(segment.call.order) || idOf(segment) !== undefined;
 
@@ -65,6 +63,8 @@ export class RequestBuilder {
   #timerChanges = 0;
   /** Bytes of the runs' ids, which are written after all messages. */
   #idBytes = 0;
+  /** The same for the fields of their parts. */
+  #partBytes = 0;
   #hasAges = false;
   /** The target size, or less if one of its runs demands that. */
   #bytesMax: number;
@@ -82,7 +82,7 @@ export class RequestBuilder {
   }
 
   get bytes(): number {
-    return this.#writer.length + this.#idBytes;
+    return this.#writer.length + this.#idBytes + this.#partBytes;
   }
 
   get empty(): boolean {
@@ -103,9 +103,10 @@ export class RequestBuilder {
     if (identity === null || (this.#runs[0]?.identity ?? identity) !== identity) return false;
     if (lane.run === null && !this.empty && !this.#fitsWhole(lane.nextQueue)) return false;
     const run = lane.run ?? this.#newRun(lane);
+    const ofParts = run.parts === null ? 0 : openParts(run).reduce((sum, { id }) => sum + partBytes(id), 0);
     if (run.bytes !== null) {
       const bytesMax = Math.min(this.#bytesMax, run.requestBytesMax);
-      if (this.bytes + run.bytes.length > bytesMax && !this.empty) return false;
+      if (this.bytes + run.bytes.length + ofParts > bytesMax && !this.empty) return false;
       if (!this.#fitsChanges(run.timerChanges) && !this.empty) return false;
       this.#timerChanges += run.timerChanges;
       this.#bytesMax = bytesMax;
@@ -114,6 +115,7 @@ export class RequestBuilder {
     }
     this.#runs.push(run);
     this.#idBytes += idBytes(run.id);
+    this.#partBytes += ofParts;
     for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
       // A run is sent until its outcome is known, also after its call was given up.
       const { deadline } = segment.call.order;
@@ -154,26 +156,17 @@ export class RequestBuilder {
   /** Makes a run of the lane's waiting messages, of which there is at least one. */
   #newRun(lane: Lane): Run {
     const start = this.#writer.length;
-    let first: Segment | null = null;
-    let last: Segment | null = null;
-    let count = 0;
     const queue = lane.nextQueue;
     const expectation = queue.first?.call.order.expectedSequence;
     const id = queue.first === null ? undefined : idOf(queue.first);
     const firstTimers = queue.first?.call.order.messages?.timers?.get(queue.first.head);
     const changesBefore = this.#timerChanges;
-    while (queue.first !== null && !queue.first.call.held) {
-      if (first !== null && (goesAlone(first) || goesAlone(queue.first))) break;
-      const taken = this.#encode(lane, queue.first, count === 0, firstTimers);
-      if (taken === 0) break;
-      const whole = taken === queue.first.count;
-      const segment = queue.take(taken);
-      if (last === null) first = segment;
-      else last.behind = segment;
-      last = segment;
-      count += taken;
-      if (!whole) break;
-    }
+    const messagesBefore = this.#messages;
+    const messagesLeft = this.#config.requestMessagesMax - messagesBefore;
+    const lengths = sharingSends(lane, this.#bytesMax - this.bytes, messagesLeft);
+    const parts = lengths === null ? null : this.#takeParts(lane, queue, lengths);
+    const first = parts?.[0]?.segment ?? this.#takeSegments(lane, queue, firstTimers);
+    const count = this.#messages - messagesBefore;
     if (first === null) throw new Error(`lane ${lane.group} is queued, but has nothing to send`);
     const firstSequence = lane.nextSequence;
     lane.nextSequence += count;
@@ -182,7 +175,8 @@ export class RequestBuilder {
       identity: lane.identity as ProducerIdentity,
       firstSequence,
       expected: expectation === undefined ? 0 : expectation + 1,
-      id,
+      id: parts === null ? id : undefined,
+      parts,
       firstSentAt: 0,
       probing: false,
       safeUntil: Number.NEGATIVE_INFINITY,
@@ -205,6 +199,42 @@ export class RequestBuilder {
     };
   }
 
+  /** Encodes the messages of a run without parts. Returns the first of its linked segments. */
+  #takeSegments(lane: Lane, queue: SegmentQueue, firstTimers: EncodedTimers | undefined): Segment | null {
+    let first: Segment | null = null;
+    let last: Segment | null = null;
+    while (queue.first !== null && !queue.first.call.held) {
+      if (first !== null && (goesAlone(first) || goesAlone(queue.first))) break;
+      const taken = this.#encode(lane, queue.first, first === null, firstTimers);
+      if (taken === 0) break;
+      const whole = taken === queue.first.count;
+      const segment = queue.take(taken);
+      if (last === null) first = segment;
+      else last.behind = segment;
+      last = segment;
+      if (!whole) break;
+    }
+    return first;
+  }
+
+  /** Encodes the next sends, which have these `lengths`, and links their segments. */
+  #takeParts({ encodedGroup }: Lane, queue: SegmentQueue, lengths: readonly number[]): Part[] {
+    const writer = this.#writer;
+    let last: Segment | null = null;
+    return lengths.map((length) => {
+      const segment = queue.take(length);
+      if (last !== null) last.behind = segment;
+      last = segment;
+      const messages = segment.call.order.messages as EncodedMessages;
+      const start = writer.length;
+      for (let at = 0, index = segment.head; at < length; at++, index = segment.call.next(index)) {
+        messages.copy(index, encodedGroup, writer);
+      }
+      this.#messages += length;
+      return { segment, id: idOf(segment), bytes: writer.length - start, verdict: null };
+    });
+  }
+
   /**
    * Encodes messages of a segment until the request is full, but at least one if `force` is set.
    * Returns their number.
@@ -223,7 +253,7 @@ export class RequestBuilder {
     while (taken < segment.count) {
       const must = whole || (force && taken === 0);
       if (this.full && !must) break;
-      // A gathered message with an id is a run of its own.
+      // A gathered message with an id shares a run only as a part.
       if (ids !== undefined && taken > 0 && (ids[segment.head] ?? ids[index]) !== undefined) break;
       const timers = messages.timers?.get(index);
       if (timers !== firstTimers && !must) {
@@ -258,6 +288,7 @@ export class RequestBuilder {
       runIds: hasIds ? runs.map(({ id = '' }) => id) : NO_IDS,
       runAgesMs: this.#hasAges ? runs.map((run) => ageOf(run, this.#now)) : NO_AGES,
     });
+    if (this.#partBytes > 0) writeOrderedProduceRequest(this.#writer, partFields(runs));
     // Without retries, an attempt that ends at one call's deadline fails all calls in it.
     const mayEndEarly = idempotent || !runs.some(({ first }) => first.call.independent);
     return {

@@ -1,3 +1,4 @@
+import { MESSAGE_STATUS_STORED, type OrderedProduceResponse } from '@seriatim/protocol';
 import type { SendCall } from './send-call.ts';
 
 /** Consecutive messages of one call that belong to the lane's group. */
@@ -9,11 +10,32 @@ export interface Segment {
   count: number;
   /** True if its messages have already failed, although the run continues. */
   answered: boolean;
+  /** True after a shared run with it was refused as a whole. It joins no other one. */
+  alone: boolean;
   /**
    * The next segment in the lane or run. A linked list is enough, because most have one or two
    * segments.
    */
   behind: Segment | null;
+}
+
+/** The id of the send that a segment begins with. */
+export const idOf = ({ call: { order }, head }: Segment): string | undefined => order.id ?? order.ids?.[head];
+
+/** Gives a segment's messages their receipts, which begin in the row `first`. */
+export function report(
+  { answered, call, head, count }: Segment,
+  response: OrderedProduceResponse,
+  first: number,
+): void {
+  if (answered) return;
+  const partition = response.partitions[first] as number;
+  const duplicate = response.statuses[first] !== MESSAGE_STATUS_STORED;
+  const routeEpoch = response.routeEpochs[first] ?? 0;
+  for (let row = first, index = head; row < first + count; row++, index = call.next(index)) {
+    const offset = response.offsets[row] as number;
+    call.stored(index, partition, offset, response.sequences[row] as number, routeEpoch, duplicate);
+  }
 }
 
 /** Messages of one group that wait for their run, oldest first. */
@@ -30,7 +52,15 @@ export class SegmentQueue {
       last.count++;
       return;
     }
-    const segment: Segment = { call, head: index, last: index, count: 1, answered: false, behind: null };
+    const segment: Segment = {
+      call,
+      head: index,
+      last: index,
+      count: 1,
+      answered: false,
+      alone: false,
+      behind: null,
+    };
     if (last === null) this.first = segment;
     else last.behind = segment;
     this.last = segment;
@@ -52,12 +82,12 @@ export class SegmentQueue {
       segment.behind = null;
       return segment;
     }
-    const { call, head } = segment;
+    const { call, head, alone } = segment;
     let last = head;
     for (let i = 1; i < count; i++) last = call.next(last);
     segment.head = call.next(last);
     segment.count -= count;
-    return { call, head, last, count, answered: false, behind: null };
+    return { call, head, last, count, answered: false, alone, behind: null };
   }
 
   /** Removes the first segment that `from` accepts, and all segments after it. Returns them. */

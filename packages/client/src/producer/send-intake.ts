@@ -50,8 +50,7 @@ export interface SendOptions {
    * - A repeat changes no timer. Its timers may differ only in their due times.
    * - A repeat gets no SEQUENCE_CONFLICT. A send that fails with a conflict leaves its id unused.
    * - After TOO_MANY_IDS, repeat the send when older ids have expired.
-   * - Within one group, each send with an id takes its own round trip. So if you send many messages
-   *   to a few groups, send them as arrays, or use a named producer.
+   * - Pending sends to one group share a round trip, unless they have timers or expect a sequence.
    * @defaultValue none
    */
   readonly id?: SendId;
@@ -61,7 +60,6 @@ export interface SendOptions {
    *
    * - The producer's retries still store it only once, with or without an id.
    * - The messages of one array keep their order within each group.
-   * - Within one group, each independent send takes its own round trip.
    * - A named producer's `positions` count the stored ones, but can't tell which those are.
    * @defaultValue false
    */

@@ -1,10 +1,7 @@
-import { Buffer } from 'node:buffer';
 import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_NOT_PENDING,
-  MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_REPEAT,
-  MESSAGE_STATUS_STORED,
   NO_PARTITION,
   type OrderedProduceResponse,
   type PartitionError,
@@ -13,13 +10,15 @@ import {
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
-import { isAwaited, type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import { copyOf, isAwaited, type Run, type RunRefusal, segmentsOf } from './lane.ts';
 import { abandonLane, dropRun, type FailureReason, returnRun, verdictOf } from './lane-failure.ts';
 import { retryDeadline } from './late-retry.ts';
+import { PartSettlement } from './part-settlement.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
 import { countLosses, FUTILE_ATTEMPTS_MAX } from './request-exchange.ts';
-import type { Segment } from './segment-queue.ts';
+import { report, type Segment } from './segment-queue.ts';
+import { isStored, verdictsIn } from './shared-run.ts';
 
 /** Refusals that concern the caller, not a message. */
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
@@ -50,11 +49,13 @@ const NO_REASON: RunRefusal = {
 export class Settlement {
   readonly #cluster: ClusterConnection;
   readonly #lanes: ProducerLanes;
+  readonly #parts: PartSettlement;
   readonly #idempotent: boolean;
 
   constructor(cluster: ClusterConnection, lanes: ProducerLanes, idempotent: boolean) {
     this.#cluster = cluster;
     this.#lanes = lanes;
+    this.#parts = new PartSettlement(lanes, cluster.clock);
     this.#idempotent = idempotent;
   }
 
@@ -85,8 +86,12 @@ export class Settlement {
       run.futileAttempts = 0;
       const status = response.statuses[first];
       const error = errors.get(first);
-      if (status === MESSAGE_STATUS_STORED || status === MESSAGE_STATUS_DUPLICATE)
-        store(run, response, first);
+      const { count } = run;
+      const verdicts = run.parts === null ? null : verdictsIn(run, response, errors, first);
+      if (verdicts !== null && isStored(status))
+        this.#parts.store(run, verdicts, response.partitions[first] as number);
+      else if (verdicts?.some((one) => one !== null)) this.#parts.shrink(request, run, verdicts);
+      else if (isStored(status)) store(run, response, first);
       else if (status === MESSAGE_STATUS_REPEAT) repeat(run, response, first, this.#cluster.clock.now());
       else {
         if (error !== undefined) {
@@ -97,7 +102,7 @@ export class Settlement {
         if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, settings);
         else this.#refused(request, run, error ?? NO_REASON);
       }
-      first += run.count;
+      first += count;
     }
   }
 
@@ -148,7 +153,8 @@ export class Settlement {
     run.unknown ||= !refusal.notApplied;
     run.refusal = refusal;
     if (refusal.code === 'DEADLINE') run.timeouts++;
-    if (verdict === 'fail' || run.futileAttempts >= FUTILE_ATTEMPTS_MAX) this.#lanes.fail(run, refusal);
+    if (verdict === 'fail' || run.futileAttempts >= FUTILE_ATTEMPTS_MAX)
+      this.#parts.fail(request, run, refusal);
     else if (verdict === 'renew') returnRun(run);
     else {
       // The request's memory is reused, so a run that is sent again needs its own copy.
@@ -206,30 +212,15 @@ function repeat(run: Run, response: OrderedProduceResponse, first: number, now: 
 
 function finish(run: Run, response: OrderedProduceResponse, first: number): void {
   const { lane } = run;
-  const partition = response.partitions[first] as number;
-  const duplicate = response.statuses[first] !== MESSAGE_STATUS_STORED;
-  const routeEpoch = response.routeEpochs[first] ?? 0;
   let row = first;
   for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
-    const { call, head, count } = segment;
-    if (segment.answered) {
-      row += count;
-      continue;
-    }
-    let index = head;
-    for (let i = 0; i < count; i++, row++) {
-      const offset = response.offsets[row] as number;
-      call.stored(index, partition, offset, response.sequences[row] as number, routeEpoch, duplicate);
-      index = call.next(index);
-    }
+    report(segment, response, row);
+    row += segment.count;
   }
   lane.run = null;
   lane.renewed = false;
-  lane.partition = partition;
+  lane.partition = response.partitions[first] as number;
 }
-
-/** Copies the run's bytes. */
-const copyOf = (bytes: Buffer, run: Run): Buffer => Buffer.from(bytes.subarray(run.start, run.end));
 
 const NO_ERRORS: ReadonlyMap<number, PartitionError> = new Map();
 

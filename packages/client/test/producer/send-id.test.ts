@@ -11,13 +11,17 @@ function watchWarnings(): () => string[] {
   return () => warn.mock.calls.map(([text]) => `${text}`);
 }
 
-it('gives each send with an id a run of its own, and combines the others', async () => {
+it.each([
+  [9, [2, 1, 1, 2, 1, 3, 1]],
+  [10, [2, 9]],
+])('at feature level %i, puts sends with and without ids into runs of %j', async (featureLevel, counts) => {
   const { clock, broker, producer } = setUp();
+  broker.featureLevel = featureLevel;
   const ids = [undefined, undefined, 'a', 'b', undefined, null, 'c'];
   const sends = ids.map((id, at) => producer.send('t', { group: 'g', value: `${at}` }, { id }));
   const list = producer.send('t', [message, message, message], { id: 'd' });
   await clock.until(Promise.all([...sends, list, producer.send('t', message)]));
-  expect(broker.requests.map(({ walked }) => walked.count)).toEqual([2, 1, 1, 2, 1, 3, 1]);
+  expect(broker.requests.map(({ walked }) => walked.count)).toEqual(counts);
   expect(broker.group('t', 'g').join('')).toBe('0123456vvvv');
 });
 

@@ -164,8 +164,8 @@ export class RunChecker {
   }
 
   /**
-   * Checks all parts, so that the producer needs only one more attempt. `routeEpoch` is null for the
-   * first run of an epoch, which repeats nothing.
+   * Checks all parts, so that the producer needs only one more attempt. `routeEpoch` is null for
+   * the first run of an epoch, which repeats nothing.
    */
   #checkParts(batch: AppendBatch, run: number, parts: RunParts, routeEpoch: number | null): number {
     const { count, ids } = parts;
