@@ -75,12 +75,12 @@ describe('calls between nodes', () => {
   });
 
   test('have an unknown outcome if the answer is of a newer version', async () => {
-    const calls = { call: async () => Uint8Array.of(6), handle: () => {} };
+    const calls = { call: async () => Uint8Array.of(5), handle: () => {} };
     await expect(
       callPeer(calls, PEER, PARTITION_STATUS, { shard: 5 as ShardId }, 1_000),
     ).rejects.toMatchObject({
       code: 'INTERNAL',
-      message: expect.stringContaining('version 6'),
+      message: expect.stringContaining('version 5'),
       outcome: 'unknown',
     });
   });
