@@ -98,6 +98,6 @@ it('stores nothing twice if a node refuses the retry of a stored run', async () 
     if (++attempts === 2) throw new RefusalError('BATCH_TOO_LARGE', 'this node has a lower limit');
   };
   const outcomes = await sendAll(['a', 'b'], { id: undefined, independent: true });
-  expect(outcomes).toEqual(['WRITER_UNKNOWN unknown', 'WRITER_UNKNOWN unknown']);
+  expect(outcomes).toEqual(['SEQUENCE_GAP unknown', 'SEQUENCE_GAP unknown']);
   expect(broker.group('t', 'g')).toEqual(['a', 'b']);
 });

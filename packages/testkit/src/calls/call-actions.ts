@@ -1,6 +1,7 @@
 /** What callers and operators do with ids. Each action goes on beside the later actions. */
 import { retain } from '../operations/actions.ts';
 import { CALLS, isRemoved } from '../operations/ledger.ts';
+import type { CallOutcome } from './call-history.ts';
 import { type CallScene, SHORT_WINDOW_MILLISECONDS } from './call-scene.ts';
 import { type Order, partOf, TELLER } from './callers.ts';
 import { encodeErrand } from './teller.ts';
@@ -25,8 +26,7 @@ export const CALL_ACTIONS: Readonly<Record<string, CallAction>> = {
   crashCaller,
   reuseId: async (calls, group) => {
     const order = await stored(calls, group);
-    const values = [encodeErrand({ id: partOf(order.id, 0), kind: 'other' })];
-    await calls.callers.attempt({ ...order, values }, calls.scene.random.pick(['call', 'raw', 'send']));
+    await calls.callers.attempt(withOtherValue(order), calls.scene.random.pick(['call', 'raw', 'send']));
   },
   repeatMoved: async (calls, group) => {
     const order = calls.order(group);
@@ -70,6 +70,7 @@ export const CALL_ACTIONS: Readonly<Record<string, CallAction>> = {
     await calls.scene.sleep(1_500 + LINGER_MILLISECONDS);
     await storeAgain(calls, order, 'idsFreedByWindow');
   },
+  shareRun,
 };
 
 /** Makes a call, and waits for its reply. */
@@ -105,11 +106,51 @@ async function repeatAmidSends(calls: CallScene, group: string): Promise<void> {
   const caller = callers.any();
   const outcomes = await Promise.all([
     callers.attempt(calls.order(group), 'plain', caller),
+    // Equal ids share no run, so the first repeat is a run of its own.
+    callers.attempt(order, 'send', caller),
     callers.attempt(order, 'send', caller),
     callers.attempt(calls.order(group, undefined, 2), 'plain', caller),
     calls.begin(calls.order(group), 'send', caller),
   ]);
   scene.count('repeatsAmidSends', Number(outcomes.every(({ receipt }) => receipt !== undefined)));
+}
+
+const withOtherValue = (order: Order): Order => ({
+  ...order,
+  values: [encodeErrand({ id: partOf(order.id, 0), kind: 'other' })],
+});
+
+/** One producer makes many sends to a group at once, so they share a run. The group may move. */
+async function shareRun(calls: CallScene, group: string): Promise<void> {
+  const { callers, scene } = calls;
+  const { random } = scene;
+  const first = await stored(calls, group);
+  const orders = [first];
+  for (let round = 0; round < 2; round++) {
+    const caller = callers.any();
+    const independent = random.chance(0.5);
+    const send = (): Promise<CallOutcome> => {
+      const order = { ...calls.order(group, undefined, random.pick([1, 1, 2])), independent };
+      if (random.chance(0.2)) return callers.attempt(order, 'plain', caller);
+      if (random.chance(0.3)) return callers.attempt({ ...random.pick(orders), independent }, 'send', caller);
+      if (random.chance(0.15))
+        return callers.attempt({ ...withOtherValue(first), independent }, 'send', caller);
+      orders.push(order);
+      return calls.begin(order, order.values.length > 1 ? 'send' : random.pick(['call', 'send']), caller);
+    };
+    const sends = Promise.all(Array.from({ length: 6 }, send));
+    const [outcomes] = await Promise.all([sends, random.chance(0.3) && move(calls, first)]);
+    const sequences = outcomes.flatMap(({ duplicate, receipt }) =>
+      duplicate === false && receipt ? receipt.sequence : [],
+    );
+    if (!independent && sequences.some((sequence, at) => sequence <= (sequences[at - 1] ?? 0)))
+      scene.world.faults.push(`order: sends to ${group} got the sequences ${sequences}`);
+    if (independent && outcomes.some(({ code }) => code === 'EARLIER_FAILED'))
+      scene.world.faults.push(`halted: an independent send to ${group} gets EARLIER_FAILED`);
+    if (sequences.length < 2) continue;
+    scene.count('repeatsInSharedRuns', outcomes.filter(({ duplicate }) => duplicate).length);
+    scene.count('reusesInSharedRuns', outcomes.filter(({ code }) => code === 'ID_REUSED').length);
+  }
 }
 
 async function crashCaller(calls: CallScene, group: string): Promise<void> {

@@ -20,6 +20,8 @@ export type Way = 'call' | 'raw' | 'send' | 'plain';
 /** The messages of one group under one id. */
 export interface Order extends Omit<CallRequest, 'value'> {
   readonly values: readonly string[];
+  /** The option of the SDK's sends and calls. */
+  readonly independent?: boolean;
 }
 
 /** Processes that send and call. They can crash, and their requests and answers can get lost. */
@@ -78,18 +80,22 @@ export class Callers {
     return outcomes[0] ?? {};
   }
 
-  async #send({ group, id, values }: Order, way: Way, { producer }: Clients): Promise<CallOutcome[]> {
+  async #send(order: Order, way: Way, { producer }: Clients): Promise<CallOutcome[]> {
+    const { group, id, values, independent } = order;
     const timeout = TIMEOUT_MILLISECONDS;
     const [value = ''] = values;
     if (way === 'call')
-      return [{ reply: `${await producer.call(CALLS, TELLER, { group, value }, { id, timeout })}` }];
+      return [
+        { reply: `${await producer.call(CALLS, TELLER, { group, value }, { id, timeout, independent })}` },
+      ];
     if (way === 'raw') {
       const request = callRequest({ group, id, value });
       const response = await this.#scene.world.call(({ answer }, end) => answer('Call', request, end));
       return [outcomeOfResponse(response)];
     }
     const messages = values.map((one) => ({ group, value: one }));
-    return (await producer.send(CALLS, messages, way === 'plain' ? {} : { id })).map(outcomeOfReceipt);
+    const options = way === 'plain' ? { independent } : { id, independent };
+    return (await producer.send(CALLS, messages, options)).map(outcomeOfReceipt);
   }
 
   #failed(error: unknown, group: string, { producer }: Clients): CallOutcome {

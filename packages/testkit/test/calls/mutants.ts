@@ -18,7 +18,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       `${PARTITION}/leader/append/run-checker.ts`,
-      'original.rows[original.at + ID_CHECKSUM] !== batch.ids?.[run * RUN_ID_WORDS + ID_CHECKSUM]',
+      'original.rows[original.at + ID_CHECKSUM] !== sends.ids?.[at * RUN_ID_WORDS + ID_CHECKSUM]',
       'false',
     ),
   },
@@ -28,6 +28,13 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'repeatAmidSends',
     seed: 4,
     edits: edit('client/src/producer/settlement.ts', 'run.lane.nextSequence = run.firstSequence;', ''),
+  },
+  {
+    name: 'the id of a part names the end of its run',
+    rule: 'first receipt',
+    actions: 'shareRun',
+    seed: 1,
+    edits: edit(`${PARTITION}/state/ids/add-ids.ts`, 'end - following - 1', 'end - 1'),
   },
   {
     name: 'ids do not travel with a move',

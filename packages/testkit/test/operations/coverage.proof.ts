@@ -39,6 +39,7 @@ test.each([
     'repeatMoved,repeatAsleep,repeatRemoved',
     'repeatsAfterMove,repeatsAfterNewStay,repeatsAfterSleep,repeatsAfterRemoval',
   ],
+  ['shareRun', 'repeatsInSharedRuns,reusesInSharedRuns'],
   ['repeatRewound,repeatReset,call', 'repeatsAfterRewind,repeatsAfterReset'],
   [
     'repeatParked,repeatDeleted,repeatLate,send',
