@@ -206,6 +206,26 @@ func TestOnlyTheSendWithAReusedIDGetsTheFirstReceipt(t *testing.T) {
 	}
 }
 
+func TestEachReusedIDGetsItsFirstReceiptIfTheNodeNamesNoRun(t *testing.T) {
+	n := startNode(t, atLevel9)
+	p := n.producer(ProducerConfig{})
+	var held []*produceCall
+	for _, value := range []string{"w", "x", "y", "z"} { // They occupy all senders.
+		send(t, p, value)
+		held = append(held, n.expect(value))
+	}
+	reused := map[string]*Future{"a": sendWith(t, p, "a", WithID("key")), "b": sendWith(t, p, "b", WithID("key"))}
+	held[0].store()
+	n.expect("a", "b").refuse(codes.AlreadyExists, ErrIDReused)
+	n.serve(func(request *produceCall) {
+		_ = grpc.SetTrailer(request.ctx, metadata.Pairs("seriatim-first-receipt", "1:2:3:4"))
+		request.refuse(codes.AlreadyExists, ErrIDReused)
+	})
+	for group, f := range reused {
+		equal(t, asError(errorOf(t, f)).FirstReceipt, &SendResult{group, 1, 2, 3, 4, false})
+	}
+}
+
 func TestAFlushGivesNoFirstReceipt(t *testing.T) {
 	n := startNode(t, atLevel9)
 	p := n.producer(ProducerConfig{})

@@ -96,9 +96,10 @@ func (r *request) beginGroup(index int) {
 }
 
 // mayBeOfOneRun tells whether one bad run might have made a node refuse the whole request.
+// Among many reused ids, a node names none, and only a smaller request gets a first receipt.
 func mayBeOfOneRun(err *Error) bool {
 	isBadInput := status.Code(err) == codes.InvalidArgument || err.Code == ErrInvalidArgument
-	return isBadInput || err.Code == ErrUnsupported
+	return isBadInput || err.Code == ErrUnsupported || err.Code == ErrIDReused
 }
 
 // confirm gives a stored run its receipts.

@@ -152,6 +152,14 @@ def test_only_the_send_with_a_reused_id_gets_the_first_receipt(node, producer, i
     assert behind.exception(WAIT).first_receipt is None
 
 
+def test_each_reused_id_gets_its_first_receipt_if_the_node_names_no_run(node, producer):
+    node.refused.update(g="ID_REUSED", h="ID_REUSED")
+    node.before.append(lambda context: refuse(context, "ID_REUSED"))
+    with producer._pipeline._lock:
+        reused = [producer.submit("t", group, "a", id="key") for group in "gh"]
+    assert [one.exception(WAIT).first_receipt.to_text() for one in reused] == ["1:2:3:4:g", "1:2:3:4:h"]
+
+
 def test_a_flush_gives_no_first_receipt(node, producer):
     node.refused["g"] = "ID_REUSED"
     reused = producer.submit("t", "g", "a", id="key", independent=True)

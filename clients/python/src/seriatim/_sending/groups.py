@@ -19,7 +19,8 @@ GROUPS_MAX = 100_000
 REQUEST_BYTES_TARGET = 1 << 20
 REQUEST_GROUPS_MAX = 2048
 # A node refuses a whole request with these codes, although one message might be the cause.
-_ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED")
+# Among many reused ids, it names none, and only a smaller request gets a first receipt.
+_ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED|ID_REUSED")
 # The broker's record of this producer in the group is missing or different.
 _IDENTITY_LOST = {"WRITER_UNKNOWN", "SEQUENCE_GAP"}
 

@@ -28,9 +28,12 @@ final class SendQueues {
   /** A named producer can ask for this many groups at once. */
   private static final int UNIDENTIFIED_RUNS_MAX = 4_096;
 
-  /** One run can make a node refuse a request with these codes. Older nodes don't say which. */
+  /**
+   * One run can make a node refuse a request with these codes. Older nodes don't say which. Among
+   * many reused ids, no node does, and only a smaller request gets a first receipt.
+   */
   private static final Pattern CODES_OF_ONE_RUN =
-      Pattern.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED");
+      Pattern.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED|ID_REUSED");
 
   final SendBuffer buffer;
 

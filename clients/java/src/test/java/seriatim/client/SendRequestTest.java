@@ -182,6 +182,23 @@ class SendRequestTest extends WithFakeNode {
   }
 
   @Test
+  void getsTheFirstReceiptOfEachReusedIdIfTheNodeNamesNoRun() throws Exception {
+    var futures = new ArrayList<CompletableFuture<SendResult>>();
+    synchronized (producer.queues) { // So they share a request.
+      for (String group : List.of("a", "b")) {
+        futures.add(producer.trySend(SendRequest.of("t", group, Message.of("")).withId("key")));
+      }
+    }
+    node.nextProduce().refuse("ID_REUSED");
+    node.nextProduce().refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2:3:4");
+    node.nextProduce().refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2:3:4");
+    for (var future : futures) {
+      var error = future.handle((result, thrown) -> SeriatimException.from(thrown)).get();
+      assertTrue(error.firstReceipt().isPresent());
+    }
+  }
+
+  @Test
   void saysWhetherACancelHasFoundItsTimer() throws Exception {
     var sent =
         producer.send(SendRequest.of("t", "g").withTimerCancelled("a").withTimerCancelled("b"));
