@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
-import { repository } from '../../../test/support/source-files.ts';
 import { findProgram } from '../../../test/support/tools.ts';
 import { cached, run } from '../cache.ts';
 import type { Client } from './options.ts';
@@ -16,18 +15,17 @@ const PRINT_DEPENDENCIES = `import sys, tomllib
 print(*tomllib.load(sys.stdin.buffer)["project"]["dependencies"], sep="\\n")`;
 
 const here = (path: string): string => join(import.meta.dirname, path);
-const library = (path: string, clone: string = repository): string => join(clone, 'clients', path);
+const library = (path: string, clone: string): string => join(clone, 'clients', path);
 
 /** Each function builds what is missing, and gives the command that the endpoints must follow. */
-export const PROGRAMS: Readonly<Record<Client, () => string[]>> = {
-  // Without the condition `seriatim-source`, the library loads its compiled files.
-  typescript: () => [process.execPath, '--import', 'tsx', here('typescript-main.ts')],
-  go: () => go('go', library('go'), here('go/main.go')),
+export const PROGRAMS: Readonly<Record<Client, (clone: string) => string[]>> = {
+  typescript: (clone) => [process.execPath, '--import', 'tsx', here('typescript-main.ts'), clone],
+  go: (clone) => go('go', library('go', clone), here('go/main.go')),
   'nats.go': () => go('nats.go', here('nats-go'), here('nats-go/main.go')),
-  java: () => java(javaClient(), 'SeriatimLoad.java'),
+  java: (clone) => java(javaClient(clone), 'SeriatimLoad.java'),
   jnats: () => java(jnats(), 'NatsLoad.java'),
-  python: () => python(pythonClient(), 'seriatim_threads.py'),
-  'python-async': () => python(pythonClient(), 'seriatim_asyncio.py'),
+  python: (clone) => python(pythonClient(clone), 'seriatim_threads.py'),
+  'python-async': (clone) => python(pythonClient(clone), 'seriatim_asyncio.py'),
   'nats-py': () => python([pip('nats-py', [`nats-py==${NATS_PY_VERSION}`])], 'nats_asyncio.py'),
 };
 
@@ -63,7 +61,7 @@ function java(folder: string, file: string): string[] {
 }
 
 /** Builds a copy, so that it does not disturb a build in the clone. */
-function javaClient(clone: string = repository): string {
+function javaClient(clone: string): string {
   return cached(`java-${hashOfSources(library('java', clone), join(clone, 'proto'))}`, (target) => {
     const copy = join(target, 'copy');
     for (const path of ['clients/java', 'proto']) {
@@ -94,7 +92,7 @@ function python(folders: readonly string[], file: string): string[] {
 }
 
 /** The client runs from its sources, with the newest libraries that it allows. */
-function pythonClient(clone: string = repository): string[] {
+function pythonClient(clone: string): string[] {
   const input = readFileSync(library('python/pyproject.toml', clone));
   const listed = execFileSync(findProgram('python3'), ['-c', PRINT_DEPENDENCIES], {
     input,

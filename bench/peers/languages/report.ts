@@ -2,7 +2,7 @@
 
 import { median } from '../../support/statistics.ts';
 import { line, range, ratio, shown } from '../report.ts';
-import { type Client, type Load, RIVALS } from './options.ts';
+import { type Client, RIVALS } from './options.ts';
 
 /** What one client did in one turn. CPU times are microseconds per message. */
 export interface Figures {
@@ -16,23 +16,33 @@ export interface Figures {
 
 const COLUMNS = ['Messages/s', 'Range', 'Ratio', 'Client, µs', 'Nodes, µs', 'Busiest node, µs'];
 
-/** `results` has each client's rounds, in their order. */
-export function report(load: Load, results: ReadonlyMap<Client, readonly Figures[]>): string {
-  const ratesOf = (client: Client): number[] =>
-    results.get(client)?.map((one) => one.messagesPerSecond) ?? [];
+/** Each client's rounds, in their order. */
+export type Results = ReadonlyMap<Client, readonly Figures[]>;
+
+/** `baselines` has further results, by their title, with which each client is compared. */
+export function report(
+  title: string,
+  results: Results,
+  baselines: Readonly<Record<string, Results | undefined>> = {},
+): string {
+  const ratesOf = (client: Client, from: Results | undefined): number[] =>
+    from?.get(client)?.map((one) => one.messagesPerSecond) ?? [];
   const lines = [...results].map(([client, rounds]) => {
-    const rates = ratesOf(client);
-    const rivals = RIVALS[client]?.filter((rival) => results.has(rival)) ?? [];
+    const rates = ratesOf(client, results);
+    const others = [
+      ...(RIVALS[client] ?? []).map((name) => ({ name, theirs: ratesOf(name, results) })),
+      ...Object.entries(baselines).map(([name, from]) => ({ name, theirs: ratesOf(client, from) })),
+    ].filter(({ theirs }) => theirs.length > 0);
     const early = rounds.filter(({ endedEarly }) => endedEarly).length;
     return line([
       early === 0 ? client : `${client} (${early} of ${rounds.length} turns ended early)`,
       shown(median(rates)),
       range(rates),
-      rivals.map((rival) => `${ratio(median(rates), median(ratesOf(rival)))} of ${rival}`).join(', '),
+      others.map(({ name, theirs }) => `${ratio(median(rates), median(theirs))} of ${name}`).join(', '),
       shown(median(rounds.map(({ clientMicros }) => clientMicros))),
       shown(median(rounds.map(({ nodeMicros }) => nodeMicros.reduce((sum, micros) => sum + micros)))),
       shown(median(rounds.map(({ nodeMicros }) => Math.max(...nodeMicros)))),
     ]);
   });
-  return [line([load, ...COLUMNS]), `|${'---|'.repeat(COLUMNS.length + 1)}`, ...lines].join('\n');
+  return [line([title, ...COLUMNS]), `|${'---|'.repeat(COLUMNS.length + 1)}`, ...lines].join('\n');
 }

@@ -6,25 +6,37 @@
  * NATS handles one message at a time, because that is fastest when the handler is empty. Linux
  * counts CPU time in steps of 10 ms, so raise `--messages` if a turn is much shorter than a second.
  */
+import type { ChildProcess } from 'node:child_process';
 import { availableParallelism, cpus } from 'node:os';
 import { repository } from '../../../test/support/source-files.ts';
-import { startNats, startSeriatim } from '../clusters.ts';
+import { nodeProgramOf, startNats, startSeriatim } from '../clusters.ts';
 import { installNats, VERSIONS } from '../install.ts';
-import { awaitIdle, Dialogue } from '../processes.ts';
+import { Dialogue } from '../processes.ts';
 import { shown } from '../report.ts';
 import { Sandbox } from '../sandbox.ts';
-import { type Client, type Load, type Options, parseOptions, RIVALS, USAGE } from './options.ts';
+import { type Client, hasOneKey, type Load, type Options, parseOptions, RIVALS, USAGE } from './options.ts';
 import { PROGRAMS } from './programs.ts';
-import { type Figures, report } from './report.ts';
+import { type Figures, type Results, report } from './report.ts';
 import { type Plan, Testbed } from './testbed.ts';
 
 /** A client's process, and the cluster that it talks to. */
 interface Contestant {
   readonly name: Client;
+  readonly isOtherClone: boolean;
   readonly program: Dialogue;
   readonly testbed: Testbed;
 }
 
+/** A contestant during one load. */
+interface Entrant extends Contestant {
+  readonly plan: Plan;
+  readonly rounds: Figures[];
+}
+
+const TIMES = { turnSeconds: 10, warmUpSeconds: 10 };
+const ONE_KEY_TIMES = { turnSeconds: 0.5, warmUpSeconds: 1 };
+/** The JVM compiles for much longer than the others. */
+const JAVA_WARM_UP_SECONDS_MIN = 5;
 const NODE_FLAGS = process.env['SERIATIM_NODE_FLAGS']?.match(/\S+/g) ?? [];
 
 // The exit stops the clusters and removes their data, so every path must end in it.
@@ -52,65 +64,106 @@ function optionsOrExit(args: readonly string[]): Options {
 async function benchmark(options: Options): Promise<void> {
   if (process.platform !== 'linux') throw new Error('This benchmark needs Linux, because it reads /proc.');
   // Everything is built first, so that a missing tool is reported before anything runs.
-  const programs = options.clients.map((name) => ({ name, command: PROGRAMS[name]() }));
+  const { otherClone } = options;
+  if (otherClone !== undefined) nodeProgramOf(otherClone);
+  const programs = options.clients.flatMap((name) => {
+    const clones = otherClone !== undefined && name in RIVALS ? [repository, otherClone] : [repository];
+    return clones.map((clone, at) => ({ name, clone, isOtherClone: at > 0, command: PROGRAMS[name](clone) }));
+  });
   const natsServer = options.clients.every((name) => name in RIVALS) ? '' : installNats();
 
   const sandbox = new Sandbox();
   progress(`Starting in ${sandbox.directory}`);
-  let seriatim: Testbed | undefined;
-  let nats: Testbed | undefined;
+  const testbeds = new Map<string, Testbed>();
   const contestants: Contestant[] = [];
-  for (const { name, command } of programs) {
-    let testbed: Testbed;
-    if (name in RIVALS) {
-      seriatim ??= new Testbed('Seriatim', await startSeriatim(sandbox, 'seriatim', repository, NODE_FLAGS));
-      testbed = seriatim;
-    } else {
-      nats ??= new Testbed('NATS', await startNats(sandbox, natsServer));
-      testbed = nats;
-    }
-    const child = sandbox.start(name, 'client', [...command, testbed.endpoints.join(',')]);
-    contestants.push({ name, testbed, program: new Dialogue(name, child) });
+  for (const { name, clone, isOtherClone, command } of programs) {
+    const suffix = isOtherClone ? '-other' : '';
+    const cluster = name in RIVALS ? `seriatim${suffix}` : 'nats';
+    const start = () =>
+      name in RIVALS ? startSeriatim(sandbox, cluster, clone, NODE_FLAGS) : startNats(sandbox, natsServer);
+    const testbed = testbeds.get(cluster) ?? new Testbed(cluster, await start());
+    testbeds.set(cluster, testbed);
+    const child = sandbox.start(name + suffix, 'client', [...command, testbed.endpoints.join(',')]);
+    contestants.push({ name, isOtherClone, testbed, program: new Dialogue(name + suffix, child) });
   }
 
   console.log(heading(options));
-  for (const load of options.loads)
-    console.log(`\n${report(load, await measure(load, contestants, options))}`);
-  if (NODE_FLAGS.length > 0) await Promise.all(seriatim?.servers.map((node) => sandbox.stop(node)) ?? []);
+  const measured = new Map<Load, Results>();
+  for (const load of options.loads) {
+    const takers = contestants.filter(({ name }) => name in RIVALS || !hasOneKey(load));
+    const { own, other } = await measure(load, takers, options);
+    measured.set(load, own);
+    const withoutIds = load === 'one-key-ids' ? measured.get('one-key-sends') : undefined;
+    console.log(`\n${report(load, own, { 'the other clone': other, 'one-key-sends': withoutIds })}`);
+    if (other.size > 0) console.log(`\n${report(`${load}, other clone`, other)}`);
+  }
+  const profiled = NODE_FLAGS.length > 0 ? testbeds.get('seriatim')?.servers : undefined;
+  await Promise.all(profiled?.map((node) => sandbox.stop(node)) ?? []);
 }
 
 async function measure(
   load: Load,
   contestants: readonly Contestant[],
-  { messages, rounds, turnSecondsMax, warmUpSeconds }: Options,
-): Promise<Map<Client, Figures[]>> {
-  const plans = new Map<Testbed, Plan>();
-  const takeTurn = async (title: string, { name, program, testbed }: Contestant, seconds: number) => {
-    const plan = plans.get(testbed) ?? (await testbed.prepare(load, messages));
-    plans.set(testbed, plan);
-    const figures = await testbed.measure(program, plan, seconds);
-    progress(`${title}: ${load}: ${name} ${shown(figures.messagesPerSecond)}`);
-    await awaitIdle([program.process, ...testbed.servers]);
-    return figures;
+  options: Options,
+): Promise<{ own: Results; other: Results }> {
+  const times = hasOneKey(load) ? ONE_KEY_TIMES : TIMES;
+  const turnSeconds = options.turnSecondsMax ?? times.turnSeconds;
+  const entrants = await prepare(load, contestants, options);
+  let previous: ChildProcess[] = [];
+  const takeTurn = async (
+    title: string,
+    { name, isOtherClone, program, testbed, plan }: Entrant,
+    seconds: number,
+  ) => {
+    const figures = await testbed.measure(program, plan, seconds, previous);
+    progress(
+      `${title}: ${load}: ${name}${isOtherClone ? ', other clone' : ''} ${shown(figures.messagesPerSecond)}`,
+    );
+    previous = [program.process, ...testbed.servers];
+    // A turn on one key is meant to end by its time.
+    return { ...figures, endedEarly: figures.endedEarly && !hasOneKey(load) };
   };
 
-  for (const contestant of contestants) {
-    const end = performance.now() + warmUpSeconds * 1000;
-    for (let left = warmUpSeconds; left > 0; left = Math.ceil((end - performance.now()) / 1000)) {
-      await takeTurn('Warm-up', contestant, Math.min(left, turnSecondsMax));
+  for (const entrant of entrants) {
+    const least = entrant.name === 'java' ? JAVA_WARM_UP_SECONDS_MIN : 0;
+    const seconds = options.warmUpSeconds ?? Math.max(least, times.warmUpSeconds);
+    const end = performance.now() + seconds * 1000;
+    for (let left = seconds; left > 0; left = Math.ceil((end - performance.now()) / 1000)) {
+      await takeTurn('Warm-up', entrant, left);
     }
   }
-  const results = new Map<Client, Figures[]>(contestants.map(({ name }) => [name, []]));
-  for (let round = 0; round < rounds; round++) {
+  for (let round = 0; round < options.rounds; round++) {
     // Each round starts with another client.
-    const first = round % contestants.length;
-    for (const contestant of [...contestants.slice(first), ...contestants.slice(0, first)]) {
-      const figures = await takeTurn(`Round ${round + 1}`, contestant, turnSecondsMax);
-      results.get(contestant.name)?.push(figures);
+    const first = round % entrants.length;
+    for (const entrant of [...entrants.slice(first), ...entrants.slice(0, first)]) {
+      entrant.rounds.push(await takeTurn(`Round ${round + 1}`, entrant, turnSeconds));
     }
   }
-  for (const testbed of plans.keys()) await testbed.remove(load);
-  return results;
+  if (!hasOneKey(load))
+    for (const testbed of new Set(entrants.map((one) => one.testbed))) await testbed.remove(load);
+  const resultsOf = (isOtherClone: boolean): Results =>
+    new Map(
+      entrants.filter((one) => one.isOtherClone === isOtherClone).map(({ name, rounds }) => [name, rounds]),
+    );
+  return { own: resultsOf(false), other: resultsOf(true) };
+}
+
+/** The clients of a cluster share a topic, unless the load has one key. */
+async function prepare(
+  load: Load,
+  contestants: readonly Contestant[],
+  { messages, worker }: Options,
+): Promise<Entrant[]> {
+  const entrants: Entrant[] = [];
+  for (const contestant of contestants) {
+    const { name, testbed } = contestant;
+    const serving = contestants.find((one) => one.testbed === testbed && one.name === worker) ?? contestant;
+    const plan = hasOneKey(load)
+      ? await testbed.prepareOneKey(load, `${load}-${name}`, messages, serving.program)
+      : (entrants.find((one) => one.testbed === testbed)?.plan ?? (await testbed.prepare(load, messages)));
+    entrants.push({ ...contestant, plan, rounds: [] });
+  }
+  return entrants;
 }
 
 function heading({ rounds, messages }: Options): string {

@@ -1,15 +1,23 @@
 import type { ChildProcess } from 'node:child_process';
+import { Cluster } from '@seriatim/client';
 import type { Answer, Command } from '../clients/commands.ts';
 import type { Processes } from '../clusters.ts';
 import { awaitIdle, cpuMicrosOfAll, Dialogue } from '../processes.ts';
 import { KNOWN_GROUPS, MESSAGE_BYTES, PARTITIONS } from '../rows.ts';
-import { LONG_GROUP_MESSAGES, type Load } from './options.ts';
+import { LONG_GROUP_MESSAGES, type Load, type OneKeyLoad } from './options.ts';
 import type { Figures } from './report.ts';
 import { lineOf, type Turn } from './turn.ts';
 
 const HANDLERS = 256;
 /** The default limit of nats.go and nats-py. */
 const PENDING_SENDS_MAX = 4_000;
+const ONE_KEY_CONCURRENCY = 64;
+const ONE_KEY_ACTIONS = {
+  'one-key-calls': 'call',
+  'one-key-sends': 'produce',
+  'one-key-ids': 'produce-ids',
+} as const;
+const COUNTER = 'counter';
 
 /** What all turns of a load on one cluster have in common. */
 export type Plan = Omit<Turn, 'subscription' | 'seconds'>;
@@ -42,12 +50,40 @@ export class Testbed {
       : { ...shape, leader, messages, action: 'consume', concurrency: HANDLERS };
   }
 
-  /** Lets `client` take one turn, of at most `seconds`. */
-  async measure(client: Dialogue, plan: Plan, seconds: number): Promise<Figures> {
-    const { subscription = '-', leader = plan.leader } =
+  /** Creates a topic for one client. It stays, because its worker does. */
+  async prepareOneKey(load: OneKeyLoad, topic: string, messages: number, worker: Dialogue): Promise<Plan> {
+    const action = ONE_KEY_ACTIONS[load];
+    const plan = {
+      action,
+      topic,
+      messages,
+      leader: 0,
+      groups: 1,
+      bytes: MESSAGE_BYTES,
+      concurrency: ONE_KEY_CONCURRENCY,
+    };
+    const cluster = new Cluster({ endpoints: this.endpoints });
+    // With the default window, a long run would reach the group's limit of ids.
+    await cluster.admin.topics.create({ name: topic, partitions: 1, idWindow: '5s' });
+    if (action === 'call') {
+      await cluster.admin.subscriptions.create({ topic, name: COUNTER, steps: true });
+      await worker.ask(lineOf({ ...plan, action: 'serve', subscription: COUNTER, seconds: 0 }));
+    }
+    await cluster.close();
+    return plan;
+  }
+
+  /** Lets `client` take one turn, of at most `seconds`, when its neighbours are idle too. */
+  async measure(
+    client: Dialogue,
+    plan: Plan,
+    seconds: number,
+    neighbours: readonly ChildProcess[],
+  ): Promise<Figures> {
+    const { subscription = COUNTER, leader = plan.leader } =
       plan.action === 'consume' ? await this.#ask({ type: 'subscribe', topic: plan.topic }) : {};
     const processes = [client.process, ...this.servers];
-    await awaitIdle(processes);
+    await awaitIdle([...new Set([...processes, ...neighbours])]);
 
     const cpuMicros = (): number[] => processes.map((one) => cpuMicrosOfAll([one]));
     const [before, start] = [cpuMicros(), performance.now()];

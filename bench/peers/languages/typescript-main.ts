@@ -1,14 +1,19 @@
-/** Takes the turns of the TypeScript SDK; see turn.ts. */
+/** Takes the turns of the SDK of the clone that is its first argument; see turn.ts. */
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { Cluster, OrderedProducer } from '@seriatim/client';
 import { type Turn, turnOf } from './turn.ts';
 
-const cluster = new Cluster({ endpoints: process.argv[2]?.split(',') ?? [] });
-const producer = new OrderedProducer({ cluster });
+const [clone = '', endpoints = ''] = process.argv.slice(2);
+const sdk: typeof import('@seriatim/client') = await import(join(clone, 'packages/client/dist/index.js'));
+const cluster = new sdk.Cluster({ endpoints: endpoints.split(',') });
+const producer = new sdk.OrderedProducer({ cluster });
+const caller = cluster.producer();
+const actions = { consume, produce, 'produce-ids': produce, serve, call };
+let ids = 0;
 
 for await (const line of createInterface(process.stdin)) {
   const turn = turnOf(line);
-  console.log(`${await (turn.action === 'consume' ? consume(turn) : produce(turn))}`);
+  console.log(`${await actions[turn.action](turn)}`);
 }
 process.exit();
 
@@ -26,7 +31,15 @@ async function consume({ topic, subscription, messages, seconds, concurrency }: 
   return handled;
 }
 
-async function produce({ topic, messages, seconds, concurrency, groups, bytes }: Turn): Promise<number> {
+async function produce({
+  action,
+  topic,
+  messages,
+  seconds,
+  concurrency,
+  groups,
+  bytes,
+}: Turn): Promise<number> {
   const value = Buffer.alloc(bytes);
   const pending: Promise<unknown>[] = [];
   const end = performance.now() + seconds * 1000;
@@ -34,8 +47,31 @@ async function produce({ topic, messages, seconds, concurrency, groups, bytes }:
   for (; sent < messages && performance.now() < end; sent++) {
     const slot = sent % concurrency;
     if (sent >= concurrency) await pending[slot];
-    pending[slot] = producer.send(topic, { group: `g${sent % groups}`, value });
+    const options = action === 'produce-ids' ? { id: `id-${ids++}` } : undefined;
+    pending[slot] = producer.send(topic, { group: `g${sent % groups}`, value }, options);
   }
   await Promise.all(pending);
   return sent;
+}
+
+function serve({ topic, subscription }: Turn): number {
+  void cluster.consumer({ topic, subscription, steps: true }).run((_message, step) => {
+    const count = `${Number(step.state ?? 0) + 1}`;
+    step.set(count);
+    step.reply(count);
+  });
+  return 0;
+}
+
+async function call({ topic, subscription, messages, seconds, concurrency }: Turn): Promise<number> {
+  const end = performance.now() + seconds * 1000;
+  let calls = 0;
+  const callInTurn = async (): Promise<void> => {
+    while (calls < messages && performance.now() < end) {
+      calls++;
+      await caller.call(topic, subscription, { group: 'g0', value: '1' });
+    }
+  };
+  await Promise.all(Array.from({ length: concurrency }, callInTurn));
+  return calls;
 }

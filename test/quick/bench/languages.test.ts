@@ -22,9 +22,19 @@ describe('the report', () => {
       '| jnats (1 of 3 turns ended early) | 3,000 | 500 to 4,000 |  | 4 | 8 | 5 |',
     ]);
   });
+
+  it('compares a client with itself in each baseline that has it', () => {
+    const of = (client: Client, rate: number) => new Map([[client, rounds(rate)]]);
+    const baselines = { earlier: of('go', 1000), without: of('java', 1000), none: undefined };
+    expect(report('one-key-ids', of('go', 2500), baselines)).toContain('| 2.50 of earlier |');
+  });
 });
 
 describe('the options', () => {
+  it('leave NATS out if all loads have one key', () => {
+    expect(parseOptions(['--clients=nats.go,go', '--loads=one-key-ids']).clients).toEqual(['go']);
+  });
+
   it('select clients and loads in the order of their turns', () => {
     expect(parseOptions(['--clients=nats.go,go', '--loads=consume-1'])).toMatchObject({
       clients: ['go', 'nats.go'],

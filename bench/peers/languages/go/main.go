@@ -10,6 +10,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,8 +21,14 @@ func main() {
 	client := must(seriatim.NewClient(seriatim.Config{Endpoints: strings.Split(os.Args[1], ",")}))
 	producer := must(client.NewProducer(context.Background(), seriatim.ProducerConfig{}))
 	serve(func(ctx context.Context, t turn) int {
-		if t.action == "consume" {
+		switch t.action {
+		case "consume":
 			return consume(ctx, client, t)
+		case "serve":
+			check(counter(client, t).Worker(seriatim.WorkerOptions{}, count).Start(context.Background()))
+			return 0
+		case "call":
+			return call(ctx, counter(client, t), t)
 		}
 		return produce(ctx, producer, t)
 	})
@@ -42,6 +49,34 @@ func consume(ctx context.Context, client *seriatim.Client, t turn) int {
 	return int(handled.Load())
 }
 
+func counter(client *seriatim.Client, t turn) *seriatim.Steps[int, int, int] {
+	numbers := seriatim.JSON[int]()
+	return seriatim.NewSteps(seriatim.NewTopic(client, t.topic, numbers), t.subscription, numbers, numbers)
+}
+
+func count(_ context.Context, _ *seriatim.Delivery[int], step *seriatim.Step[int, int, int]) error {
+	before, _ := step.State()
+	step.SetState(before + 1)
+	step.Reply(before + 1)
+	return nil
+}
+
+func call(ctx context.Context, steps *seriatim.Steps[int, int, int], t turn) int {
+	var calls atomic.Int64
+	var callers sync.WaitGroup
+	for range t.concurrency {
+		callers.Go(func() {
+			for ctx.Err() == nil && calls.Add(1) <= int64(t.messages) {
+				must(steps.Call(context.Background(), "g0", 1))
+			}
+		})
+	}
+	callers.Wait()
+	return min(int(calls.Load()), t.messages)
+}
+
+var ids int
+
 func produce(ctx context.Context, producer *seriatim.Producer, t turn) int {
 	value := make([]byte, t.bytes)
 	pending := make(chan *seriatim.Future, t.concurrency)
@@ -52,7 +87,12 @@ func produce(ctx context.Context, producer *seriatim.Producer, t turn) int {
 			awaitOldest()
 		}
 		message := seriatim.Message{Group: "g" + strconv.Itoa(sent%t.groups), Value: value}
-		pending <- must(producer.Send(t.topic, []seriatim.Message{message}))
+		var options []seriatim.SendOption
+		if t.action == "produce-ids" {
+			ids++
+			options = append(options, seriatim.WithID("id-"+strconv.Itoa(ids)))
+		}
+		pending <- must(producer.Send(t.topic, []seriatim.Message{message}, options...))
 	}
 	for len(pending) > 0 {
 		awaitOldest()
@@ -61,8 +101,9 @@ func produce(ctx context.Context, producer *seriatim.Producer, t turn) int {
 }
 
 type turn struct {
-	action, topic, subscription                           string
-	leader, messages, seconds, concurrency, groups, bytes int
+	action, topic, subscription                  string
+	leader, messages, concurrency, groups, bytes int
+	seconds                                      float64
 }
 
 // serve answers each line of standard input with the number of messages of its turn. The context
@@ -72,7 +113,7 @@ func serve(take func(context.Context, turn) int) {
 		var t turn
 		must(fmt.Sscan(lines.Text(), &t.action, &t.topic, &t.subscription,
 			&t.leader, &t.messages, &t.seconds, &t.concurrency, &t.groups, &t.bytes))
-		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(t.seconds)*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(t.seconds*float64(time.Second)))
 		fmt.Println(take(ctx, t))
 		cancel()
 	}

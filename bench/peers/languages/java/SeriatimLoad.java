@@ -1,4 +1,5 @@
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -6,10 +7,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import seriatim.client.Message;
 import seriatim.client.Producer;
+import seriatim.client.SendRequest;
 import seriatim.client.SeriatimClient;
+import seriatim.client.serde.Serde;
 
 /** Takes the turns of Seriatim's Java client; see turn.ts. */
 public final class SeriatimLoad {
+  private static final Serde<String> TEXT = Serde.string();
+  private static int ids;
+
   private SeriatimLoad() {}
 
   /** Takes the endpoints, separated by commas. */
@@ -17,7 +23,12 @@ public final class SeriatimLoad {
     try (var client = SeriatimClient.builder(arguments[0].split(",")).build(); var producer = client.producer()) {
       for (var lines = new Scanner(System.in); lines.hasNextLine(); ) {
         Turn turn = Turn.parse(lines.nextLine());
-        System.out.println(turn.action().equals("consume") ? consume(client, turn) : produce(producer, turn));
+        System.out.println(switch (turn.action()) {
+          case "consume" -> consume(client, turn);
+          case "serve" -> serve(client, turn);
+          case "call" -> call(producer, turn);
+          default -> produce(producer, turn);
+        });
       }
     }
   }
@@ -31,32 +42,60 @@ public final class SeriatimLoad {
       }
     });
     try (worker) {
-      done.await(turn.seconds(), TimeUnit.SECONDS);
+      done.await(turn.nanos(), TimeUnit.NANOSECONDS);
     }
     return handled.get();
+  }
+
+  private static int serve(SeriatimClient client, Turn turn) {
+    client.worker(turn.topic(), turn.subscription()).start(task -> {
+      String count = String.valueOf(Long.parseLong(task.state(TEXT).orElse("0")) + 1);
+      task.setState(TEXT, count);
+      task.reply(TEXT, count);
+    });
+    return 0;
+  }
+
+  private static int call(Producer producer, Turn turn) {
+    var calls = new AtomicInteger();
+    long end = System.nanoTime() + turn.nanos();
+    Runnable callInTurn = () -> {
+      while (System.nanoTime() < end && calls.incrementAndGet() <= turn.messages()) {
+        producer.call(SendRequest.of(turn.topic(), "g0", Message.of("1")), turn.subscription(), TEXT);
+      }
+    };
+    var callers = new ArrayList<CompletableFuture<Void>>();
+    for (int i = 0; i < turn.concurrency(); i++) {
+      callers.add(CompletableFuture.runAsync(callInTurn, action -> new Thread(action).start()));
+    }
+    callers.forEach(CompletableFuture::join);
+    return Math.min(calls.get(), turn.messages());
   }
 
   private static int produce(Producer producer, Turn turn) {
     var value = new byte[turn.bytes()];
     var pending = new ArrayDeque<CompletableFuture<?>>();
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(turn.seconds());
+    long end = System.nanoTime() + turn.nanos();
     int sent = 0;
     for (; sent < turn.messages() && System.nanoTime() < end; sent++) {
       if (pending.size() == turn.concurrency()) {
         pending.remove().join();
       }
-      pending.add(producer.send(turn.topic(), "g" + sent % turn.groups(), Message.of(value)));
+      String group = "g" + sent % turn.groups();
+      pending.add(turn.action().equals("produce-ids")
+          ? producer.send(SendRequest.of(turn.topic(), group, Message.of(value)).withId("id-" + ids++))
+          : producer.send(turn.topic(), group, Message.of(value)));
     }
     pending.forEach(CompletableFuture::join);
     return sent;
   }
 
   private record Turn(String action, String topic, String subscription, int leader, int messages,
-      int seconds, int concurrency, int groups, int bytes) {
+      long nanos, int concurrency, int groups, int bytes) {
     static Turn parse(String line) {
       var words = new Scanner(line);
       return new Turn(words.next(), words.next(), words.next(), words.nextInt(), words.nextInt(),
-          words.nextInt(), words.nextInt(), words.nextInt(), words.nextInt());
+          (long) (Double.parseDouble(words.next()) * 1e9), words.nextInt(), words.nextInt(), words.nextInt());
     }
   }
 }

@@ -1,10 +1,13 @@
 """Reads the turns of the benchmark; see ../turn.ts."""
 
 import asyncio
+import itertools
 import sys
 import time
 from collections.abc import AsyncIterator, Iterator
 from typing import NamedTuple
+
+IDS = (f"id-{number}" for number in itertools.count())
 
 
 class Turn(NamedTuple):
@@ -13,15 +16,18 @@ class Turn(NamedTuple):
     subscription: str
     leader: int
     messages: int
-    seconds: int
+    seconds: float
     concurrency: int
     groups: int
     value_bytes: int
 
     @classmethod
     def parse(cls, line: str) -> "Turn":
-        action, topic, subscription, *numbers = line.split()
-        return cls(action, topic, subscription, *map(int, numbers))
+        action, topic, subscription, leader, messages, seconds, *numbers = line.split()
+        return cls(action, topic, subscription, int(leader), int(messages), float(seconds), *map(int, numbers))
+
+    def of_one_caller(self) -> "Turn":
+        return self._replace(messages=self.messages // self.concurrency)
 
     def groups_to_send(self) -> Iterator[str]:
         """Gives the group of each message, until the time is up."""
