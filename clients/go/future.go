@@ -54,6 +54,7 @@ type Future struct {
 	open        int      // Messages without a result.
 	failed      []*group // For each message that has failed.
 	err         *Error   // Of the whole send. It is set when the send is done.
+	runsAlone   bool     // A node has refused a shared run with this send, which might be the cause.
 	callerKnows bool     // Its caller was waiting when it failed, so no flush reports it.
 }
 

@@ -35,7 +35,8 @@ type group struct {
 	queue    []entry
 }
 
-// run describes the start of a group's queue. Its messages do not change between attempts.
+// run describes the start of a group's queue. Its messages do not change between attempts, except
+// that a shared run loses the parts that have a verdict.
 type run struct {
 	length, bytes int
 	timeouts      int     // Each makes the deadline of the next attempt longer.
@@ -46,6 +47,8 @@ type run struct {
 	renewed       bool // The group has asked for its identity again because of this run.
 	triedNewToken bool // A node has refused the token once.
 	lastError     *Error
+	parts         []*part // Nil unless the run is shared.
+	openParts     []*part // The parts of the next attempt.
 }
 
 // entry is a queued message.
@@ -58,9 +61,14 @@ type entry struct {
 
 func (e entry) isIndependent() bool { return e.future != nil && e.future.independent }
 
-// formRun takes one send with an id, timers or an expected sequence, or as many other messages as
-// fit. An independent send shares its run with no other send, because a run fails as a whole.
+func (e entry) hasResult() bool { return e.future == nil }
+
+// formRun prefers a shared run. Any other run fails as a whole. So it has one send that is
+// independent or has an id, timers or an expected sequence, or as many other messages as fit.
 func (g *group) formRun(messagesMax, bytesMax int) {
+	if g.formSharedRun(messagesMax, bytesMax) {
+		return
+	}
 	for at, e := range g.queue {
 		head := g.queue[0].future
 		bytes := g.bytes + e.size + framingBytes
@@ -72,6 +80,11 @@ func (g *group) formRun(messagesMax, bytesMax int) {
 		}
 		g.length, g.bytes, g.head = at+1, bytes, head
 	}
+}
+
+// placeOf gives the first message of a send that has no result, or -1.
+func (g *group) placeOf(f *Future) int {
+	return slices.IndexFunc(g.queue, func(e entry) bool { return e.future == f })
 }
 
 // mayBeStored counts the first messages of the queue that an attempt has stored or can still store.
@@ -227,6 +240,8 @@ func (p *Producer) failFrom(g *group, from int, err *Error) {
 		first = cmp.Or(first, f)
 		var failure *Error
 		switch {
+		case at < kept && f != first && isRefusedID(err):
+			failure = earlierFailed(err).with(Unknown)
 		case at < kept:
 			failure = err.with(Unknown)
 		case f == first:
@@ -249,9 +264,16 @@ func (p *Producer) failFrom(g *group, from int, err *Error) {
 // failAlone fails the send that begins at a place in the queue, and no other. Its run stays in the
 // queue if it might be stored.
 func (p *Producer) failAlone(g *group, from int, err *Error) {
-	f, kept := g.queue[from].future, max(from, g.mayBeStored())
+	kept := max(from, g.mayBeStored())
+	end := p.rejectSend(g, from, err)
+	p.remove(g, kept, max(kept, end))
+}
+
+// rejectSend gives the error to the send that begins at a place in the queue, and returns its end.
+func (p *Producer) rejectSend(g *group, from int, err *Error) int {
+	f, kept := g.queue[from].future, g.mayBeStored()
 	end := from
-	for ; end < len(g.queue) && g.queue[end].future == f; end++ {
+	for ; f != nil && end < len(g.queue) && g.queue[end].future == f; end++ {
 		failure := err.with(NotApplied)
 		if end < kept {
 			failure.Outcome = Unknown
@@ -261,7 +283,7 @@ func (p *Producer) failAlone(g *group, from int, err *Error) {
 		}
 		p.resolve(g, end, Receipt{Err: failure})
 	}
-	p.remove(g, kept, end)
+	return end
 }
 
 // withdraw fails the send of a call whose context has ended.
@@ -270,10 +292,9 @@ func (p *Producer) withdraw(f *Future) {
 		return
 	}
 	g := p.groups[groupKey{f.topic, f.details[0].group}]
-	at := slices.IndexFunc(g.queue, func(e entry) bool { return e.future == f })
 	message := withLastError("the call has ended before its message had a receipt", g.lastError)
 	err := contextError(f.callContext, NotApplied, message)
-	p.giveUp(g, at, err.after(g.lastError))
+	p.giveUp(g, g.placeOf(f), err.after(g.lastError))
 	p.admitWaiting()
 }
 
@@ -281,6 +302,12 @@ func (p *Producer) withdraw(f *Future) {
 // they can't overtake it, and fail if it is refused.
 func (p *Producer) giveUp(g *group, at int, err *Error) {
 	f := g.queue[at].future
+	if g.parts != nil && at < g.length && g.mayBeStored() == 0 {
+		p.dissolve(g, err)
+		if at = g.placeOf(f); at < 0 {
+			return
+		}
+	}
 	if f.independent || f.form == formCall && at < g.mayBeStored() {
 		p.failAlone(g, at, err)
 	} else {

@@ -33,7 +33,8 @@ type request struct {
 type sentRun struct {
 	group        *group
 	head         *Future
-	firstMessage int // In the request.
+	parts        []*part // Nil unless the run is shared.
+	firstMessage int     // In the request.
 	firstTimer   int
 	length       int
 	sequence     uint64
@@ -57,19 +58,29 @@ func (p *Producer) newRequest(groups []*group) *request {
 			head:         g.head,
 			firstMessage: len(r.messages),
 			firstTimer:   timers,
-			length:       g.length,
+			parts:        g.openParts,
 			sequence:     g.stored + 1,
 			began:        g.began,
 			unknown:      g.unknown,
 		}
-		for _, e := range g.queue[:g.length] {
-			r.messages = append(r.messages, e.wire)
+		if g.parts == nil {
+			r.addMessages(g.queue[:g.length])
 		}
+		for _, part := range g.openParts {
+			r.addMessages(g.queue[part.from:part.to])
+		}
+		r.runs[i].length = len(r.messages) - r.runs[i].firstMessage
 		timers += len(g.head.timers)
 		timeouts = max(timeouts, g.timeouts)
 	}
 	r.timeout = min(attemptTimeout+time.Duration(timeouts)*2*time.Second, attemptTimeoutMax)
 	return r
+}
+
+func (r *request) addMessages(entries []entry) {
+	for _, e := range entries {
+		r.messages = append(r.messages, e.wire)
+	}
 }
 
 func (r *request) attempt(ctx context.Context, l *link) error {
@@ -164,7 +175,13 @@ func (r *request) encode() *pb.OrderedProduceRequest {
 		if run.onlyAsks {
 			out.RunExpectedSequences[i] = neverSequence
 		}
-		if run.head.id != "" {
+		for _, part := range run.parts {
+			out.PartLengths = append(out.PartLengths, uint32(part.length()))
+			out.PartIds = append(out.PartIds, part.send.id)
+		}
+		if run.parts != nil {
+			setColumn(&out.RunParts, count, i, uint32(len(run.parts)))
+		} else if run.head.id != "" {
 			setColumn(&out.RunIds, count, i, run.head.id)
 		}
 		if run.unknown && r.identity.featureLevel >= featureLevelOfIDs {

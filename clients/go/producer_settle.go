@@ -2,6 +2,7 @@ package seriatim
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -23,15 +24,24 @@ func (p *Producer) settle(r *request, callErr *Error) {
 			p.schedule(g)
 			continue
 		}
+		if r.hasVerdicts(run) {
+			p.shrink(r, run)
+			p.schedule(g)
+			continue
+		}
 		err := r.errorOf(i, callErr)
 		r.noteAttempt(g, err)
 		switch {
 		case err == nil && r.identity == nil:
 			r.beginGroup(i)
+		case err == nil && run.parts != nil:
+			p.confirmParts(r, run)
 		case err == nil:
 			p.confirm(r, run)
-		case !g.unknown && g.length > 0 && g.head.independent && g.queue[0].future == nil:
-			p.remove(g, 0, g.length) // Its time is over, so its retries must not delay the others.
+		case g.retriesInVain() && g.parts != nil:
+			p.dissolve(g, err)
+		case g.retriesInVain():
+			p.remove(g, 0, g.length)
 		case err.Retryable():
 			again = append(again, g)
 			pause = max(pause, backoff(time.Since(g.began), err))
@@ -49,6 +59,13 @@ func (p *Producer) settle(r *request, callErr *Error) {
 		p.retryLater(again, pause, pause == 0 || callErr != nil && callErr.RetryAfter > 0)
 	}
 	p.noteFencing(r, callErr)
+}
+
+// retriesInVain tells whether the run has an independent send that has given up and is not stored.
+// Its retries must not delay the others.
+func (g *group) retriesInVain() bool {
+	isIndependent := g.length > 0 && g.head.independent
+	return isIndependent && !g.unknown && slices.ContainsFunc(g.queue[:g.length], entry.hasResult)
 }
 
 // blamesOtherRun tells whether the request was refused, certainly without effect, for another run.
@@ -105,31 +122,40 @@ func mayBeOfOneRun(err *Error) bool {
 // confirm gives a stored run its receipts.
 func (p *Producer) confirm(r *request, run sentRun) {
 	g, reply := run.group, r.reply
-	isRepeat := valueAt(reply.Statuses, run.firstMessage) == pb.MessageStatus_MESSAGE_STATUS_REPEAT
 	if g.queue[0].future != nil {
 		for i := range run.head.timers {
 			result := CancelResult(valueAt(reply.CancelResults, run.firstTimer+i))
 			run.head.cancels = append(run.head.cancels, result)
 		}
 	}
-	for i, e := range g.queue[:run.length] {
-		if e.future == nil {
+	p.giveReceipts(g, 0, run.length, reply, run.firstMessage)
+	if !isRepeat(reply, run.firstMessage) { // A repeat uses none of the producer's sequences.
+		g.stored += uint64(run.length)
+	}
+	g.bucket = reply.Partitions[run.firstMessage] % partitionBuckets
+	p.remove(g, 0, run.length)
+}
+
+func isRepeat(reply *pb.OrderedProduceResponse, message int) bool {
+	return valueAt(reply.GetStatuses(), message) == pb.MessageStatus_MESSAGE_STATUS_REPEAT
+}
+
+// giveReceipts resolves a range of the queue, which begins at firstMessage in the reply.
+func (p *Producer) giveReceipts(g *group, from, to int, reply *pb.OrderedProduceResponse, firstMessage int) {
+	duplicate := isRepeat(reply, firstMessage)
+	for i, e := range g.queue[from:to] {
+		if e.hasResult() {
 			continue
 		}
-		at := run.firstMessage + i
+		at := firstMessage + i
 		detail := &e.future.details[e.index]
-		detail.routeEpoch, detail.duplicate = valueAt(reply.RouteEpochs, at), isRepeat
-		p.resolve(g, i, Receipt{
+		detail.routeEpoch, detail.duplicate = valueAt(reply.RouteEpochs, at), duplicate
+		p.resolve(g, from+i, Receipt{
 			Partition: reply.Partitions[at],
 			Offset:    reply.Offsets[at],
 			Sequence:  reply.Sequences[at],
 		})
 	}
-	if !isRepeat { // A repeat uses none of the producer's sequences.
-		g.stored += uint64(run.length)
-	}
-	g.bucket = reply.Partitions[run.firstMessage] % partitionBuckets
-	p.remove(g, 0, run.length)
 }
 
 // refuse fails the run and the sends that must follow it, unless a new identity can safely repeat
@@ -162,6 +188,10 @@ func (p *Producer) refuse(g *group, err *Error) {
 		p.dropIdentityIfUnknown(g)
 	default:
 		p.dropIdentityIfUnknown(g)
+	}
+	if g.parts != nil {
+		p.refuseSharedRun(g, err)
+		return
 	}
 	if halts {
 		p.halted[g.groupKey] = err
