@@ -114,6 +114,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         self.states = {}  # By group: bytes, or a code that refuses the read.
         self.greeting = {}  # The metadata of the last GetCapabilities.
         self.feature_level, self.first_of_id = 8, {}
+        self.verdicts = []  # The responses to the next shared runs.
         # For the next Fetch and AwaitReplies calls: lists of responses, and codes that refuse.
         self.scripts, self.asked, self.reply_check = queue.Queue(), queue.Queue(), None
         self.server = grpc.server(ThreadPoolExecutor(16), options=[("grpc.max_receive_message_length", -1)])
@@ -155,7 +156,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
 
     def InitProducer(self, request, context):
         return api.InitProducerResponse(
-            producer_id=next(self.ids), epoch=1, feature_level=9 * (self.feature_level >= 9)
+            producer_id=next(self.ids), epoch=1, feature_level=self.feature_level * (self.feature_level >= 9)
         )
 
     def OpenWriter(self, request, context):
@@ -216,6 +217,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
             self.before.pop(0)(context)
         if any(message.value == b"bad" for message in request.messages):
             refuse(context, "INVALID_MESSAGE")
+        if request.run_parts and self.verdicts:
+            return self.verdicts.pop(0)
         response, start = api.OrderedProduceResponse(), 0
         columns = (request.run_lengths, request.run_sequences, request.run_expected_sequences)
         ids = request.run_ids or [""] * len(request.run_lengths)

@@ -3,7 +3,7 @@
 import functools
 import itertools
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from .._connection import Connection
 from .._errors import SeriatimError, marked
@@ -11,11 +11,12 @@ from .._receipt import Receipt, receipts_of
 from .._transport.link import ATTEMPT_SECONDS_MIN, Link
 from ..v1 import broker_pb2 as api
 from ..v1.message_pb2 import Message
-from .group import Group, Identity, Refused, Result, Stored
+from .group import Group, Identity, PartsAnswered, Refused, Result, Stored
 from .late_retry import late_retries
 from .producer_name import ProducerName
 from .reply_checks import ReplyChecks
-from .send import SEQUENCE_MAX
+from .send import SEQUENCE_MAX, Receipts
+from .shared_run import ID_REFUSED, Verdicts
 
 ATTEMPT_SECONDS_MAX = 30
 _CANCEL_RESULTS = {api.CANCEL_RESULT_CANCELLED: True, api.CANCEL_RESULT_NOT_PENDING: False}
@@ -85,7 +86,7 @@ class Exchange:
 
     def _check_ids(self, node: Connection, batch: list[Group], timeout: float) -> dict[Group, Result]:
         """Refuses the ids that the cluster does not know, and the calls that can get no reply."""
-        with_ids = [group for group in batch if group.sends[0].id and group.unknown_since is None]
+        with_ids = [group for group in batch if (group.shared or group.sends[0].id) and group.unknown_since is None]
         if not with_ids:
             return {}
         known_level = self._link.limits.feature_level if self._link.limits else 0
@@ -93,8 +94,8 @@ class Exchange:
             error = SeriatimError("UNSUPPORTED", "ids and calls need feature level 9; upgrade the cluster")
             return dict.fromkeys(with_ids, Refused(error))
         problem_of = functools.cache(lambda name: self.reply_checks.problem(node, batch[0].key[0], name, timeout))
-        calls = (group for group in with_ids if group.sends[0].subscription)
-        return {group: Refused(problem) for group in calls if (problem := problem_of(group.sends[0].subscription))}
+        calls = ((group, send.subscription) for group in with_ids for send in group.outgoing() if send.subscription)
+        return {group: Refused(problem) for group, name in calls if (problem := problem_of(name))}
 
     def _request(self, node: Connection, runs: list[Group], timeout: float) -> api.OrderedProduceRequest:
         identity = runs[0].identity
@@ -107,14 +108,17 @@ class Exchange:
         lengths, expectations, has_ids = [], [], False
         for group in runs:
             start, first = len(messages), group.sends[0]
-            for send in group.sends[: group.run]:
+            for send in group.outgoing():
                 messages += send.messages
             lengths.append(len(messages) - start)
             if group in late:
                 expectations.append(SEQUENCE_MAX)  # It stores nothing, but gets a stored receipt.
             else:
                 expectations.append(0 if first.expected is None else first.expected + 1)
-            if first.own_run:
+            if group.shared:
+                request.part_lengths.extend([len(send.messages) for send in group.shared.open_parts])
+                request.part_ids.extend([send.id for send in group.shared.open_parts])
+            elif first.own_run:
                 has_ids |= bool(first.id)
                 request.timers.extend(first.timers)
         request.messages.extend(messages)
@@ -122,7 +126,9 @@ class Exchange:
         request.run_sequences.extend([group.sequence for group in runs])
         request.run_expected_sequences.extend(expectations)
         if has_ids:
-            request.run_ids.extend([group.sends[0].id for group in runs])
+            request.run_ids.extend(["" if group.shared else group.sends[0].id for group in runs])
+        if request.part_lengths:
+            request.run_parts.extend([len(group.shared.open_parts) if group.shared else 0 for group in runs])
         if identity.feature_level >= 9 and any(group.unknown_since for group in runs):
             request.run_ages_ms.extend(map(_age_ms, runs))
         return request
@@ -132,7 +138,7 @@ class Exchange:
     ) -> list[Result]:
         response = self._link.ask(node, node.broker.OrderedProduce, request, timeout)
         results = _results(runs, request, response)
-        if not any(isinstance(result, Stored) for result in results) and isinstance(results[0], Refused):
+        if isinstance(results[0], Refused) and all(isinstance(result, Refused) for result in results):
             self._link.leave(node, results[0].error)
         return results
 
@@ -153,6 +159,9 @@ def _results(
     for group, length, expected in zip(runs, request.run_lengths, request.run_expected_sequences, strict=True):
         start, end, first = end, end + length, group.sends[0]
         timers_end += len(first.timers)
+        if group.shared and (start not in refusals or refusals[start].code in ID_REFUSED):
+            results.append(_answer_of_parts(group, start, stored, statuses, refusals))
+            continue
         if start in refusals:
             results.append(Refused(_error_of(refusals[start], is_late=expected == SEQUENCE_MAX)))
             continue
@@ -168,6 +177,30 @@ def _results(
             raise SeriatimError("INTERNAL", "the node's answer lacks receipts", True)
         results.append(Stored(receipts, is_repeat))
     return results
+
+
+def _answer_of_parts(
+    group: Group, start: int, receipts: Receipts, statuses: Sequence[int], refusals: dict[int, api.PartitionError]
+) -> PartsAnswered:
+    """The broker has stored the run only if no part has a verdict."""
+    verdicts: Verdicts = {}
+    others: Verdicts = {}
+    end = start
+    for send in group.outgoing():
+        at, end = end, end + len(send.messages)
+        if at in refusals:
+            verdicts[send] = error = _error_of(refusals[at], is_late=False)
+            if error.first_receipt:
+                error.first_receipt.group = group.key[1]
+            continue
+        is_repeat = statuses[at] == api.MESSAGE_STATUS_REPEAT
+        own = receipts[at:end]
+        for receipt in own:
+            receipt.group, receipt.duplicate = group.key[1], is_repeat
+        (verdicts if is_repeat else others)[send] = own
+    if len(receipts) < end:
+        raise SeriatimError("INTERNAL", "the node's answer lacks receipts", True)
+    return PartsAnswered(verdicts, 0) if verdicts else PartsAnswered(others, end - start)
 
 
 def _error_of(refusal: api.PartitionError, is_late: bool) -> SeriatimError:

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from .._errors import SeriatimError
 from .send import Receipts, Send
+from .shared_run import PARTS_LEVEL, SharedRun, Verdicts, shared_run_of
 
 
 class Identity(NamedTuple):
@@ -18,12 +19,19 @@ class Stored(NamedTuple):
     is_repeat: bool  # Another send with the run's id has stored it, so it used no sequence.
 
 
+class PartsAnswered(NamedTuple):
+    """The answer to a shared run. If it is stored, each open part has its receipts."""
+
+    verdicts: Verdicts
+    stored_messages: int
+
+
 class Refused(NamedTuple):
     error: SeriatimError
     is_shared: bool = False  # Another run of the request might be the cause.
 
 
-Result = Stored | Refused | None
+Result = Stored | PartsAnswered | Refused | None
 """None: another run has spoiled the request, and this one can go again at once."""
 
 
@@ -34,11 +42,11 @@ class Group:
     identity: Identity | None = None
     sequence: int = 1  # The producer sequence of the next run.
     run: int = 0  # The first so many sends form the run. After an unknown attempt it never changes.
+    shared: SharedRun | None = None
     unknown_since: float | None = None
     sent_at: float | None = None  # Set while the run is in flight.
     has_left: bool = False  # The attempt in flight has come as far as its request.
     scheduled: bool = False  # Ready, delayed or in flight.
-    alone: bool = False  # Each send gets its own request.
     is_renewed: bool = False  # The run has been refused under an earlier identity.
     failures: int = 0
     timeouts: int = 0  # Each gives the later attempts a second more.
@@ -48,10 +56,10 @@ class Group:
 
     def form_run(self, space: int, count: int) -> tuple[int, int]:
         """Takes the sends that fit, at least one. Gives the run's bytes and messages."""
-        if self.unknown_since is not None:
-            run = self.sends[: self.run]
-            return sum(send.size for send in run), sum(len(send.messages) for send in run)
         first = self.sends[0]
+        if self.unknown_since is not None or (first.own_run and self._share_run(space, count)):
+            run = self.outgoing()
+            return sum(send.size for send in run), sum(len(send.messages) for send in run)
         size, length, self.run = first.size, len(first.messages), 1
         while self.run < len(self.sends) and not first.own_run:
             send = self.sends[self.run]
@@ -61,6 +69,19 @@ class Group:
             length += len(send.messages)
             self.run += 1
         return size, length
+
+    def _share_run(self, space: int, count: int) -> bool:
+        if self.shared and self.shared.verdicts and not self.sends[0].alone:
+            return True
+        knows_parts = self.identity and self.identity.feature_level >= PARTS_LEVEL
+        self.shared = shared_run_of(self.sends, space, count) if knows_parts and len(self.sends) > 1 else None
+        if self.shared:
+            self.run = len(self.shared.open_parts)
+        return self.shared is not None
+
+    def outgoing(self) -> list[Send]:
+        """Gives the sends of the next attempt."""
+        return self.shared.open_parts if self.shared else self.sends[: self.run]
 
     def unreported(self) -> SeriatimError | None:
         """A send must not pass a failure that the application can't know yet."""
@@ -75,8 +96,11 @@ class Group:
     def may_be_stored(self, send: Send) -> bool:
         return (self.has_left or self.unknown_since is not None) and send in self.sends[: self.run]
 
+    def isolate_run(self) -> None:
+        for send in self.sends[: self.run]:
+            send.alone = True
+
     def forget_run(self) -> None:
         self.run = self.failures = self.timeouts = 0
-        self.unknown_since = self.error = None
+        self.unknown_since = self.error = self.shared = None
         self.is_renewed = False
-        self.alone &= bool(self.sends)

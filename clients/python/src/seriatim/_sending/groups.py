@@ -10,9 +10,10 @@ from .._errors import SeriatimError, copy_of, require
 from .._time import pause_seconds
 from .._transport.outage import Outage
 from ..v1.broker_pb2 import GetCapabilitiesResponse
-from .group import Group, Identity, Refused, Result, Stored
+from .group import Group, Identity, PartsAnswered, Refused, Result, Stored
 from .losses import CONDITION_FAILED, FailureLog
 from .send import REQUEST_FRAME_BYTES, Receipts, Send
+from .shared_run import ID_REFUSED, Verdicts
 
 # With this many groups, the producer forgets the idle ones. It also limits the halted groups.
 GROUPS_MAX = 100_000
@@ -89,18 +90,19 @@ class Groups:
         unknown = group.may_be_stored(call)
         self._report_failure(call, SeriatimError("DEADLINE", self._last_problem(group), unknown))
         at = group.sends.index(call)
+        waits_for_attempt = unknown or (at < group.run and group.sent_at)  # `settle` removes it.
         if not call.independent:
             for send in group.sends[at + 1 :]:
                 send.is_behind_call = True
-            if not unknown:
+            if not (unknown or (waits_for_attempt and group.shared)):
                 self._fail_behind(group, at + 1)
-        if not unknown and not (at == 0 and group.sent_at):  # Otherwise `settle` removes it.
+        if not waits_for_attempt:
             self._remove(group, at, at + 1)
 
     def release(self, runs: list[Group]) -> tuple[list[Group], list[Group]]:
         """Gives the runs that may leave, and those that have failed before their first request."""
         for group in runs:
-            group.has_left = group.unknown_since is not None or group.sends[0] in self.pending
+            group.has_left = not self._retries_in_vain(group)
         return [group for group in runs if group.has_left], [group for group in runs if not group.has_left]
 
     def add(self, send: Send) -> None:
@@ -128,12 +130,13 @@ class Groups:
                 group.scheduled = False
                 continue
             group.identity = group.identity or self.identity
-            if batch and (group.alone or group.key[0] != batch[0].key[0] or group.identity != batch[0].identity):
+            alone = group.sends[0].alone
+            if batch and (alone or group.key[0] != batch[0].key[0] or group.identity != batch[0].identity):
                 others.append(group)
                 continue
             if not batch:
                 # A slow link or a proxy might cause failures, so retries shrink.
-                space = 0 if group.alone else min(space, REQUEST_BYTES_TARGET) >> min(group.failures, 6)
+                space = 0 if alone else min(space, REQUEST_BYTES_TARGET) >> min(group.failures, 6)
             size, length = group.form_run(space, count)
             if batch and (size > space or length > count):
                 others.append(group)
@@ -152,14 +155,16 @@ class Groups:
             sent_at, group.sent_at, group.has_left = group.sent_at, None, False
             if isinstance(result, Stored):
                 self._stored(group, result)
+            elif isinstance(result, PartsAnswered):
+                self._parts_answered(group, result)
             elif result is not None:
                 group.unknown_since = group.unknown_since or (sent_at if result.error.unknown else None)
                 self._refused(group, result)
-            elif group.unknown_since is None and group.sends[0] not in self.pending:
+            elif self._retries_in_vain(group):
                 self._drop_run(group)
             if not group.sends:
                 group.scheduled = False
-            elif group.error and result is not None:
+            elif group.error and isinstance(result, Refused):
                 heapq.heappush(self.delayed, (retry_at + group.error.retry_after_seconds, id(group), group))
             else:
                 self._ready.append(group)
@@ -198,6 +203,30 @@ class Groups:
             start = end
         self._remove(group, 0, group.run)
 
+    def _parts_answered(self, group: Group, answer: PartsAnswered) -> None:
+        assert group.shared
+        group.sequence += answer.stored_messages
+        group.shared.shrink(answer.verdicts)
+        if not group.shared.open_parts:
+            self._end_shared_run(group, group.shared.verdicts)
+        elif self._retries_in_vain(group):
+            self._drop_run(group)
+
+    def _end_shared_run(self, group: Group, verdicts: Verdicts) -> None:
+        """Gives the parts their results, in order."""
+        unknown = group.unknown_since is not None
+        for at, send in enumerate(group.sends[: group.run]):
+            verdict = verdicts[send]
+            if not isinstance(verdict, SeriatimError):
+                self._report(send, verdict)
+            elif not send.independent:
+                self._report_ordered(group, verdict, False, at, group.run if unknown else 0)
+                self._remove_ordered(group, 0)
+                return
+            elif send in self.pending:
+                self._report_failure(send, copy_of(verdict, unknown=unknown))
+        self._remove(group, 0, group.run)
+
     def _refused(self, group: Group, refused: Refused) -> None:
         error, first = refused.error, group.sends[0]
         if error.code == "SEQUENCE_CONFLICT" and error.current_sequence > (first.expected or 0):
@@ -213,10 +242,10 @@ class Groups:
         has_other_suspects = refused.is_shared or (is_certain and group.run > 1)
         # A name keeps its producer id, so asking the group for its sequence helps at most once.
         may_renew = is_certain and not (self._is_named and group.is_renewed)
-        if is_certain and first not in self.pending:
+        if self._retries_in_vain(group):
             self._drop_run(group)
         elif has_other_suspects and _ABOUT_ONE_MESSAGE.fullmatch(error.code):
-            group.alone = True
+            group.isolate_run()
         elif error.code in _IDENTITY_LOST and may_renew:
             self._renew(group)
             group.is_renewed = True
@@ -230,23 +259,43 @@ class Groups:
         return max(0, deadline - time.monotonic())
 
     def _give_up(self, group: Group, error: SeriatimError, is_certain: bool) -> None:
+        if group.shared and is_certain:
+            group.isolate_run()
+            group.forget_run()
+            return
         first = group.sends[0]
+        halts = any(send.halts for send in group.sends[: group.run]) if group.shared else first.halts
         lacks_ids = error.code == "UNSUPPORTED" and first.id and is_certain
         if error.first_receipt:  # Such an error is about one run.
             error.first_receipt.group = group.key[1]
-        if first.halts and not first.independent and error.code not in CONDITION_FAILED and not lacks_ids:
+        if halts and not first.independent and error.code not in CONDITION_FAILED and not lacks_ids:
             self.halted[group.key] = error
         if error.code == "PRODUCER_FENCED":
             self._fence = error
         if not is_certain:
             self._renew(group)
-        self._fail(group, error, keep_run=False)
+        if group.shared:
+            self._end_shared_run(group, dict.fromkeys(group.sends[: group.run], error))
+            self._log.note(group.key[1], error)
+        else:
+            self._fail(group, error, keep_run=False)
+
+    def _retries_in_vain(self, group: Group) -> bool:
+        """True if the run is not stored, and has a send that has given up."""
+        if group.unknown_since is not None:
+            return False
+        if group.shared:
+            return any(send not in self.pending for send in group.sends[: group.run])
+        return group.sends[0] not in self.pending
 
     def _drop_run(self, group: Group) -> None:
-        """The run has timed out in flight, and is not stored."""
-        if not group.sends[0].independent:
-            self._fail_behind(group, group.run)
-        self._remove(group, 0, group.run)
+        """Removes the sends of the run that have given up. The others wait again."""
+        run = group.sends[: group.run]
+        gone = [send for send in run if send not in self.pending]
+        group.sends[: group.run] = gone + [send for send in run if send in self.pending]
+        self._remove(group, 0, len(gone))
+        if not gone[0].independent:
+            self._fail_behind(group, run.index(gone[0]))
 
     def _fail_behind(self, group: Group, start: int) -> None:
         at = group.next_ordered(start)
@@ -278,12 +327,13 @@ class Groups:
         if any(not send.subscription for _, send in waiting):
             self.halt_if_named(group.key, error)
         for at, send in waiting:
-            is_cause = at == 0 or at < uncertain or (keep_run and send is waiting[0][1])
+            shares_fate = at < uncertain and error.code not in ID_REFUSED
+            is_cause = at == start or shares_fate or (keep_run and send is waiting[0][1])
             if is_cause:
                 self._report_failure(send, copy_of(error, unknown=at < uncertain))
             else:
                 text = error.text if error.code == "EARLIER_FAILED" else str(error)
-                self._report_failure(send, SeriatimError("EARLIER_FAILED", text))
+                self._report_failure(send, SeriatimError("EARLIER_FAILED", text, at < uncertain))
             group.failed.append((send, error))
             if send.owner and (group.missed is None or group.missed.is_known()):
                 group.missed = send
@@ -310,7 +360,7 @@ class Groups:
             self.free_bytes += send.memory
             send.messages, send.timers = [], ()  # `Group.failed` can keep the send for long.
         del group.sends[start:end]
-        if start == 0:
+        if start == 0 or (group.shared and start < min(end, group.run)):
             group.forget_run()
 
     def _renew(self, group: Group) -> None:

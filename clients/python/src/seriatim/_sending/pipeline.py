@@ -24,7 +24,7 @@ from .producer_name import ProducerName
 from .send import Receipts, Send
 
 REQUESTS_IN_FLIGHT_MAX = 4
-# A send with an id, a condition or timers takes a round trip of its own. A full buffer of such
+# A send with an id, a condition or timers can take a round trip of its own. A full buffer of such
 # sends to one group would not be stored in time, so their callers wait sooner.
 GROUP_RUNS_MAX = 256
 # Callers that wait may overfill the buffer by this much. Many leave, if they have a timeout.

@@ -47,6 +47,7 @@ class Send:
     subscription = ""  # Of a call. The producer first checks that it can reply.
     is_behind_call = False  # It was waiting when a call ahead of it was withdrawn.
     independent = False
+    alone = False  # It might be the cause of a refusal, so it gets its own request.
     halts = True  # A refusal halts the group.
     gives: Literal["receipts", "receipt", "cancel_result"] = "receipts"
     owner: Owner | None = None  # Only `enqueue` sets it.
