@@ -24,6 +24,9 @@ final class GroupQueue {
 
   /** Returns the sends of the run whose callers still wait. */
   List<PendingSend> unansweredInRun() {
+    if (run != null && run.parts != null) {
+      return run.sends.stream().filter(send -> send.error == null).toList();
+    }
     return run == null || run.abandoned ? List.of() : run.sends;
   }
 
@@ -37,6 +40,16 @@ final class GroupQueue {
     var removed = new ArrayList<PendingSend>();
     waiting.removeIf(send -> which.test(send) && removed.add(send));
     return removed;
+  }
+
+  /** Takes the ordered sends from this one on out of the queue, and returns them in order. */
+  List<PendingSend> removeOrderedFrom(PendingSend first) {
+    return removeWaiting(send -> !send.isIndependent && send.number >= first.number);
+  }
+
+  /** Returns the number of the newest send. The group must have a run. */
+  long lastNumber() {
+    return (waiting.isEmpty() ? run.sends.get(run.sends.size() - 1) : waiting.getLast()).number;
   }
 
   /** Returns the sends whose callers still wait, in order. */

@@ -37,6 +37,9 @@ final class PendingSend {
 
   SeriatimException error;
 
+  /** A node has refused a shared run with this send, which might be the cause. */
+  boolean isSuspect;
+
   /** Null without telemetry. */
   private final Telemetry.SendObservation observation;
 
@@ -59,9 +62,15 @@ final class PendingSend {
     this.observation = observation;
   }
 
-  /** Conditions, ids, timer changes and failures belong to a whole run. */
+  /**
+   * Conditions, ids, timer changes and failures belong to a whole run, unless it has {@link Parts}.
+   */
   boolean needsOwnRun() {
     return firstSequence > 0 || !timers.isEmpty() || !id.isEmpty() || isIndependent;
+  }
+
+  boolean mayBePart() {
+    return firstSequence == 0 && timers.isEmpty() && !isSuspect;
   }
 
   boolean isCall() {

@@ -20,6 +20,9 @@ final class ProduceAnswer {
 
   private final List<SeriatimException> runErrors = new ArrayList<>();
 
+  /** The refused parts of each shared run. */
+  private final Map<Run, Map<PendingSend, SeriatimException>> refusedParts = new HashMap<>();
+
   /** Reads the whole response first, so that a broken one settles no run. */
   ProduceAnswer(List<Run> runs, OrderedProduceResponse response) {
     this.runs = runs;
@@ -29,6 +32,10 @@ final class ProduceAnswer {
     int firstTimer = 0;
     for (Run run : runs) {
       SeriatimException error = errors.get(firstMessage);
+      if (run.parts != null && (error == null || Parts.isRefusedId(error))) {
+        refusedParts.put(run, refusalsOf(run, firstMessage, errors));
+        error = null;
+      }
       runErrors.add(error);
       results.add(error == null ? resultsOf(run, firstMessage, firstTimer) : List.of());
       firstMessage += run.messages;
@@ -43,7 +50,9 @@ final class ProduceAnswer {
   void reportTo(SendQueues queues) {
     synchronized (queues) { // The next request then takes all these groups together.
       for (int i = 0; i < runs.size(); i++) {
-        if (runErrors.get(i) == null) {
+        if (refusedParts.containsKey(runs.get(i))) {
+          queues.partsAnswered(runs.get(i), results.get(i), refusedParts.get(runs.get(i)));
+        } else if (runErrors.get(i) == null) {
           queues.stored(runs.get(i), results.get(i));
         } else {
           queues.refused(List.of(runs.get(i)), runErrors.get(i));
@@ -52,16 +61,28 @@ final class ProduceAnswer {
     }
   }
 
+  private static Map<PendingSend, SeriatimException> refusalsOf(
+      Run run, int firstMessage, Map<Integer, SeriatimException> errors) {
+    var refusals = new HashMap<PendingSend, SeriatimException>();
+    int at = firstMessage;
+    for (PendingSend send : run.outgoing()) {
+      if (errors.containsKey(at)) {
+        refusals.put(send, errors.get(at));
+      }
+      at += send.messages.size();
+    }
+    return refusals;
+  }
+
   private List<SendResult> resultsOf(Run run, int firstMessage, int firstTimer) {
-    boolean isRepeat =
-        firstMessage < response.getStatusesCount()
-            && response.getStatuses(firstMessage) == MessageStatus.MESSAGE_STATUS_REPEAT;
-    long routeEpoch =
-        firstMessage < response.getRouteEpochsCount() ? response.getRouteEpochs(firstMessage) : 0;
     Map<String, Boolean> cancels = cancelsOf(run.first().timers, firstTimer);
     var ofSends = new ArrayList<SendResult>(run.sends.size());
     int at = firstMessage;
-    for (PendingSend send : run.sends) {
+    for (PendingSend send : run.outgoing()) {
+      boolean isRepeat =
+          at < response.getStatusesCount()
+              && response.getStatuses(at) == MessageStatus.MESSAGE_STATUS_REPEAT;
+      long routeEpoch = at < response.getRouteEpochsCount() ? response.getRouteEpochs(at) : 0;
       List<Receipt> receipts = send.hasReceipts ? receipts(at, send.messages.size()) : List.of();
       ofSends.add(new SendResult(send.key, receipts, routeEpoch, isRepeat, cancels));
       at += send.messages.size();

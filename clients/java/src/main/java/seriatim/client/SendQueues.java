@@ -266,6 +266,21 @@ final class SendQueues {
     endRun(run.group);
   }
 
+  /** Takes the answer to a shared run; see {@link Parts#take}. */
+  synchronized void partsAnswered(
+      Run run, List<SendResult> results, Map<PendingSend, SeriatimException> refusals) {
+    if (run.parts.take(results, refusals)) {
+      run.group.nextSequence += run.messages;
+    }
+    if (run.parts.open.isEmpty()) {
+      settleParts(run);
+      endRun(run.group);
+    } else {
+      run.messages = run.parts.open.stream().mapToInt(send -> send.messages.size()).sum();
+      sendAgainNow(run);
+    }
+  }
+
   /** Takes an error that concerns all these runs, or the one that it names. */
   synchronized void refused(List<Run> runs, SeriatimException error) {
     boolean namesRun =
@@ -314,7 +329,10 @@ final class SendQueues {
 
   private Run form(GroupQueue group) {
     var run = new Run(group);
-    run.add(group.waiting.remove());
+    run.parts = Parts.of(group, limits);
+    for (int left = run.parts == null ? 1 : run.parts.open.size(); left > 0; left--) {
+      run.add(group.waiting.remove());
+    }
     boolean takesMore = !run.first().needsOwnRun() && limits.areKnown();
     while (takesMore && !group.waiting.isEmpty()) {
       PendingSend next = group.waiting.element();
@@ -326,6 +344,43 @@ final class SendQueues {
     }
     group.run = run;
     return run;
+  }
+
+  private void settleParts(Run run) {
+    for (PendingSend send : run.sends) {
+      SeriatimException refusal = run.parts.refusals.get(send);
+      boolean isWaiting = send.error == null;
+      if (refusal != null && !send.isIndependent) {
+        failFrom(run, send, isWaiting ? refusal : earlierFailed(refusal), run.unknown);
+        return;
+      }
+      if (isWaiting && refusal != null) {
+        failAlone(send, refusal.withUnknown(run.unknown));
+      } else if (isWaiting) {
+        SendResult result = run.parts.results.get(send);
+        settle(send, () -> send.succeed(result));
+      }
+    }
+  }
+
+  /**
+   * Lets the sends of a shared run wait again. The run must certainly not be stored. No ordered
+   * send overtakes one that has timed out.
+   */
+  private void dissolve(Run run) {
+    GroupQueue group = run.group;
+    List<PendingSend> sends = group.unansweredInRun();
+    for (int i = sends.size() - 1; i >= 0; i--) {
+      group.waiting.addFirst(sends.get(i));
+    }
+    PendingSend gone = run.firstTimedOut();
+    if (gone != null
+        && group
+            .waitingInOrder()
+            .anyMatch(send -> send.number > gone.number && send.number <= run.lastFollower)) {
+      failInOrder(group.key, group.removeOrderedFrom(gone), earlierFailed(gone.error), 0);
+    }
+    endRun(group);
   }
 
   private void refusedOne(Run run, SeriatimException answer) {
@@ -345,10 +400,16 @@ final class SendQueues {
     run.lastError = error;
 
     // After a refused id, the group keeps its sequence. So no delayed attempt follows the next run.
-    boolean keepsSequence = error.is(ErrorCode.ID_REUSED) || error.is(ErrorCode.TOO_MANY_IDS);
+    boolean keepsSequence = Parts.isRefusedId(error);
     boolean endsInDoubt = verdict != Verdict.RETRY && run.unknown;
     if (forgotten || endsInDoubt && !keepsSequence) {
       dropIdentity(group);
+    }
+    boolean goesOnAsItIs = verdict == Verdict.RETRY && run.firstTimedOut() == null;
+    if (run.parts != null && !run.unknown && !goesOnAsItIs) {
+      run.sends.forEach(send -> send.isSuspect = verdict != Verdict.RETRY);
+      dissolve(run);
+      return;
     }
     if (verdict == Verdict.RETRY) {
       sendAgainLater(run, error);
@@ -364,7 +425,8 @@ final class SendQueues {
     }
     boolean hasFollowers = group.waitingInOrder().anyMatch(send -> send.number <= run.lastFollower);
     if (verdict != Verdict.FORGET || hasFollowers) {
-      failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
+      boolean hasTimedOut = group.unansweredInRun().isEmpty();
+      failFrom(run, run.first(), hasTimedOut ? earlierFailed(error) : error, run.unknown);
     }
     endRun(group);
   }
@@ -381,7 +443,8 @@ final class SendQueues {
     if (forgotten && !run.unknown) {
       return Verdict.RETRY;
     }
-    return concernsOnlySend || run.first().isCall() ? Verdict.FAIL : Verdict.HALT;
+    boolean hasOnlyCalls = run.sends.stream().allMatch(PendingSend::isCall);
+    return concernsOnlySend || hasOnlyCalls ? Verdict.FAIL : Verdict.HALT;
   }
 
   private void halt(GroupKey key, SeriatimException error) {
@@ -391,7 +454,7 @@ final class SendQueues {
   }
 
   private static boolean lacksIds(Run run, SeriatimException error) {
-    return !run.first().id.isEmpty()
+    return !run.id().isEmpty()
         && run.identity != null
         && !run.identity.hasLevel9()
         && (error.is(ErrorCode.UNSUPPORTED) || error.is(ErrorCode.INVALID_REQUEST));
@@ -423,10 +486,11 @@ final class SendQueues {
   synchronized void expire(long now) {
     nextExpiryMs = Long.MAX_VALUE;
     for (GroupQueue group : List.copyOf(active)) {
+      SeriatimException cause = group.run == null ? null : group.run.lastError;
       if (group.unansweredInRun().stream().anyMatch(send -> now >= send.caller.deadlineMs())) {
-        expireRun(group);
+        expireRun(group.run, now);
       }
-      expireWaiting(group, now);
+      expireWaiting(group, now, cause);
       group
           .unanswered()
           .forEach(send -> nextExpiryMs = Math.min(nextExpiryMs, send.caller.deadlineMs()));
@@ -434,63 +498,73 @@ final class SendQueues {
   }
 
   /** The sends behind a call keep waiting while it may be stored, because none can pass it. */
-  private void expireRun(GroupQueue group) {
-    Run run = group.run;
+  private void expireRun(Run run, long now) {
+    GroupQueue group = run.group;
     boolean unknown = run.mayBeStored();
-    if (run.first().isIndependent) {
-      failAlone(run.first(), timedOut(group).withUnknown(unknown));
-    } else if (unknown && run.first().isCall()) {
-      run.lastFollower = group.waiting.isEmpty() ? 0 : group.waiting.getLast().number;
-      failInOrder(group.key, run.sends, timedOut(group), 1);
-    } else {
-      failAll(group, timedOut(group), unknown);
+    if (run.parts != null && !unknown) {
+      dissolve(run);
+      return;
     }
-    leaveRun(group, unknown);
+    List<PendingSend> sends = group.unansweredInRun();
+    for (PendingSend send : sends) {
+      // Without parts, the run fails as a whole.
+      if (send.error != null || run.parts != null && now < send.caller.deadlineMs()) {
+        continue;
+      }
+      SeriatimException error = timedOut(run.lastError);
+      if (send.isIndependent) {
+        failAlone(send, error.withUnknown(unknown));
+      } else if (unknown && send.isCall()) {
+        run.lastFollower = group.lastNumber();
+        failInOrder(group.key, List.of(send), error, 1);
+      } else {
+        failFrom(run, send, error, unknown);
+      }
+    }
+    if (!unknown) {
+      endRun(group);
+      return;
+    }
+    // The run goes on, because it might be stored.
+    long bytes =
+        sends.stream().filter(send -> send.error != null).mapToLong(send -> send.bytes).sum();
+    buffer.hold(bytes);
+    run.heldBytes += bytes;
+    run.abandoned = sends.stream().allMatch(send -> send.error != null);
   }
 
   /** Calls have timeouts of their own, so the sends before the first expired one go on. */
-  private void expireWaiting(GroupQueue group, long now) {
+  private void expireWaiting(GroupQueue group, long now, SeriatimException cause) {
     Predicate<PendingSend> isDue = send -> now >= send.caller.deadlineMs();
     if (group.waiting.stream().noneMatch(isDue)) {
       return;
     }
     for (PendingSend send : group.removeWaiting(isDue.and(one -> one.isIndependent))) {
-      failAlone(send, timedOut(group));
+      failAlone(send, timedOut(cause));
     }
     PendingSend first = group.waitingInOrder().filter(isDue).findFirst().orElse(null);
     if (first != null) {
-      List<PendingSend> tail =
-          group.removeWaiting(send -> !send.isIndependent && send.number >= first.number);
-      failInOrder(group.key, tail, timedOut(group), 0);
+      failInOrder(group.key, group.removeOrderedFrom(first), timedOut(cause), 0);
     }
     if (group.run == null) {
       endRun(group);
     }
   }
 
-  private static SeriatimException timedOut(GroupQueue group) {
-    SeriatimException cause = group.run == null ? null : group.run.lastError;
+  private static SeriatimException timedOut(SeriatimException cause) {
     String text = "no result in time" + (cause == null ? "" : ", after " + cause.getMessage());
     return new SeriatimException(ErrorCode.DEADLINE, text, false, cause);
   }
 
-  /** Nobody waits for the run any more. It goes on only if it might be stored. */
-  private void leaveRun(GroupQueue group, boolean unknown) {
-    Run run = group.run;
-    if (!unknown) {
-      endRun(group);
-    } else if (!run.abandoned) {
-      run.abandoned = true;
-      buffer.hold(run.bytes);
-    }
-  }
-
-  /** Fails the group's ordered sends. If the run's outcome is unknown, so is that of its sends. */
-  private void failAll(GroupQueue group, SeriatimException error, boolean unknown) {
-    var sends = new ArrayList<>(group.unansweredInRun());
+  /**
+   * Fails a send of the run, and the ordered ones behind it. Those of the run share its outcome.
+   */
+  private void failFrom(Run run, PendingSend first, SeriatimException error, boolean unknown) {
+    var sends = new ArrayList<>(run.group.unansweredInRun());
+    sends.removeIf(send -> send.number < first.number);
     int doubtful = unknown ? sends.size() : 0;
-    sends.addAll(group.removeWaiting(send -> !send.isIndependent));
-    failInOrder(group.key, sends, error, doubtful);
+    sends.addAll(run.group.removeOrderedFrom(first));
+    failInOrder(run.group.key, sends, error, doubtful);
   }
 
   /** The first {@code doubtful} sends might be stored. */
@@ -501,9 +575,8 @@ final class SendQueues {
     }
     for (int i = 0; i < sends.size(); i++) {
       boolean mayBeStored = i < doubtful;
-      fail(
-          sends.get(i),
-          i == 0 || mayBeStored ? error.withUnknown(mayBeStored) : earlierFailed(error));
+      boolean isCause = i == 0 || mayBeStored && !Parts.isRefusedId(error);
+      fail(sends.get(i), (isCause ? error : earlierFailed(error)).withUnknown(mayBeStored));
     }
     if (!sends.isEmpty()) {
       failed.computeIfAbsent(key, absent -> new ArrayList<>()).addAll(sends);
@@ -553,8 +626,8 @@ final class SendQueues {
   }
 
   private void endRun(GroupQueue group) {
-    if (group.run != null && group.run.abandoned) {
-      buffer.hold(-group.run.bytes);
+    if (group.run != null && group.run.heldBytes > 0) {
+      buffer.hold(-group.run.heldBytes);
     }
     group.run = null;
     if (group.waiting.isEmpty()) {

@@ -92,7 +92,7 @@ public final class SendRequest {
   /**
    * Gives up the order with the group's other pending sends. Use it in a server, where they come
    * from different visitors. An independent send or call fails alone, halts nothing, and is sent
-   * even while its group is halted. It shares no batch with other sends of its group.
+   * even while its group is halted.
    */
   public SendRequest independent() {
     return new SendRequest(topic, group, messages, timers, firstSequence, id, true);

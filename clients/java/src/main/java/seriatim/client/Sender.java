@@ -136,20 +136,27 @@ final class Sender {
             .setTopic(runs.get(0).group.key.topic())
             .setProducerId(identity.id())
             .setProducerEpoch(identity.epoch());
-    // Nodes of earlier releases refuse these two columns.
-    boolean hasIds = runs.stream().anyMatch(run -> !run.first().id.isEmpty());
+    // Nodes of earlier releases refuse these columns.
+    boolean hasIds = runs.stream().anyMatch(run -> !run.id().isEmpty());
+    boolean hasParts = runs.stream().anyMatch(run -> run.parts != null);
     boolean hasAges = identity.hasLevel9() && runs.stream().anyMatch(run -> run.unknown);
     for (Run run : runs) {
       request.addRunLengths(run.messages).addRunSequences(run.sequence);
       request.addRunExpectedSequences(
           run.late ? LateRetries.PROBE_SEQUENCE : run.first().firstSequence);
       if (hasIds) {
-        request.addRunIds(run.first().id);
+        request.addRunIds(run.id());
       }
       if (hasAges) {
         request.addRunAgesMs(run.unknown ? Math.max(1, Timing.nowMs() - run.formedMs) : 0);
       }
-      for (PendingSend send : run.sends) {
+      if (hasParts) {
+        request.addRunParts(run.parts == null ? 0 : run.parts.open.size());
+      }
+      for (PendingSend send : run.outgoing()) {
+        if (run.parts != null) {
+          request.addPartLengths(send.messages.size()).addPartIds(send.id);
+        }
         send.messages.forEach(request::addMessages);
       }
       run.first().timers.forEach(request::addTimers);
