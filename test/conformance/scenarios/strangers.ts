@@ -11,6 +11,7 @@ import { heldValue } from './producer.ts';
 export const STRANGER_SCENARIOS: readonly PlainScenario[] = [
   { name: 'strangers/independent-sends', play: independentSends },
   { name: 'strangers/reused-id', play: reusedId },
+  { name: 'strangers/overlapping-ids', play: overlappingIds },
   { name: 'strangers/missing-replies', play: missingReplies },
   { name: 'strangers/call-in-step', play: callInStep },
   { name: 'strangers/reset', play: reset },
@@ -73,6 +74,49 @@ async function reusedId(trial: Trial): Promise<void> {
   const { topic, subscription, timeoutMs } = call;
   const { reply } = await trial.succeed(driver, { op: 'reply', topic, subscription, receipt, timeoutMs });
   expectEqual('the reply for the first receipt', reply, 'first #1');
+}
+
+/** A client may put these sends into one run. Each must end as if it had gone alone. */
+async function overlappingIds(trial: Trial): Promise<void> {
+  const [driver] = await Promise.all([trial.driver(), trial.createTopic()]);
+  const sender = new Sender(trial, driver);
+  const cases = [
+    { id: 'a', value: 'a', ordered: 'stored 4' },
+    { id: 'old', value: 'old', ordered: 'repeat 1' },
+    { id: 'b', value: 'b', ordered: 'stored 5' },
+    { id: 'b', value: 'b', ordered: 'repeat 5' },
+    { id: 'c', value: 'c', ordered: 'stored 6' },
+    { id: 'used', value: 'other', ordered: 'ID_REUSED 2' },
+    { id: 'd', value: 'd', ordered: 'EARLIER_FAILED', independent: 'stored 7' },
+    { id: 'd', value: 'other', ordered: 'EARLIER_FAILED', independent: 'ID_REUSED 7' },
+  ];
+  for (const group of ['ordered', 'independent'] as const) {
+    const kind = group === 'independent' ? INDEPENDENT : {};
+    for (const id of ['old', 'used']) await sender.succeed([sender.send(group, [id], { sendId: id })]);
+    const { value: held, wire } = heldValue(trial, group);
+    sender.send(group, [held], kind);
+    const sends = cases.map(({ id, value }) => sender.send(group, [value], { ...kind, sendId: id }));
+    await sender.untilQueued();
+    wire.release();
+    const answers = await Promise.all(sends.map((sent) => sender.answer(sent)));
+    const expected = cases.map((one) => one[group] ?? one.ordered);
+    expectEqual(`the results of the ${group} sends`, answers.map(summaryOf), expected);
+
+    await sender.succeed([sender.send(group, ['last'])]);
+    const stored = (await trial.stored()).filter((message) => message.group === group);
+    const added = cases.filter((_, at) => expected[at]?.startsWith('stored')).map(({ value }) => value);
+    expectEqual(
+      `the ${group} messages`,
+      stored.map(({ value }) => `${value}`),
+      ['old', 'used', held, ...added, 'last'],
+    );
+  }
+}
+
+function summaryOf(answer: Answer): string {
+  if (!answer.ok) return `${answer.code} ${answer.firstReceipt?.sequence ?? ''}`.trim();
+  const [receipt] = answer.receipts ?? [];
+  return `${receipt?.duplicate ? 'repeat' : 'stored'} ${receipt?.sequence}`;
 }
 
 async function missingReplies(trial: Trial): Promise<void> {
