@@ -31,7 +31,10 @@ const SLOW_BYTES_PER_MILLISECOND = 50;
 const UNANNOUNCED_MILLISECONDS = 4_000;
 /** The consumer's credit is this part of the bytes that open tasks may have. */
 const CREDIT_PART = 4;
-/** Results of several round trips to the worker share a request. Replies and emits go earlier. */
+/**
+ * Results of several round trips to the worker share a request. Emits go earlier, and so do replies
+ * unless their group has further messages.
+ */
 const LINGER_MILLISECONDS = 10;
 /** After a crash, messages that were on their way get this long to arrive and be given back. */
 const ARRIVAL_MILLISECONDS = 100;

@@ -49,6 +49,8 @@ const CAREFUL_WAVES = 10;
  */
 const TRIP_MILLISECONDS = 1;
 const TRIP_MILLISECONDS_PER_TASK = 0.1;
+/** A reply does not linger for the next step of a slower handler. */
+const NEAR_STEP_MILLISECONDS_MAX = 10;
 /** Smaller steps are limited only by the number of unsettled messages. */
 const COUNTED_STEP_BYTES_MIN = 2_048;
 
@@ -336,8 +338,17 @@ export class HandlerPool {
         lease.watch(last.sequence, this.#intake.countStep(step.bytes));
     }
     last.handled();
+    if (step?.effects?.replies?.length && this.#isNextStepNear(group)) return;
     if (step?.effects?.replies?.length) lease.stream?.hurry();
     else if (step?.effects?.emits.length) lease.stream?.emitted();
+  }
+
+  /**
+   * True if a reply should linger, to share a commit with the group's next steps. Each step of a
+   * remote handler ends in another turn of the event loop, and would get a commit of its own.
+   */
+  #isNextStepNear({ runs, milliseconds }: PooledGroup): boolean {
+    return this.#intake.isRemote && runs.length > 0 && milliseconds < NEAR_STEP_MILLISECONDS_MAX;
   }
 
   #failed(group: PooledGroup, task: Task, thrown: unknown): void {

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { REPLY_BYTES_MAX } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
+import { embed } from '../../../src/consumer/consumer.ts';
 import type { ReplyingStep, SeriatimError } from '../../../src/index.ts';
 import { setUpSteps, stored } from './step-setup.ts';
 
@@ -34,6 +35,22 @@ it('sends a step with a reply at once, also behind a step that lingers', async (
   expect(rows()).toEqual([]);
   await deliver(null, ['a', '']);
   expect(replies()).toEqual(['2=a', '3=']);
+});
+
+it.each([
+  { handler: 'fast remote', isRemote: true, milliseconds: 1, requests: [3] },
+  { handler: 'slow remote', isRemote: true, milliseconds: 20, requests: [1, 1, 1] },
+  { handler: 'local', isRemote: false, milliseconds: 1, requests: [1, 1, 1] },
+])("sends a busy group's replies of a $handler handler as $requests", async (given) => {
+  const { consumer, deliver, clock, requests } = setUp();
+  const lingering = consumer({ linger: '10s' });
+  if (given.isRemote) embed(lingering, 'node-');
+  void lingering.run(async ({ value }, step) => {
+    await new Promise<void>((resolve) => clock.schedule(given.milliseconds, resolve));
+    step.reply(value);
+  });
+  await deliver(stored(), ['a', 'b', 'c']);
+  expect(requests.map(({ steps }) => steps.length).filter((count) => count > 0)).toEqual(given.requests);
 });
 
 it('refuses a reply that the node does not know, and sends none', async () => {
