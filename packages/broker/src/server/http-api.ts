@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '@seriatim/multiraft';
 import {
   type CallRequest,
@@ -63,6 +64,7 @@ export class HttpApi {
   readonly #presence = new HttpPresence();
   #bytesInFlight = 0;
   #isFinishing = false;
+  #turn: Promise<void> | null = null;
 
   constructor(options: HttpApiOptions) {
     this.#options = options;
@@ -113,19 +115,22 @@ export class HttpApi {
     const { action, method } = HTTP_ROUTES[match.name];
     if (response.destroyed) return;
     const controller = new AbortController();
-    response.once('close', () => controller.abort());
+    const abort = (): void => controller.abort();
+    response.once('close', abort);
     this.#exchanges.add(controller);
     try {
       if (this.#isFinishing) throw shuttingDown();
       const target = readTarget(match, request, response);
       const { signal } = controller;
-      const exchange = { ...target, api, clock, messageBytesMax, caller, request, response, signal };
+      const exchange = { api, clock, messageBytesMax, caller, request, response, signal, ...target };
       const size = method === 'POST' ? valueSizeOf(request, messageBytesMax) : null;
       await this.#holding(action, exchange, size, (body) => this.#route(match.name, exchange, body));
     } catch (error) {
       await discardBody(request, clock);
       throw error;
     } finally {
+      // An abort is costly, and only a stream can leave work behind.
+      if (!api.streams(action)) response.off('close', abort);
       this.#exchanges.delete(controller);
     }
   }
@@ -178,6 +183,7 @@ export class HttpApi {
       if (size === null) return Buffer.alloc(0);
       const confirmWaiting = this.#presence.confirmationOf(request.socket);
       const body = await readBody(request, response, size, reserve);
+      await this.#endOfTurn();
       await confirmWaiting();
       return body;
     };
@@ -189,6 +195,17 @@ export class HttpApi {
       reserve(0);
       release();
     }
+  }
+
+  /**
+   * Lets the requests of one turn of the event loop go on together, in their order. So they share
+   * one write to each other node. Each keeps its own checks, deadline and answer.
+   */
+  #endOfTurn(): Promise<void> {
+    this.#turn ??= nextTurn().then(() => {
+      this.#turn = null;
+    });
+    return this.#turn;
   }
 
   async #call(

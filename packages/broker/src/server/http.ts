@@ -231,13 +231,18 @@ export class HttpServer {
  */
 function requestClass(guard: Guard): typeof IncomingMessage {
   const used = new WeakSet<Socket>();
+  const refused = new WeakSet<IncomingMessage>();
   return class extends IncomingMessage {
     constructor(socket: Socket) {
       super(socket);
-      const isTooMany = guard.secured && used.has(socket) && !guard.knows(socket);
+      if (guard.secured && used.has(socket) && !guard.knows(socket)) refused.add(this);
       used.add(socket);
-      Object.defineProperty(this, 'upgrade', { get: () => isTooMany, set: () => {} });
     }
+
+    get upgrade(): boolean {
+      return refused.has(this);
+    }
+    set upgrade(_asked: boolean) {}
   };
 }
 

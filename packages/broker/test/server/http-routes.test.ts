@@ -1,6 +1,7 @@
 /** The plain routes over a scripted API, in virtual time. test/always/http has them on real nodes. */
 import { once } from 'node:events';
 import { get, type IncomingMessage, request, Server } from 'node:http';
+import { connect } from 'node:net';
 import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_UNKNOWN,
@@ -615,4 +616,34 @@ describe('an event stream with notices', () => {
     const stream = await open({ accept: 'text/event-stream' }, '&notices=true');
     await expect.poll(() => stream.text).toMatch(/^retry: 1000\nevent: error\ndata: .*\n\n$/);
   });
+});
+
+test('requests of one turn go on together, and a refusal or a lost client concerns only its own', async () => {
+  const events: string[] = [];
+  const { url } = await serve({
+    async produce(_name: string, _caller: unknown, bytes: Buffer) {
+      events.push('send');
+      // A link to another node writes at this moment.
+      process.nextTick(() => events.push('write'));
+      if (bytes.includes('refused')) throw refusal('PERMISSION_DENIED');
+      return STORED;
+    },
+  });
+  const accepted = async () => {
+    const socket = connect(Number(new URL(url).port), '127.0.0.1');
+    socket.write('GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n');
+    await once(socket, 'data');
+    return socket;
+  };
+  const [refused, lost, stored] = await Promise.all([accepted(), accepted(), accepted()]);
+  // Write between two polls, so that the next one finds all requests.
+  await new Promise((resolve) => setImmediate(resolve));
+  for (const [value, socket] of Object.entries({ refused, lost, stored }))
+    socket.write(
+      `POST ${SEND} HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${value.length}\r\n\r\n${value}`,
+    );
+  lost.destroy();
+  const answers = await Promise.all([refused, stored].map((socket) => once(socket, 'data')));
+  expect(answers.map((answer) => String(answer).split(' ')[1])).toEqual(['403', '200']);
+  expect(events).toEqual(['send', 'send', 'send', 'write', 'write', 'write']);
 });
