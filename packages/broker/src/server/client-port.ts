@@ -12,6 +12,7 @@ import {
   type Metadata,
   type Server,
   ServerCredentials,
+  type ServerDuplexStream,
   type ServerInterceptingCallInterface,
 } from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
@@ -33,6 +34,7 @@ import { methodAt, OTHER_METHOD, refuseCall } from './call-headers.ts';
 import { CancelBudget, FloodingAddresses, RESET_OPTIONS } from './cancel-budget.ts';
 import { ClientPresence } from './client-presence.ts';
 import { CompressedRequests } from './compressed-requests.ts';
+import { corkedWriter, type WriteResponse } from './corked-writer.ts';
 import { type Keepalive, Pings } from './pings.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
@@ -238,6 +240,11 @@ export class ClientPort {
   /** The pings of a call's connection. Throws as {@link callerOf} does. */
   pingsOf(call: GrpcCall): Pings {
     return this.#require(call).connection.pings;
+  }
+
+  /** See {@link corkedWriter}. Throws as {@link callerOf} does. */
+  corkedWriterOf(call: ServerDuplexStream<Buffer, Buffer>): WriteResponse {
+    return corkedWriter(call, this.#require(call).stream, this.#options.clock);
   }
 
   /** For a request that has just arrived. Throws as {@link callerOf} does. */

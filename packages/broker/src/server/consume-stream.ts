@@ -3,6 +3,7 @@ import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { RefusalError } from '@seriatim/protocol';
 import type { ConsumeEnd } from '../api/consume/consume-relay.ts';
 import type { ConsumeWire } from '../api/consume/consume-responses.ts';
+import type { WriteResponse } from './corked-writer.ts';
 import type { Outlet, StreamControl } from './unsent-bytes.ts';
 
 /**
@@ -11,6 +12,7 @@ import type { Outlet, StreamControl } from './unsent-bytes.ts';
  */
 export async function serveConsumeStream(
   stream: ServerDuplexStream<Buffer, Buffer>,
+  write: WriteResponse,
   { controller, openOutlet }: StreamControl,
   open: (wire: ConsumeWire) => ConsumeEnd,
 ): Promise<void> {
@@ -19,7 +21,7 @@ export async function serveConsumeStream(
   try {
     await new Promise<void>((resolve, reject) => {
       stalled = reject;
-      serve(stream, controller.signal, open, outlet, (refusal) =>
+      serve(stream, write, controller.signal, open, outlet, (refusal) =>
         refusal === null ? resolve() : reject(refusal),
       );
     });
@@ -31,6 +33,7 @@ export async function serveConsumeStream(
 
 function serve(
   stream: ServerDuplexStream<Buffer, Buffer>,
+  write: WriteResponse,
   signal: AbortSignal,
   open: (wire: ConsumeWire) => ConsumeEnd,
   outlet: Outlet,
@@ -40,7 +43,7 @@ function serve(
   const session = open({
     // Take no requests from a client that does not read, because the answers would pile up.
     write: (bytes) => {
-      stream.write(bytes, outlet.add(bytes.length));
+      write(bytes, outlet.add(bytes.length));
       if (!outlet.full) return true;
       stream.pause();
       void outlet.writable().then(() => {

@@ -319,6 +319,7 @@ export class GrpcServer {
   async #consumeStream(name: 'Consume' | 'Work', stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const caller = this.#port.callerOf(stream);
     const pings = this.#port.pingsOf(stream);
+    const write = this.#port.corkedWriterOf(stream);
     const { api } = this.#options;
     const headers = workerHeadersOf(stream.metadata);
     const open = (wire: ConsumeWire) =>
@@ -327,7 +328,7 @@ export class GrpcServer {
       );
     return this.#stream(
       stream,
-      (control) => serveConsumeStream(stream, control, open),
+      (control) => serveConsumeStream(stream, write, control, open),
       SILENT_CONSUMER_MILLISECONDS,
     );
   }

@@ -71,6 +71,7 @@ async function served() {
   const wires: ConsumeWire[] = [];
   const ended = serveConsumeStream(
     duplex as unknown as ServerDuplexStream<Buffer, Buffer>,
+    (bytes, sent) => duplex.write(bytes, sent),
     { controller, openOutlet: (onStalled) => new UnsentBytes(cluster.clock, 1).open(onStalled) },
     (wire) => {
       wires.push(wire);
