@@ -60,7 +60,7 @@ export function stamped<Request extends ShardRequest, Answer>(
         readVersion(reader, VERSION);
         const stamp = STAMP.read(reader);
         const request = call.request.decode(reader.view(reader.remaining), from);
-        return { ...stamp, shard: request.shard, request };
+        return { shard: request.shard, request, ...stamp };
       },
     },
     answer: call.answer,
@@ -83,7 +83,7 @@ export class FencedCalls {
   asking(stamp: Stamp): AskLeader {
     return (call, request, deadline) =>
       this.#ports.fences.isEnabled
-        ? askLeader(this.#ports, this.#fenced(call), { ...stamp, shard: request.shard, request }, deadline)
+        ? askLeader(this.#ports, this.#fenced(call), { shard: request.shard, request, ...stamp }, deadline)
         : askLeader(this.#ports, call, request, deadline);
   }
 
@@ -96,8 +96,8 @@ export class FencedCalls {
   ): LeaderCall<Stamped<Request>, Answer> {
     const isAction = ({ request }: Stamped<Request>): boolean => call.isAction?.(request) === true;
     return {
-      ...stamped(call),
       isAction,
+      ...stamped(call),
       handle: (_ports, value, deadline) => {
         this.#ports.fences.hold(value.fences);
         return isAction(value) ? this.#act(call, value, deadline) : this.#unlessFenced(call, value, deadline);

@@ -118,10 +118,10 @@ export class CallHandler {
       const whole = await this.#awaitOne(subscription, sent.receipt, times, signal);
       const found = shownTo(caller, request.topic, whole);
       const debt = Math.min(caller.fetch(found.reply.length), deadline - clock.now());
-      if (debt <= 0) return { ...sent, answer: found };
+      if (debt <= 0) return { answer: found, ...sent };
       const answer = withOwnBytes(found);
       await (signal === undefined ? pause(clock, debt) : pauseUnless(clock, debt, signal));
-      return { ...sent, answer };
+      return { answer, ...sent };
     } finally {
       this.bytes -= send.length;
     }
@@ -281,7 +281,7 @@ export class CallHandler {
         const open = new Map([[place, receipt]]);
         byPartition.set(partition, open);
         const where = { context, remote: this.#remote, shard, subscription };
-        waits.push(new PartitionWait({ ...where, ...times, open, onAnswer: answered }));
+        waits.push(new PartitionWait({ open, onAnswer: answered, ...where, ...times }));
       }
     }
     for (const wait of waits) {

@@ -45,7 +45,7 @@ export class LeaderQuestions {
     this.#asker ||= this.#context.token();
     const id = ++this.#lastId;
     this.#open.set(id, { sink, places: new Set(question.messages.keys()) });
-    this.#unsentTo(leader).questions.set(id, { ...question, id, shard });
+    this.#unsentTo(leader).questions.set(id, { id, shard, ...question });
     return () => {
       if (!this.#open.delete(id)) return;
       const { questions, cancelled } = this.#unsentTo(leader);

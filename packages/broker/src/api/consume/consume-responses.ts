@@ -124,7 +124,7 @@ export class ConsumeResponses {
     if (answers === null && events.length === 0 && body.length === 0) return;
     this.#events = [];
     if (answers !== null && answers.refusedRows.length > 0) this.#onRefused(answers.refusedRows.length);
-    const bytes = encodeConsumeResponse({ ...delivery, ...answers, events }, body);
+    const bytes = encodeConsumeResponse({ events, ...delivery, ...answers }, body);
     if (!this.#wire.write(bytes)) this.full = true;
   }
 }
