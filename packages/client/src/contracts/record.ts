@@ -64,13 +64,15 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
     const first = runOffsets[run] ?? response.baseOffset + row;
     const sequence = response.runSequences[run] ?? 0;
     const routeEpoch = response.runRouteEpochs[run] ?? 0;
+    let groupOfRun = '';
     for (let step = 0; step < count; step++, row++) {
       const start = messageStarts[row];
       const end = messageEnds[row];
       if (start === undefined || end === undefined)
         throw new RangeError(`run ${run} has fewer messages than ${count}`);
       // Naming the fields is faster than a spread.
-      const { key, value, group, producerTimestamp, headers } = decodeMessage(bytes, start, end);
+      const { key, value, group, producerTimestamp, headers } = decodeMessage(bytes, start, end, groupOfRun);
+      groupOfRun = group;
       const message = {
         topic,
         partition,

@@ -287,5 +287,6 @@ export class Reader extends ClusterClient {
 }
 
 async function* oneByOne<T>(batches: AsyncIterable<readonly T[]>): AsyncGenerator<T, void, void> {
-  for await (const batch of batches) yield* batch;
+  // `yield*` would make further promises for each item.
+  for await (const batch of batches) for (const item of batch) yield item;
 }
