@@ -125,13 +125,11 @@ export class Caller {
       throw new SeriatimError('DEADLINE', `the timeout is ${timeoutMilliseconds} ms; nothing was sent`);
     const deadline = this.#cluster.clock.now() + timeoutMilliseconds;
     let group = '';
+    const id = options.id ?? `${this.#idPrefix}-${this.#ids++}`;
+    const isPlain = signal === undefined && !independent && timeoutMilliseconds === given.defaultMilliseconds;
     return {
-      options: {
-        id: options.id ?? `${this.#idPrefix}-${this.#ids++}`,
-        timeoutMilliseconds,
-        signal,
-        independent,
-      },
+      // The producer gathers only sends that have no option but an id.
+      options: isPlain ? { id } : { id, timeoutMilliseconds, signal, independent },
       isIdMadeUp: options.id === undefined,
       objection: (messageGroup) => {
         group = messageGroup;

@@ -10,6 +10,8 @@ import type { SendQueue } from './send-queue.ts';
 interface Gathered {
   readonly messages: EncodedMessages;
   readonly waiters: Waiter<Receipt>[];
+  /** See `SendOrder.neverHalts`. The messages of `call` and of `send` are never mixed. */
+  readonly neverHalts: boolean;
   /** See `SendOrder.ids`. */
   ids: (string | undefined)[] | undefined;
   bytes: number;
@@ -43,13 +45,17 @@ export class Gatherer {
     size: number,
     id: string | undefined,
     waiter: Waiter<Receipt>,
+    neverHalts: boolean,
   ): void {
-    const gathered = this.#open.get(topic) ?? this.#begin(topic, size);
+    const open = this.#open.get(topic);
+    const bytes = size + timerBytes(message);
+    if (open !== undefined && !this.#mayJoin(open, bytes, neverHalts)) this.flush(topic);
+    const gathered = this.#open.get(topic) ?? this.#begin(topic, size, neverHalts);
     gathered.messages.add(message, size);
     if (id !== undefined) gathered.ids ??= gathered.waiters.map(() => undefined);
     gathered.ids?.push(id);
     gathered.waiters.push(waiter);
-    gathered.bytes += size + timerBytes(message);
+    gathered.bytes += bytes;
     const { lingerMessagesMax, lingerBytesMax } = this.#config;
     if (gathered.waiters.length >= lingerMessagesMax || gathered.bytes >= lingerBytesMax) this.flush(topic);
   }
@@ -63,11 +69,11 @@ export class Gatherer {
     if (gathered === undefined) return;
     this.#open.delete(topic);
     gathered.cancel();
-    const { messages, waiters, ids, bytes } = gathered;
+    const { messages, waiters, ids, bytes, neverHalts } = gathered;
     const { timeoutMilliseconds } = this.#config;
     const deadline = this.#clock.now() + timeoutMilliseconds;
     const { groups } = messages;
-    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters, ids };
+    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters, ids, neverHalts };
     this.#calls.enter(new SendCall(order, this.#calls));
   }
 
@@ -75,10 +81,17 @@ export class Gatherer {
     for (const topic of [...this.#open.keys()]) this.flush(topic);
   }
 
-  #begin(topic: string, size: number): Gathered {
+  /** Gathered messages get their space together. When space is short, each `call` gets its own. */
+  #mayJoin(open: Gathered, bytes: number, neverHalts: boolean): boolean {
+    if (open.neverHalts !== neverHalts) return false;
+    return !neverHalts || this.#calls.staysHalfEmpty(open.waiters.length + 1, open.bytes + bytes);
+  }
+
+  #begin(topic: string, size: number, neverHalts: boolean): Gathered {
     const gathered: Gathered = {
       messages: new EncodedMessages(1, size),
       waiters: [],
+      neverHalts,
       ids: undefined,
       bytes: 0,
       cancel: () => {},
@@ -88,7 +101,8 @@ export class Gatherer {
       if (this.#open.get(topic) === gathered) this.flush(topic);
     };
     const { lingerMilliseconds } = this.#config;
-    if (lingerMilliseconds === 0) this.#clock.soon(flush);
+    // A `call` never lingers.
+    if (lingerMilliseconds === 0 || neverHalts) this.#clock.soon(flush);
     else gathered.cancel = this.#clock.schedule(lingerMilliseconds, flush, 'pause');
     return gathered;
   }

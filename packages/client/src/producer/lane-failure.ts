@@ -129,11 +129,10 @@ export function hasHaltingMessage(lane: Lane): boolean {
   return false;
 }
 
-/** Fails the first waiting call with `error`, and those behind it with EARLIER_FAILED. */
+/** Fails the first waiting message with `error`, and those behind it with EARLIER_FAILED. */
 export function failFromFirst(lane: Lane, error: SeriatimError): void {
-  const earlier = new GroupHaltedError(error);
-  for (const [at, segment] of lane.takeFrom(() => true).entries())
-    failSegment(segment, at === 0 ? error : earlier);
+  if (lane.first !== null) failSegment(lane.take(1), error);
+  failWaiting(lane, new GroupHaltedError(error));
 }
 
 /**

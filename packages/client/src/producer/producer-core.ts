@@ -106,8 +106,9 @@ export class ProducerCore {
         if (own instanceof SeriatimError) return own;
         return firstObjection(own, order.objection(messages[0]?.group as string));
       };
-      const send = { ...given, options: order.options, validate, neverHalts: true };
-      this.#take(send, (result) => order.stored(receiptOf(result)), waiter);
+      const send = { neverHalts: true, ...given, options: order.options, validate, gathers: true };
+      const resolve = (receipt: Receipt): void => waiter.resolve(order.stored(receipt));
+      this.#take(send, receiptOf, { resolve, reject: waiter.reject });
     });
   }
 

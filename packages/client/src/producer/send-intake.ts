@@ -111,7 +111,7 @@ export interface SendArguments extends MessageOverrides {
    * The result is its receipt.
    */
   readonly gathers?: boolean;
-  /** See `SendOrder.neverHalts`. It needs an id, and no `gathers`. */
+  /** See `SendOrder.neverHalts`. It needs an id. */
   readonly neverHalts?: boolean;
   /** Gives the reason to refuse the messages, or null. It neither throws nor rejects. */
   readonly validate?: (messages: readonly MessageInput[]) => Objection | Promise<Objection>;
@@ -197,7 +197,8 @@ export class SendIntake {
       if (objection instanceof SeriatimError) throw objection;
       if (given.gathers === true && options.isPlain && objection === null) {
         const end = trace === null ? waiter : ending(waiter, trace, resultOf);
-        this.#gatherer.add(topic, messages[0] as MessageInput, sizes.each[0] as number, id, end);
+        const size = sizes.each[0] as number;
+        this.#gatherer.add(topic, messages[0] as MessageInput, size, id, end, given.neverHalts === true);
         return;
       }
       const encoded = new EncodedMessages(messages.length, sizes.total);

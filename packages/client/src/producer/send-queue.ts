@@ -84,6 +84,12 @@ export class SendQueue implements CallOwner {
     return this.#active.bytes + this.#waiting.bytes;
   }
 
+  /** True if the producer would be at most half full with these further messages. */
+  staysHalfEmpty(messages: number, bytes: number): boolean {
+    const { pendingMessagesMax, pendingBytesMax } = this.#config;
+    return this.messages + messages <= pendingMessagesMax / 2 && this.bytes + bytes <= pendingBytesMax / 2;
+  }
+
   /** Adds a new call. If other calls wait for space, it waits after them. */
   enter(call: SendCall): void {
     const { whenFull, waitingMessagesMax, waitingBytesMax } = this.#config;

@@ -76,6 +76,45 @@ async function setUp(change: (connection: Required<BrokerConnection>) => void = 
   return { broker, cluster, served, topic, work, call, requests, streams };
 }
 
+describe('the calls of one turn', () => {
+  /** The producer gathers calls only after it has checked their subscription. */
+  async function checked(settings = {}) {
+    const { cluster, work } = await setUp();
+    work();
+    const producer = cluster.producer(settings);
+    const call = (group: string, value: string, options = {}) =>
+      producer.call('t', 's', { group, value }, options).then(String, ({ code }: CallError) => code);
+    await call('first', '1', { id: 'used' });
+    return { producer, call };
+  }
+
+  it('keep their order with sends, and with calls that have options', async () => {
+    const { producer, call } = await checked();
+    const send = () => producer.send('t', { group: 'g', value: '10' }).then(({ sequence }) => sequence);
+    const all = [call('g', '1'), send(), call('g', '1'), call('g', '1', { timeout: '9s' }), call('g', '1')];
+    expect(await Promise.all(all)).toEqual(['1', 2, '12', '13', '14']);
+  });
+
+  it('fail alone in different groups', async () => {
+    const { call } = await checked();
+    const all = [call('a', '1'), call('first', '2', { id: 'used' }), call('b', '3')];
+    expect(await Promise.all(all)).toEqual(['1', 'ID_REUSED', '3']);
+  });
+
+  it('get the space of a small producer one by one', async () => {
+    const { call } = await checked({ pendingMessagesMax: 4, whenFull: 'fail' });
+    const all = [...'abcde'].map((group) => call(group, '1'));
+    expect(await Promise.all(all)).toEqual(['1', '1', '1', '1', 'BUFFER_FULL']);
+  });
+
+  it('do not linger', async () => {
+    const { producer, call } = await checked({ lingerMilliseconds: 60_000 });
+    const reply = call('g', '1');
+    const later = producer.call('t', 's', { group: 'g', value: '1' });
+    expect([await reply, String(await later)]).toEqual(['1', '2']);
+  });
+});
+
 describe('a call', () => {
   it.each([-5, 0])('with the timeout %d stores nothing, before and after other calls', async (timeout) => {
     const { work, call } = await setUp();
