@@ -1,4 +1,5 @@
 /** What the other folders may ask of a partition's replica on their node. */
+
 import type { Shard, ShardId } from '@seriatim/multiraft';
 import type { Changes, ChangesQuestion } from './changes.ts';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
@@ -8,6 +9,7 @@ import type { ReplyQuestion, ReplySink } from './replies.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { SleepDamage } from './sleep-damage.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
+import type { AppliedLoad } from './traffic.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {
@@ -31,8 +33,7 @@ export interface Partition {
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]>;
   /** Bytes of records that this replica appended as the leader, since it was opened. */
   readonly appendedBytes: number;
-  /** The load of the records that this replica applied since it was opened; see `loadOf`. */
-  readonly appliedLoad: number;
+  readonly appliedLoad: AppliedLoad;
   /** First offset not yet readable here (everything below is committed and applied here). */
   readonly highWatermark: Offset;
   /** First offset still stored. */

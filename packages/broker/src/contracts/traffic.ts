@@ -34,6 +34,15 @@ export interface PartitionTraffic extends Traffic {
   readonly groups: readonly GroupTraffic[];
 }
 
+/** What replicas have applied since they were opened. */
+export interface AppliedLoad {
+  /** See {@link loadOf}. */
+  readonly load: number;
+  readonly messages: number;
+  /** The log entries that held these messages. */
+  readonly entries: number;
+}
+
 /** A group that shall move to another partition. */
 export interface PlannedMove {
   readonly group: string;

@@ -27,6 +27,7 @@ import type { ReplyQuestion, ReplySink } from '../contracts/replies.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SleepDamage } from '../contracts/sleep-damage.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
+import type { AppliedLoad } from '../contracts/traffic.ts';
 import { Scope } from '../runtime/tasks/scope.ts';
 import { type TimeSlices, timeSlices } from '../runtime/time-slices.ts';
 import { refusalWithoutLeader } from './leader/append/appender.ts';
@@ -244,8 +245,8 @@ class LocalPartition implements OpenPartition {
   get appendedBytes(): number {
     return this.#acrossTerms.appendedBytes;
   }
-  get appliedLoad(): number {
-    return this.state.traffic.load;
+  get appliedLoad(): AppliedLoad {
+    return this.state.traffic;
   }
   get highWatermark(): Offset {
     return this.state.nextOffset as Offset;

@@ -1,11 +1,11 @@
+import type { AppliedLoad } from '../../contracts/traffic.ts';
+import { isNearBulk } from './bulk-load.ts';
 import { MOVING_LOOKS } from './spread-trial.ts';
 
-/** A topic that was too heavy stays spread for this time. It doubles with each quick repetition. */
-const BAN_MILLISECONDS = { first: 60_000, max: 86_400_000 };
-/** After a topic was gathered for this time, its next ban is short again. */
+/** The work must be clearly lower for this time. It doubles with each quick repetition. */
+const PATIENCE_MILLISECONDS = { first: 2_000, max: 3_600_000 };
+/** After a topic was gathered for this time, that time is short again. */
 const CALM_MILLISECONDS = 600_000;
-/** A ban gives way when the work has been clearly lower for this part of the ban's length. */
-const PATIENCE_PART = 1 / 30;
 /** A clearly lower load is at most this part. Spreading alone can halve the load of callers. */
 const LOAD_PART_MAX = 1 / 3;
 /** A node that works at most this part of the time could also do the work of two others. */
@@ -18,21 +18,20 @@ const BUSY_PART_MAX = 0.6;
 export interface Overload {
   /** The topic's load per second at that moment. */
   readonly load: number;
-  /** True if the node was too busy, although the load was within its limit. */
-  readonly isBusyOnly: boolean;
+  /** `bytes`: the node had too much to send. `busy`: its event loop had no rest. */
+  readonly cause: 'bulk' | 'bytes' | 'busy';
   /** For how long the topic had been gathered. */
   readonly gatheredMilliseconds: number;
 }
 
 /**
- * Keeps a topic spread after an overload, so that a load near a limit seldom moves leaders. The ban
- * gives way while the work is clearly lower. Each return that ends in another overload doubles the
- * next ban, so waves cause no more moves than a steady load. Times are monotonic milliseconds.
+ * Keeps a topic spread after an overload. The ban gives way only while the work is clearly lower,
+ * so a steady load moves no leader back. Each return that ends in another overload doubles the
+ * next wait, so waves soon move none either. Times are monotonic milliseconds.
  */
 export class GatheringBan {
   readonly #overload: Overload;
   readonly #milliseconds: number;
-  readonly #until: number;
   #looks = 0;
   /** The most that the node has worked in each of two looks in a row, since the leaders moved. */
   #busyPartPeak = 0;
@@ -45,31 +44,31 @@ export class GatheringBan {
     const isRepeated = before !== null && overload.gatheredMilliseconds < CALM_MILLISECONDS;
     this.#overload = overload;
     this.#milliseconds = isRepeated
-      ? Math.min(2 * before.#milliseconds, BAN_MILLISECONDS.max)
-      : BAN_MILLISECONDS.first;
-    this.#until = now + this.#milliseconds;
+      ? Math.min(2 * before.#milliseconds, PATIENCE_MILLISECONDS.max)
+      : PATIENCE_MILLISECONDS.first;
     this.#heavyAt = now;
   }
 
   holds(now: number): boolean {
-    return now < this.#until && now - this.#heavyAt < PATIENCE_PART * this.#milliseconds;
+    return now - this.#heavyAt < this.#milliseconds;
   }
 
   /** Takes the topic's present load, and the part of the time that the node worked. */
-  look(now: number, load: number, busyPart: number): void {
+  look(now: number, rate: AppliedLoad, busyPart: number): void {
     const isMoving = ++this.#looks <= MOVING_LOOKS;
     if (!isMoving) {
       // After a single busy look, such as for an image, a steady load must not count as fallen.
       this.#busyPartPeak = Math.max(this.#busyPartPeak, Math.min(busyPart, this.#busyPartBefore));
       this.#busyPartBefore = busyPart;
     }
-    if (isMoving || !this.#isClearlyLower(load, busyPart)) this.#heavyAt = now;
+    if (isMoving || !this.#isClearlyLower(rate, busyPart)) this.#heavyAt = now;
   }
 
-  #isClearlyLower(load: number, busyPart: number): boolean {
-    if (load <= LOAD_PART_MAX * this.#overload.load) return true;
+  #isClearlyLower(rate: AppliedLoad, busyPart: number): boolean {
+    if (rate.load <= LOAD_PART_MAX * this.#overload.load) return true;
+    if (this.#overload.cause === 'bulk') return !isNearBulk(rate);
     // Consumers and other topics can have made the node busy, and their work is not in this load.
     const fallenTo = Math.min(BUSY_FALL * this.#busyPartPeak, BUSY_PART_MAX);
-    return this.#overload.isBusyOnly && busyPart <= Math.max(fallenTo, BUSY_PART_QUIET);
+    return this.#overload.cause === 'busy' && busyPart <= Math.max(fallenTo, BUSY_PART_QUIET);
   }
 }

@@ -5,8 +5,9 @@
  */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { PartitionView, TopicId } from '../../contracts/cluster.ts';
-import { loadOf } from '../../contracts/traffic.ts';
-import { GatheringBan } from './gathering-ban.ts';
+import { type AppliedLoad, loadOf } from '../../contracts/traffic.ts';
+import { isBulk } from './bulk-load.ts';
+import { GatheringBan, type Overload } from './gathering-ban.ts';
 import { SpreadTrial } from './spread-trial.ts';
 
 /** Shortest time between two looks at the load. */
@@ -20,13 +21,15 @@ const LOAD_MIN = loadOf(0, 100);
 const SENT_MAX = 60_000_000;
 /** Each load counts at least this often, because the node also has to receive it. */
 const COPIES_MIN = 2;
-/** The node is too busy if its event loop works for more than this part of the time. */
-const BUSY_MAX = 0.9;
 /**
- * For this time after it has gathered a topic, a busy node keeps its topics. The leaders move, and
- * V8 compiles the code of a leader, so the node has twice its later work.
+ * The node is too busy if its event loop works for more than this part of the time, in so many
+ * looks in a row. Callers that wait for answers leave it short rests, and lose by spreading. New
+ * leaders double the work for some seconds, while V8 compiles their code.
  */
-const SETTLING_MILLISECONDS = 4_000;
+const BUSY_MAX = 0.97;
+const BUSY_LOOKS = 10;
+/** A node that is this busy while its topics receive nothing serves readers of a backlog. */
+const BUSY_READING = 0.9;
 /** Most gathered partitions. All of them elect new leaders when this node fails. */
 const PARTITIONS_MAX = 32;
 /** Looks in a row that must find a light load, or too much load, before leaders move. */
@@ -39,7 +42,7 @@ const IDLE_MILLISECONDS = 600_000;
 export interface GatheringOptions {
   readonly node: NodeId;
   /** The load that this node's replica has applied since it was opened; undefined: none is open. */
-  readonly appliedLoad: (shard: ShardId) => number | undefined;
+  readonly appliedLoad: (shard: ShardId) => AppliedLoad | undefined;
   /** Milliseconds for which the event loop has worked since the start. */
   readonly busyMilliseconds: () => number;
 }
@@ -52,20 +55,27 @@ export interface TopicPartitions {
   readonly subscriptions: number;
 }
 
+/** Its load, messages and entries are those of a second, between the last two looks. */
 interface Watched {
   readonly id: TopicId;
   partitions: number;
-  applied: number;
-  /** Load per second between the last two looks. */
+  applied: AppliedLoad;
   load: number;
+  messages: number;
+  entries: number;
   /** That load, once for each follower and each subscription. */
   sent: number;
   lightLooks: number;
+  bulkLooks: number;
   activeAt: number;
   gatheredAt: number;
   /** That of its last overload. */
   ban: GatheringBan | null;
 }
+
+const LOAD_FIELDS = ['load', 'messages', 'entries'] as const;
+const NO_LOAD = { load: 0, messages: 0, entries: 0 };
+const UNSEEN = { ...NO_LOAD, partitions: 0, sent: 0, lightLooks: 0, bulkLooks: 0, ban: null };
 
 /** Watches the load of topics. It is not replicated: a new leader of meta begins with none. */
 export class LeaderGathering {
@@ -75,6 +85,8 @@ export class LeaderGathering {
   #lookedAt = Number.NEGATIVE_INFINITY;
   #busyMilliseconds = 0;
   #heavyLooks = 0;
+  #busyLooks = 0;
+  #readingLooks = 0;
   /** Judges the last time that this node spread its topics because it was busy. */
   #lastSpread: { readonly topics: readonly Watched[]; readonly trial: SpreadTrial } | null = null;
 
@@ -106,14 +118,12 @@ export class LeaderGathering {
     this.#busyMilliseconds = busyMilliseconds;
     this.#lookedAt = now;
     yield* this.#measure(topics, now, passed);
-    for (const { ban, load } of this.#watched.values()) ban?.look(now, load, busyPart);
+    for (const topic of this.#watched.values()) topic.ban?.look(now, topic, busyPart);
     const isBusy = busyPart > BUSY_MAX;
     const isSpreadingHarmful = this.#undoHarmfulSpread(now, busyPart);
-    const measuredFrom = now - passed;
-    const isSettling = [...this.#gathered].some(
-      ({ gatheredAt }) => measuredFrom - gatheredAt < SETTLING_MILLISECONDS,
-    );
-    this.#shed(now, isBusy && !isSpreadingHarmful && !isSettling);
+    this.#shedIdle(now, busyPart);
+    this.#shedHeavy(now);
+    this.#shedIfBusy(now, isBusy && !isSpreadingHarmful);
     for (const topic of this.#watched.values()) {
       if (this.#gathered.has(topic)) continue;
       const isLight = !isBusy && !topic.ban?.holds(now) && topic.load >= LOAD_MIN && this.#hasRoom(topic);
@@ -130,10 +140,11 @@ export class LeaderGathering {
       yield;
       const applied = this.#appliedLoad(partitions);
       if (applied === undefined) continue;
-      const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, gatheredAt: now };
-      const topic = before.get(id) ?? { sent: 0, ban: null, ...unseen };
+      const topic = before.get(id) ?? { ...UNSEEN, id, applied, activeAt: now, gatheredAt: now };
       topic.partitions = partitions.length;
-      topic.load = (Math.max(0, applied - topic.applied) * 1_000) / passed;
+      for (const field of LOAD_FIELDS)
+        topic[field] = (Math.max(0, applied[field] - topic.applied[field]) * 1_000) / passed;
+      topic.bulkLooks = isBulk(topic) ? topic.bulkLooks + 1 : 0;
       const followers = (partitions[0]?.replicas.length ?? 1) - 1;
       topic.sent = topic.load * Math.max(COPIES_MIN, followers + subscriptions);
       topic.applied = applied;
@@ -142,13 +153,13 @@ export class LeaderGathering {
     }
   }
 
-  #appliedLoad(partitions: readonly PartitionView[]): number | undefined {
+  #appliedLoad(partitions: readonly PartitionView[]): AppliedLoad | undefined {
     const { appliedLoad, node } = this.#options;
-    let sum = 0;
+    const sum = { ...NO_LOAD };
     for (const { shard, replicas } of partitions) {
       const load = replicas.some((placed) => placed.node === node) ? appliedLoad(shard) : undefined;
       if (load === undefined) return undefined;
-      sum += load;
+      for (const field of LOAD_FIELDS) sum[field] += load[field];
     }
     return sum;
   }
@@ -165,28 +176,42 @@ export class LeaderGathering {
     return true;
   }
 
-  /** Lets idle topics go, and the heaviest ones if this node has too much to do. */
-  #shed(now: number, isBusy: boolean): void {
+  #shedIdle(now: number, busyPart: number): void {
+    const isReading = busyPart > BUSY_READING && this.#sum('load') < LOAD_MIN;
+    this.#readingLooks = isReading ? this.#readingLooks + 1 : 0;
     for (const topic of this.#gathered) {
-      if (!this.#watched.has(topic.id) || now - topic.activeAt > IDLE_MILLISECONDS) this.#release(topic);
+      const isIdle = this.#readingLooks >= HEAVY_LOOKS || now - topic.activeAt > IDLE_MILLISECONDS;
+      if (isIdle || !this.#watched.has(topic.id)) this.#release(topic);
+    }
+  }
+
+  /** Spreads the topics with bulk, and then the heaviest ones until the rest is within limits. */
+  #shedHeavy(now: number): void {
+    for (const topic of this.#watched.values()) {
+      // Bulk that was never gathered needs a ban too, or a few slow seconds would gather it.
+      const needsBan = this.#gathered.has(topic) || topic.ban === null;
+      if (needsBan && topic.bulkLooks >= HEAVY_LOOKS) this.#ban(topic, now, 'bulk');
     }
     const isOverLimits = (): boolean =>
       this.#sum('sent') > SENT_MAX || this.#sum('partitions') > PARTITIONS_MAX;
-    this.#heavyLooks = isBusy || isOverLimits() ? this.#heavyLooks + 1 : 0;
-    if (this.#heavyLooks < HEAVY_LOOKS || this.#gathered.size === 0) return;
-    if (!isOverLimits())
-      this.#lastSpread = { topics: [...this.#gathered], trial: new SpreadTrial(this.#sum('load')) };
-    for (const topic of [...this.#gathered].sort((left, right) => right.sent - left.sent)) {
-      // Consumers can keep the node busy, and their work is not part of the load.
-      if (!isBusy && !isOverLimits()) return;
-      const overload = {
-        load: topic.load,
-        isBusyOnly: !isOverLimits(),
-        gatheredMilliseconds: now - topic.gatheredAt,
-      };
-      this.#release(topic);
-      if (topic.load >= LOAD_MIN) topic.ban = new GatheringBan(now, overload, topic.ban);
-    }
+    this.#heavyLooks = isOverLimits() ? this.#heavyLooks + 1 : 0;
+    if (this.#heavyLooks < HEAVY_LOOKS) return;
+    for (const topic of [...this.#gathered].sort((left, right) => right.sent - left.sent))
+      if (isOverLimits()) this.#ban(topic, now, 'bytes');
+  }
+
+  /** Spreads all topics, because the load does not show whose consumers keep the node busy. */
+  #shedIfBusy(now: number, isBusy: boolean): void {
+    this.#busyLooks = isBusy && this.#gathered.size > 0 ? this.#busyLooks + 1 : 0;
+    if (this.#busyLooks < BUSY_LOOKS) return;
+    this.#lastSpread = { topics: [...this.#gathered], trial: new SpreadTrial(this.#sum('load')) };
+    for (const topic of this.#gathered) this.#ban(topic, now, 'busy');
+  }
+
+  #ban(topic: Watched, now: number, cause: Overload['cause']): void {
+    const overload = { load: topic.load, cause, gatheredMilliseconds: now - topic.gatheredAt };
+    this.#release(topic);
+    if (topic.load >= LOAD_MIN) topic.ban = new GatheringBan(now, overload, topic.ban);
   }
 
   #gather(topic: Watched, now: number): void {
@@ -199,7 +224,8 @@ export class LeaderGathering {
     topic.lightLooks = 0;
   }
 
-  #hasRoom({ sent, partitions }: Watched): boolean {
+  #hasRoom({ sent, partitions, bulkLooks }: Watched): boolean {
+    if (bulkLooks > 0) return false;
     return this.#sum('sent') + sent <= SENT_MAX / 2 && this.#sum('partitions') + partitions <= PARTITIONS_MAX;
   }
 

@@ -6,14 +6,13 @@ const LOAD_PART_MIN = 0.75;
 const BUSY_PART_MIN = 0.5;
 /** Gathered topics must carry this many times their spread load to justify a busy node. */
 const GAIN_MIN = 1.2;
-/** Looks in a row without that gain that end the trial. */
-const GAINLESS_LOOKS = 5;
-/** A verdict holds for this many looks, which are about ten minutes. */
-const VERDICT_LOOKS = 600;
+/** Looks in a row without that gain that end the verdict. */
+const GAINLESS_LOOKS = 30;
 
 /**
  * Finds out whether a busy node gained from spreading its topics. Callers that each wait for an
- * answer can lose: their requests and commands get smaller, and each one costs more.
+ * answer can lose: their requests and commands get smaller, and each one costs more. Time alone
+ * ends no verdict, so a steady load has one trial.
  */
 export class SpreadTrial {
   /** `harmful`: the topics carry more while they are gathered. `over`: no verdict holds. */
@@ -54,6 +53,6 @@ export class SpreadTrial {
   /** The verdict was wrong if the load fell by chance, and so does not return. */
   #checkGain(load: number): void {
     this.#gainlessLooks = load > GAIN_MIN * this.#spreadLoad ? 0 : this.#gainlessLooks + 1;
-    if (this.#gainlessLooks >= GAINLESS_LOOKS || this.#looks > VERDICT_LOOKS) this.#phase = 'over';
+    if (this.#gainlessLooks >= GAINLESS_LOOKS) this.#phase = 'over';
   }
 }

@@ -21,8 +21,10 @@ const GOLDEN_RATIO = 0.618_033_988_749_895;
  * some nanoseconds, and the memory does not grow with the number of groups.
  */
 export class TrafficMeter {
-  /** All the load that the meter has counted. */
+  /** All that the meter has counted. */
   load = 0;
+  messages = 0;
+  entries = 0;
   #time = 0;
   /** Sums that fade with time. */
   #bytes = 0;
@@ -42,6 +44,8 @@ export class TrafficMeter {
     this.#messages += records;
     const load = loadOf(bytes, records);
     this.load += load;
+    this.messages += records;
+    this.entries++;
     if (load < this.#loadToNextSample) this.#loadToNextSample -= load;
     else this.#sample(entry);
   }

@@ -1,7 +1,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
-import { loadOf } from '../../../src/contracts/traffic.ts';
+import { type AppliedLoad, loadOf } from '../../../src/contracts/traffic.ts';
 import { LeaderGathering } from '../../../src/control/leader/leader-gathering.ts';
 
 /** Node 1 watches topics 0, 1, … with these numbers of partitions. */
@@ -15,20 +15,31 @@ function watching(...sizes: number[]) {
       replicas: [1, 2, 3].map((node) => ({ node: node as NodeId, replica: node as never })),
     })),
   }));
-  const applied = new Map<number, number>();
+  const applied = new Map<number, AppliedLoad>();
+  const appliedLoad = (shard: number) => applied.get(shard) ?? { load: 0, messages: 0, entries: 0 };
   let now = 0;
   let busy = 0;
   const gathering = new LeaderGathering({
     node: 1 as NodeId,
-    appliedLoad: (shard) => applied.get(shard) ?? 0,
+    appliedLoad,
     busyMilliseconds: () => busy,
   });
   Array.from(gathering.lookInSteps(now, topics));
   /** Lets time pass with these messages per second, and returns the places of the topics. */
-  const pass = (seconds: number, rates: number[], { busyPart = 0.3, bytes = 200, look = 1_000 } = {}) => {
+  const pass = (
+    seconds: number,
+    rates: number[],
+    { busyPart = 0.3, bytes = 200, look = 1_000, batch = 16 } = {},
+  ) => {
     for (let second = 0; second < seconds; second++) {
-      for (const [id, rate] of rates.entries())
-        applied.set(100 * id, (applied.get(100 * id) ?? 0) + loadOf(rate * bytes, rate));
+      for (const [id, rate] of rates.entries()) {
+        const { load, messages, entries } = appliedLoad(100 * id);
+        applied.set(100 * id, {
+          load: load + loadOf(rate * bytes, rate),
+          messages: messages + rate,
+          entries: entries + rate / batch,
+        });
+      }
       busy += look * busyPart;
       now += look;
       Array.from(gathering.lookInSteps(now, topics));
@@ -100,41 +111,41 @@ const SETTLED = 7;
 test('a node that is busy only while the leaders arrive keeps them', () => {
   const { pass } = watching(8);
   pass(3, [500]);
-  expect(pass(4, [500], { busyPart: 0.95 })).toEqual(['here']);
+  expect(pass(4, [500], { busyPart: 0.99 })).toEqual(['here']);
   expect(pass(60, [500], { busyPart: 0.6 })).toEqual(['here']);
 });
 
 test.each([1_000, 1_010])('a node that stays busy spreads new leaders, with a look every %i ms', (look) => {
   const { pass } = watching(8);
   pass(3, [500]);
-  expect(pass(5, [500], { busyPart: 0.95, look })).toEqual(['here']);
-  expect(pass(1, [500], { busyPart: 0.95, look })).toEqual(['spread']);
+  expect(pass(9, [500], { busyPart: 0.99, look })).toEqual(['here']);
+  expect(pass(1, [500], { busyPart: 0.99, look })).toEqual(['spread']);
 });
 
 test('a busy node spreads all topics, and gathers none', () => {
   const { pass } = watching(8, 8, 8);
   pass(SETTLED, [500, 500, 0]);
-  expect(pass(2, [500, 500, 500], { busyPart: 0.95 })).toEqual(['spread', 'spread', 'spread']);
+  expect(pass(10, [500, 500, 500], { busyPart: 0.99 })).toEqual(['spread', 'spread', 'spread']);
 });
 
 /** A topic with 7,000 messages a second, which was just spread because its node was busy. */
 function spreadByBusyNode(sizes = [8]) {
   const watched = watching(...sizes);
   watched.pass(SETTLED, [7_000]);
-  expect(watched.pass(2, [7_000], { busyPart: 0.95 })[0]).toBe('spread');
+  expect(watched.pass(10, [7_000], { busyPart: 0.99 })[0]).toBe('spread');
   return watched;
 }
 
-test('a topic that carries much less while it is spread returns to its busy node for ten minutes', () => {
+test('a topic that carries much less while it is spread returns to its busy node for good', () => {
   const { pass } = spreadByBusyNode();
   expect(pass(4, [2_500], { busyPart: 0.7 })).toEqual(['spread']);
   expect(pass(1, [2_500], { busyPart: 0.7 })).toEqual(['here']);
-  expect(pass(590, [7_000], { busyPart: 0.95 })).toEqual(['here']);
-  expect(pass(10, [7_000], { busyPart: 0.95 })).toEqual(['spread']);
+  for (let second = 0; second < 3_600; second++)
+    expect(pass(1, [7_000], { busyPart: 0.99 })).toEqual(['here']);
 });
 
 test.each([
-  ['its load stays', 7_000, 0.95],
+  ['its load stays', 7_000, 0.99],
   ['its load falls, and the node has little to do', 2_500, 0.4],
 ])('a topic of a busy node stays spread if %s', (_, rate, busyPart) => {
   const { pass } = spreadByBusyNode();
@@ -143,21 +154,21 @@ test.each([
 
 test('a topic whose load fell by chance is spread again, and stays so', () => {
   const { pass } = spreadByBusyNode();
-  expect(pass(5, [2_500], { busyPart: 0.95 })).toEqual(['here']);
-  expect(pass(6, [2_500], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(5, [2_500], { busyPart: 0.99 })).toEqual(['here']);
+  expect(pass(39, [2_500], { busyPart: 0.99 })).toEqual(['spread']);
   expect(pass(100, [2_500], { busyPart: 0.7 })).toEqual(['spread']);
 });
 
 test('a busy node that took its topic back gathers no other topic', () => {
   const { pass } = spreadByBusyNode([8, 8]);
   pass(5, [2_500], { busyPart: 0.7 });
-  expect(pass(10, [7_000, 500], { busyPart: 0.95 })).toEqual(['here', 'spread']);
+  expect(pass(10, [7_000, 500], { busyPart: 0.99 })).toEqual(['here', 'spread']);
 });
 
 test('too much load spreads a topic that has returned to its busy node', () => {
   const { pass } = spreadByBusyNode();
   expect(pass(5, [2_500], { busyPart: 0.7 })).toEqual(['here']);
-  expect(pass(2, [200_000], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(2, [200_000], { busyPart: 0.99 })).toEqual(['spread']);
 });
 
 /** The fewest messages per second, in steps of 1,000, at which a gathered topic is spread. */
@@ -171,13 +182,14 @@ const OVERLOAD = (() => {
 /** What callers just above the limit can be left with while their topic is spread. */
 const SLOWED = 0.4 * OVERLOAD;
 
-test('each overload near the limit keeps a topic spread for twice as long', () => {
+test('a load near the limit stays spread, and each overload doubles the wait after its end', () => {
   const { pass } = watching(8);
   pass(3, [500]);
-  for (const seconds of [60, 120, 240]) {
+  for (const seconds of [2, 4, 8]) {
     pass(2, [OVERLOAD]);
-    expect(pass(seconds - 1, [SLOWED], { busyPart: 0.2 })).toEqual(['spread']);
-    expect(pass(3, [SLOWED])).toEqual(['here']);
+    expect(pass(3_600, [SLOWED], { busyPart: 0.2 })).toEqual(['spread']);
+    expect(pass(seconds - 1, [500])).toEqual(['spread']);
+    expect(pass(3, [500])).toEqual(['here']);
   }
 });
 
@@ -226,14 +238,14 @@ test('hourly bursts do not prolong that time', () => {
   for (let hour = 0; hour < 3; hour++) {
     pass(3_600, [500]);
     expect(pass(2, [OVERLOAD])).toEqual(['spread']);
-    expect(pass(62, [SLOWED])).toEqual(['here']);
+    expect(pass(6, [500])).toEqual(['here']);
   }
 });
 
 test('a topic that was idle while the node was busy may return at once', () => {
   const { pass } = watching(8);
   pass(SETTLED, [500]);
-  expect(pass(2, [0], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(2, [0], { busyPart: 0.99 })).toEqual(['spread']);
   expect(pass(3, [500])).toEqual(['here']);
 });
 
@@ -256,4 +268,21 @@ test('spreads a topic as soon as one of its replicas is placed elsewhere', () =>
   pass(3, [500]);
   topics[0]?.partitions[7]?.replicas.shift();
   expect(pass(1, [500])).toEqual(['spread']);
+});
+
+test('callers that keep their node nearly busy stay gathered', () => {
+  const { pass } = watching(8);
+  pass(3, [4_000], { busyPart: 0.92 });
+  for (let second = 0; second < 3_600; second++)
+    expect(pass(1, [5_000], { busyPart: second % 5 === 0 ? 0.92 : 0.99 })).toEqual(['here']);
+});
+
+test.each([0, 500])('bulk after %i messages a second stays spread until its requests are small', (before) => {
+  const { pass } = watching(8);
+  const bulk = { batch: 500, busyPart: 0.7 };
+  pass(3, [before]);
+  pass(2, [70_000], bulk);
+  for (let second = 0; second < 3_600; second++)
+    expect(pass(1, [second % 20 < 10 ? 30_000 : 90_000], bulk)).toEqual(['spread']);
+  expect(pass(4, [30_000])).toEqual(['here']);
 });
