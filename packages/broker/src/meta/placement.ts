@@ -18,6 +18,16 @@ export function overlap({ machine, zone }: Labels, others: readonly Labels[]): r
   ];
 }
 
+/** The kinds of labels, the most important one first. */
+export const LABELS = ['machine', 'zone'] as const;
+
+/** The machine or zone that more than half of these nodes share. */
+export function majorityLabel(nodes: readonly Labels[], label: keyof Labels): string | undefined {
+  const places = nodes.map((node) => node[label]);
+  const half = Math.max(1, nodes.length / 2);
+  return places.find((place) => places.filter((other) => other === place).length > half);
+}
+
 /** How many replicas and preferred leaderships a node has already. */
 interface Burden extends Labels {
   readonly node: NodeId;

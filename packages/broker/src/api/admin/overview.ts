@@ -26,6 +26,7 @@ import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { memoryFindings } from './memory-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
+import { placementFindings } from './placement-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
 import { stallFindings } from './stall-findings.ts';
 import {
@@ -96,8 +97,11 @@ export function overviewOf(
       groups: state.routeCount(id),
       sleepingGroups: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.sleepingGroups ?? 0), 0),
     };
+    const placement = placementFindings(record, state);
+    notes.push(...placement.notes);
     const found = [
       ...topicFindings(summary, record, fullTopics.get(id)),
+      ...placement.findings,
       ...sleepFindings(record, reports),
       ...leftOutboxFindings(record, led, state),
     ];

@@ -10,6 +10,7 @@ import {
   topicSettings,
 } from '@seriatim/protocol';
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
+import { memberOf } from '../../meta/membership.ts';
 import {
   IDS_LEVEL,
   MOVES_LEVEL,
@@ -19,9 +20,11 @@ import {
   type Stamp,
   TIMERS_LEVEL,
 } from '../../meta/model.ts';
+import { overlap } from '../../meta/placement.ts';
 import type { ControlContext } from '../context.ts';
 import { isUnknownQuestion } from '../member/node-agent.ts';
 import { laterStage } from './later-stage.ts';
+import { safestNodes } from './safest-nodes.ts';
 
 /** A node that needs longer to apply an entry counts as unfit for new replicas. */
 const FIT_ANSWER_MILLISECONDS = 500;
@@ -202,7 +205,8 @@ export class MetaAdmin {
    * What a command that places replicas has besides them. It avoids a node that is not a member of
    * the meta shard yet, if enough others are left. A restart of that node would replace its
    * replicas as after a lost disk, and one really lost disk would then leave a new partition
-   * without a majority. It avoids the `unfit` nodes in the same way.
+   * without a majority. It avoids the `unfit` nodes in the same way. The choice is part of the
+   * command, so nodes of every release apply it alike.
    */
   #placing(replicas: number, unfit: readonly NodeId[]): Stamp & { readonly avoid: readonly NodeId[] } {
     const { clock, alive, token, state } = this.#context;
@@ -212,7 +216,26 @@ export class MetaAdmin {
     const fit = up.filter((id) => !unfit.includes(id));
     const joined = fit.filter((id) => !joining.includes(id));
     const usable = [joined, fit].find(({ length }) => length >= replicas) ?? up;
-    return { avoid: nodes.filter((id) => !usable.includes(id)), token: token(), time: clock.wallTime() };
+    const allowed = this.#keptApart(usable, replicas);
+    return { avoid: nodes.filter((id) => !allowed.includes(id)), token: token(), time: clock.wallTime() };
+  }
+
+  /** The `usable` nodes, and others that keep replicas from sharing a machine or a zone. */
+  #keptApart(usable: readonly NodeId[], replicas: number): readonly NodeId[] {
+    const { state } = this.#context;
+    if (!this.#sharesLabels) return usable;
+    const active = state
+      .nodes()
+      .filter(({ id }) => (memberOf(state.membership, id)?.state ?? 'active') === 'active')
+      .map((node) => ({ ...node, isAbsent: !usable.includes(node.id) }));
+    const safest = safestNodes(active, replicas).map(({ id }) => id);
+    // Until a new cluster has its membership, the meta shard ignores labels.
+    return state.featureLevel === 0 ? safest : [...usable, ...safest];
+  }
+
+  get #sharesLabels(): boolean {
+    const nodes = this.#context.state.nodes();
+    return nodes.some((node) => overlap(node, nodes).some((same) => same > 1 && same < nodes.length));
   }
 
   /**
@@ -230,7 +253,9 @@ export class MetaAdmin {
       ask(id, { type: 'catchUp' }, answerBy).then(() => true, isUnknownQuestion);
     const answers = await Promise.all(up.map(isFit));
     const unfit = up.filter((_, at) => !answers[at]);
-    return 2 * unfit.length >= replicas ? unfit : [];
+    // A node that is down can get a replica too.
+    const down = this.#sharesLabels ? state.nodes().length - up.length : 0;
+    return 2 * (unfit.length + down) >= replicas ? unfit : [];
   }
 
   /**

@@ -127,3 +127,18 @@ test('a learner that is down does not keep a leaving node among the meta voters'
   );
   expect(chooseVoters(nodes, ids(5))).toEqual([1, 2, 3]);
 });
+
+test.each([
+  ['machine', 'up', 'down', undefined],
+  ['zone', 'up', 'down', undefined],
+  ['machine', 'down', 'unsure', undefined],
+  ['machine', 'down', 'down', 5],
+  ['machine', 'up', 'up', 4],
+] as const)('by %s, a leaving node that is %s beside one that is %s gives to %s', (label, own, other, to) => {
+  const health = [own, 'up', 'up', other, 'up'] as const;
+  const nodes = nodesWith(label, 'abcab').map(
+    (node, at): PlannedNode => ({ ...node, isActive: at > 0, health: health[at] ?? 'up' }),
+  );
+  expect(crowded(nodes, 1).change()).toEqual(to && expect.objectContaining({ from: 1, to }));
+  expect([...chooseVoters(nodes, ids(3))].sort()).toEqual(to ? [2, 3, to] : ids(3));
+});
