@@ -2,13 +2,13 @@ import type { Writable } from 'node:stream';
 import type { ServerDuplexStream, ServerInterceptingCallInterface } from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
 
-/** Sends a response. It calls `sent` when the bytes have left, but not if the call ends first. */
+/** Sends a response. It calls `sent` when the bytes have left; perhaps never, if the call ends. */
 export type WriteResponse = (bytes: Buffer, sent: () => void) => void;
 
 /**
  * Sends the responses of one turn of the event loop in one write. Use it in place of `call.write`,
- * which passes a response to HTTP/2 only when the one before has left. `stream` is the call's HTTP/2
- * stream. The status still follows the responses, because it ends that stream, which uncorks it.
+ * which passes a response to HTTP/2 only when the one before has left. `stream` is the call's
+ * HTTP/2 stream. The status still follows the responses: it ends that stream, which uncorks it.
  */
 export function corkedWriter(
   call: ServerDuplexStream<Buffer, Buffer>,

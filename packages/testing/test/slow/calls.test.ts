@@ -102,7 +102,7 @@ describe('the calls of one turn', () => {
   });
 
   it('get the space of a small producer one by one', async () => {
-    const { call } = await checked({ pendingMessagesMax: 4, whenFull: 'fail' });
+    const { call } = await checked({ pendingMessagesMax: 4, whenFull: 'refuse' });
     const all = [...'abcde'].map((group) => call(group, '1'));
     expect(await Promise.all(all)).toEqual(['1', '1', '1', '1', 'BUFFER_FULL']);
   });
