@@ -4,7 +4,7 @@ import type { Index } from '@seriatim/raft';
 import { form } from '../meta/commands/nodes.ts';
 import { readImage } from '../meta/image.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
-import { placedPartitions, type TopicRecord } from '../meta/model.ts';
+import { placedPartitions, type TopicRecord, withoutHome } from '../meta/model.ts';
 import { type Labels, placeReplicas } from '../meta/placement.ts';
 import { isOpen } from '../meta/repair.ts';
 import { BackupError, sha256 } from './backup-directory.ts';
@@ -123,7 +123,7 @@ function placedAgain(tables: MetaTables, topic: TopicRecord, { nodes, labels }: 
   });
   const open = topic.partitions.length;
   return {
-    ...topic,
+    ...withoutHome(topic),
     replicas: count,
     partitions: placed.slice(0, open),
     adding: topic.adding && placed.slice(open),

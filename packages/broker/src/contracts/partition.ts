@@ -34,6 +34,8 @@ export interface Partition {
   /** Bytes of records that this replica appended as the leader, since it was opened. */
   readonly appendedBytes: number;
   readonly appliedLoad: AppliedLoad;
+  /** Bytes of this replica's segments. */
+  readonly storedBytes: number;
   /** First offset not yet readable here (everything below is committed and applied here). */
   readonly highWatermark: Offset;
   /** First offset still stored. */

@@ -28,7 +28,6 @@ import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient, type Proposing } from './client.ts';
 import type { ControlContext } from './context.ts';
 import { Controller } from './leader/controller.ts';
-import type { GatheringOptions } from './leader/leader-gathering.ts';
 import { driveMissedDeletions } from './leader/missed-deletions.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
 import { OperationDriver } from './leader/operation-driver.ts';
@@ -43,6 +42,7 @@ import {
   type PlacementWatcherOptions,
 } from './member/placement-watcher.ts';
 import { registerNode } from './member/registration.ts';
+import { TopicGatherer } from './member/topic-gatherer.ts';
 import { MetaLeader } from './meta-leader.ts';
 import { MetaWaits } from './meta-waits.ts';
 import { RouteAssigner } from './route-assigner.ts';
@@ -70,8 +70,6 @@ export interface MetaServiceOptions
   readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
   /** A simulation lets the node register with the feature level of an earlier release. */
   readonly olderLevel?: number | undefined;
-  /** Without it, the leaders of all topics stay spread. */
-  readonly gathering?: GatheringOptions | undefined;
 }
 
 function isMember(shard: Shard | undefined, replica: ReplicaId, state: MetaState): boolean {
@@ -124,9 +122,11 @@ export class MetaService {
     const holds = (id: ShardId): boolean => this.watcher.holds(id);
     const leavingNode = (shard: ShardId, replica: ReplicaId): NodeId | undefined =>
       state.shardOwner(shard)?.partition.leaving?.find((one) => one.replica === replica)?.node;
+    const gatherer = new TopicGatherer(options);
     const agent = new NodeAgent({
       ...options,
       leavingNode,
+      gather: (order) => gatherer.look(order),
       isRemoved: (node) => memberOf(state.membership, node)?.state === 'leaving',
       catchUp,
       holds,
@@ -174,7 +174,7 @@ export class MetaService {
     this.operations = actions.operations;
     this.access = actions.access;
     this.nodes = actions.nodes;
-    this.#controller = new Controller({ ...context, traffic, nodes, gathering: options.gathering });
+    this.#controller = new Controller({ ...context, traffic, nodes });
   }
 
   #leadsAll(topic: TopicId): boolean {

@@ -86,6 +86,8 @@ export class MetaTables {
   readonly owners: Map<ShardId, ShardOwner> = new Map();
   /** Counts the replicas of the partitions in {@link owners}. */
   readonly counts: ReplicaCounts = new ReplicaCounts();
+  /** Topics with home nodes count here instead, so that they keep no heavy topic off a node. */
+  readonly homeCounts: ReplicaCounts = new ReplicaCounts();
   /** Shards that were placed, moved or removed. The reader empties this set. */
   readonly changedShards: Set<ShardId> = new Set();
   readonly operations: Map<number, Operation> = new Map();
@@ -157,13 +159,17 @@ export class MetaTables {
     for (const partition of placedPartitions(topic)) this.#setOwner(partition.shard, { topic, partition });
   }
 
+  countsOf({ home }: Pick<TopicRecord, 'home'>): ReplicaCounts {
+    return home === undefined ? this.counts : this.homeCounts;
+  }
+
   #setOwner(shard: ShardId, owner: ShardOwner | undefined): void {
-    const before = this.owners.get(shard)?.partition;
+    const before = this.owners.get(shard);
     if (owner === undefined) this.owners.delete(shard);
     else this.owners.set(shard, owner);
-    if (before === owner?.partition) return;
-    if (before !== undefined) this.counts.remove(before.replicas);
-    if (owner !== undefined) this.counts.add(owner.partition.replicas);
+    if (before?.partition === owner?.partition && before?.topic.home === owner?.topic.home) return;
+    if (before !== undefined) this.countsOf(before.topic).remove(before.partition.replicas);
+    if (owner !== undefined) this.countsOf(owner.topic).add(owner.partition.replicas);
     this.changedShards.add(shard);
   }
 

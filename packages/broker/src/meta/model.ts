@@ -94,6 +94,10 @@ export const RETRY_FOR_LEVEL = 10;
 export const FORGET_REASONS_LEVEL = 10;
 /** A handler's timer can be shared with the other subscriptions. */
 export const SHARED_TIMERS_LEVEL = 10;
+/** A topic can have home nodes, and each node can gather leaders. */
+export const HOME_LEVEL = 10;
+/** Most partitions that one node gathers. All of them elect new leaders when that node fails. */
+export const GATHERED_PARTITIONS_MAX = 32;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 export const LOST_IDS = 1_000_000;
 /** Most partitions of one topic. */
@@ -146,6 +150,8 @@ export interface TopicRecord extends TopicView {
    * they take no groups.
    */
   readonly adding?: readonly PartitionRecord[] | undefined;
+  /** The nodes on which all its partitions belong. Without them, the topic uses all nodes. */
+  readonly home?: readonly NodeId[] | undefined;
   readonly groupsMax: number;
   /** Set when the traffic, and not the number of groups, decides where new groups go. */
   readonly traffic?: TrafficLoads | undefined;
@@ -162,6 +168,9 @@ export interface TopicRecord extends TopicView {
 /** All partitions that are placed on nodes, with those that are being added. */
 export const placedPartitions = ({ partitions, adding }: TopicRecord): readonly PartitionRecord[] =>
   adding === undefined ? partitions : [...partitions, ...adding];
+
+/** The same topic, free to use all nodes. */
+export const withoutHome = ({ home: _, ...topic }: TopicRecord): TopicRecord => topic;
 
 /** A named producer: the same id for ever, and the epoch of its newest instance. */
 export interface WriterRecord extends WriterView {

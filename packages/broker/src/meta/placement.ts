@@ -70,6 +70,26 @@ export function placeReplicas(
   return placed;
 }
 
+/** Chooses the nodes for all partitions of a topic: apart, and with the fewest `existing` ones. */
+export function chooseHome(
+  nodes: readonly NodeId[],
+  existing: ReplicaCounts,
+  replicas: number,
+  labels: ReadonlyMap<NodeId, Labels>,
+): readonly NodeId[] {
+  const labelsOf = (node: NodeId): Labels => labels.get(node) ?? {};
+  const home: NodeId[] = [];
+  while (home.length < replicas) {
+    const next = least(
+      nodes.filter((node) => !home.includes(node)),
+      (node) => [...overlap(labelsOf(node), home.map(labelsOf)), existing.replicas.get(node) ?? 0, node],
+    );
+    if (next === undefined) break;
+    home.push(next);
+  }
+  return home;
+}
+
 function placeRow(burdens: readonly Burden[], replicas: number, partition: number): NodeId[] {
   const size = burdens.length;
   const leader = least(burdens, (burden) => [burden.preferred, burden.replicas, burden.place]);

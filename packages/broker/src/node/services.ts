@@ -98,7 +98,13 @@ export function openServices(foundation: Foundation): Services {
     highWatermark: (id) => partitions.get(id)?.highWatermark ?? 0,
     gathering: config.spreadLeaders
       ? undefined
-      : { node, busyMilliseconds, appliedLoad: (id) => partitions.get(id)?.appliedLoad },
+      : {
+          node,
+          busyMilliseconds,
+          appliedLoad: (id) => partitions.get(id)?.appliedLoad,
+          storedBytes: (id) => partitions.get(id)?.storedBytes ?? 0,
+          freeBytes: () => foundation.health().freeBytes,
+        },
     cluster: { id: foundation.clusterId, nodes: config.peers.map(({ id }) => id as NodeId) },
     registration: {
       clientAddress: config.advertise.client,

@@ -248,6 +248,9 @@ class LocalPartition implements OpenPartition {
   get appliedLoad(): AppliedLoad {
     return this.state.traffic;
   }
+  get storedBytes(): number {
+    return this.#options.source.segments().reduce((sum, { bytes }) => sum + bytes, 0);
+  }
   get highWatermark(): Offset {
     return this.state.nextOffset as Offset;
   }

@@ -14,7 +14,7 @@ export interface MoveProgress {
   readonly copied: number;
 }
 
-/** Assumes that each active node gets the same number of replicas. `now` is wall time. */
+/** Assumes that active nodes share the topics without a home evenly. `now` is wall time. */
 export function progressOfNodes(
   state: MetaState,
   running: readonly MoveProgress[],
@@ -22,7 +22,11 @@ export function progressOfNodes(
 ): (node: NodeId) => Pick<NodeDetails, 'movesLeft' | 'copiedPercent' | 'timeLeftMs'> {
   const counts = countReplicas(state.placedTopics().flatMap(placedPartitions));
   const active = (state.membership?.members ?? []).flatMap((one) => (one.state === 'active' ? one.id : []));
-  const share = Math.floor(sum([...counts.values()]) / active.length);
+  const topics = state.placedTopics();
+  const wide = topics.filter(({ home }) => home === undefined).flatMap(placedPartitions);
+  const wideShare = Math.floor(sum(wide.map(({ replicas }) => replicas.length)) / active.length);
+  const shareOf = (node: NodeId): number =>
+    wideShare + topics.filter(({ home }) => home?.includes(node)).flatMap(placedPartitions).length;
   const durations = [
     ...state
       .operations()
@@ -35,7 +39,7 @@ export function progressOfNodes(
   return (node) => {
     const own = running.filter(({ move }) => move.from === node || move.to === node);
     const count = counts.get(node) ?? 0;
-    const incoming = running.length > 0 ? Math.max(0, share - count) : 0;
+    const incoming = running.length > 0 ? Math.max(0, shareOf(node) - count) : 0;
     const movesLeft = own.length + (state.membership === null || active.includes(node) ? incoming : count);
     const copied = sum(own.map((one) => one.copied));
     const parallel = Math.max(1, own.length);

@@ -12,6 +12,8 @@ import {
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
 import { memberOf } from '../../meta/membership.ts';
 import {
+  GATHERED_PARTITIONS_MAX,
+  HOME_LEVEL,
   IDS_LEVEL,
   MOVES_LEVEL,
   PARTITIONS_DEFAULT,
@@ -31,7 +33,16 @@ const FIT_ANSWER_MILLISECONDS = 500;
 
 type Context = Pick<
   ControlContext,
-  'clock' | 'state' | 'leaders' | 'submitChecked' | 'waits' | 'token' | 'cluster' | 'alive' | 'ask'
+  | 'clock'
+  | 'state'
+  | 'leaders'
+  | 'submitChecked'
+  | 'waits'
+  | 'token'
+  | 'cluster'
+  | 'alive'
+  | 'ask'
+  | 'gathering'
 >;
 
 /** A topic that is to be created. 0 stands for the default. */
@@ -77,6 +88,7 @@ export class MetaAdmin {
       replicas,
       ...this.#storable(name, this.#withKnownWindow(name, settings)),
       ...this.#placing(replicas, state.topic(name) ? [] : await this.#unfitNodes(replicas, deadline)),
+      ...(this.#needsHome(partitions, replicas) && { hasHome: true }),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
@@ -218,6 +230,14 @@ export class MetaAdmin {
     const usable = [joined, fit].find(({ length }) => length >= replicas) ?? up;
     const allowed = this.#keptApart(usable, replicas);
     return { avoid: nodes.filter((id) => !allowed.includes(id)), token: token(), time: clock.wallTime() };
+  }
+
+  /** A topic with few replicas gets none, because the loss of one node would stop all of it. */
+  #needsHome(partitions: number, replicas: number): boolean {
+    const { gathering, state } = this.#context;
+    if (gathering === undefined || state.featureLevel < HOME_LEVEL) return false;
+    const canGather = partitions > 1 && partitions <= GATHERED_PARTITIONS_MAX;
+    return canGather && replicas >= REPLICAS_DEFAULT && replicas < this.#nodesConfigured;
   }
 
   /** The `usable` nodes, and others that keep replicas from sharing a machine or a zone. */

@@ -2,14 +2,11 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
-import { memberOf } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, type PartitionRecord, placedPartitions } from '../../meta/model.ts';
-import type { MetaState } from '../../meta/state.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
-import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ControlContext } from '../context.ts';
 import { LeaderBalancer, type LeaderTransfer } from './leader-balancer.ts';
-import { type GatheringOptions, LeaderGathering, type TopicPartitions } from './leader-gathering.ts';
+import { LoadSurvey } from './load-survey.ts';
 import type { NodeBalancer } from './node-balancer.ts';
 import type { TrafficBalancer } from './traffic-balancer.ts';
 import { UnsteadyNodes } from './unsteady-nodes.ts';
@@ -20,8 +17,6 @@ type Context = Pick<
 > & {
   readonly traffic: TrafficBalancer;
   readonly nodes: NodeBalancer;
-  /** Without it, the leaders of all topics stay spread. */
-  readonly gathering?: GatheringOptions | undefined;
 };
 
 /**
@@ -50,7 +45,7 @@ export class Controller {
   /** The partitions whose leaders may be in the wrong place. A round looks at no others. */
   readonly #restless = new Set<ShardId>();
   /** Exists only while this node leads meta. */
-  #gathering: LeaderGathering | null = null;
+  #survey: LoadSurvey | null = null;
   #hasChanged = false;
 
   constructor(context: Context) {
@@ -82,7 +77,7 @@ export class Controller {
         await pauseUnless(clock, PAUSE_MILLISECONDS_MIN, signal);
         const isSettled = this.#balancer.spread && !this.#context.nodes.owesPlan && !state.hasUnconfirmedTerm;
         pause = isSettled ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
-      } else this.#gathering = null;
+      } else this.#survey = null;
       if (!this.#hasChanged && !signal.aborted) await this.#changes.wait(clock, pause);
     }
   }
@@ -104,7 +99,7 @@ export class Controller {
     await this.#unsteady.review();
     const isWell = (node: NodeId): boolean =>
       alive(node) && !fitness.isSilent(node) && !this.#unsteady.has(node);
-    await this.#lookAtLoad();
+    await this.#lookAtLoad(isWell);
     const transfers = this.#chooseTransfers(isWell);
     await Promise.all(
       transfers.map(async ({ shard, replica, from, to }) => {
@@ -128,22 +123,23 @@ export class Controller {
     this.#balancer.forget(shard);
   }
 
-  async #lookAtLoad(): Promise<void> {
-    const { clock, gathering, node, state } = this.#context;
-    const isActive = (memberOf(state.membership, node)?.state ?? 'active') === 'active';
-    if (gathering === undefined || !isActive) this.#gathering = null;
-    else this.#gathering ??= new LeaderGathering(gathering);
-    if (this.#gathering === null || !this.#gathering.isDue(clock.now())) return;
-    await timeSlices(clock, 'upkeep').run(this.#gathering.lookInSteps(clock.now(), movableTopics(state)));
-    for (const topic of state.placedTopics()) {
-      if (this.#gathering.placeOf(topic.id) === 'spread') continue;
-      for (const { shard } of placedPartitions(topic)) this.#watch(shard);
+  async #lookAtLoad(isWell: (node: NodeId) => boolean): Promise<void> {
+    const { onEvent, state } = this.#context;
+    this.#survey ??= new LoadSurvey(this.#context);
+    if (!this.#survey.isDue) return;
+    const widened = await this.#survey.look(isWell);
+    for (const id of this.#survey.places.keys()) {
+      const topic = state.topicById(id);
+      for (const { shard } of topic === undefined ? [] : placedPartitions(topic)) this.#watch(shard);
     }
+    if (widened === undefined) return;
+    await this.#submit({ type: 'widenTopic', topic: widened });
+    onEvent(`topic ${state.topicById(widened)?.name ?? widened} now uses all nodes`);
   }
 
   /** Looks at the restless partitions, and lets those rest whose leaders are where they belong. */
   #chooseTransfers(isWell: (node: NodeId) => boolean): readonly LeaderTransfer[] {
-    const { clock, leaders, node, state } = this.#context;
+    const { clock, leaders, state } = this.#context;
     const spread: PartitionView[] = [];
     // These stay restless, because nothing reports the end of a gathering.
     const others: PartitionView[] = [];
@@ -151,10 +147,10 @@ export class Controller {
       const owner = state.shardOwner(shard);
       if (owner === undefined) continue;
       const { partition, topic } = owner;
-      const place = this.#gathering?.placeOf(topic.id) ?? 'spread';
-      if (place === 'spread') spread.push(partition);
+      const place = this.#survey?.places.get(topic.id);
+      if (place === undefined) spread.push(partition);
       else {
-        const wanted = place === 'here' ? node : leaders.leader(shard)?.node;
+        const wanted = place === 'stay' ? leaders.leader(shard)?.node : place;
         others.push({ ...partition, replicas: partition.replicas.filter((one) => one.node === wanted) });
       }
     }
@@ -172,10 +168,3 @@ export class Controller {
 
 /** A leader stays where it is while a replica of its partition moves. */
 const mayMove = ({ leaving }: PartitionRecord): boolean => leaving === undefined;
-
-function* movableTopics(state: MetaState): Iterable<TopicPartitions> {
-  for (const topic of state.placedTopics()) {
-    const partitions = placedPartitions(topic).filter(mayMove);
-    yield { id: topic.id, partitions, subscriptions: state.subscriptions(topic.id).length };
-  }
-}

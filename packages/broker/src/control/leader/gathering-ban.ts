@@ -53,6 +53,11 @@ export class GatheringBan {
     return now - this.#heavyAt < this.#milliseconds;
   }
 
+  /** True if the look at `now` did not find the work clearly lower. */
+  isHeavyAt(now: number): boolean {
+    return this.#heavyAt === now;
+  }
+
   /** Takes the topic's present load, and the part of the time that the node worked. */
   look(now: number, rate: AppliedLoad, busyPart: number): void {
     const isMoving = ++this.#looks <= MOVING_LOOKS;

@@ -1,17 +1,16 @@
 /**
- * Chooses the topics whose partitions are all led by this node, the leader of meta. With light
- * load, their messages then share requests and flushes, and a new group gets its route without a
+ * Chooses the topics whose partitions are all led by this node. With light load, their messages
+ * then share requests and flushes. On the leader of meta, a new group also gets its route without a
  * hop. See docs/decisions/cluster/037-light-topics-gather-their-leaders.md.
  */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { PartitionView, TopicId } from '../../contracts/cluster.ts';
 import { type AppliedLoad, loadOf } from '../../contracts/traffic.ts';
+import { GATHERED_PARTITIONS_MAX } from '../../meta/model.ts';
 import { isBulk } from './bulk-load.ts';
 import { GatheringBan, type Overload } from './gathering-ban.ts';
 import { SpreadTrial } from './spread-trial.ts';
 
-/** Shortest time between two looks at the load. */
-const LOOK_MILLISECONDS = 1_000;
 /** Below this load per second, a topic is idle: its messages have nothing to share. */
 const LOAD_MIN = loadOf(0, 100);
 /**
@@ -30,11 +29,13 @@ const BUSY_MAX = 0.97;
 const BUSY_LOOKS = 10;
 /** A node that is this busy while its topics receive nothing serves readers of a backlog. */
 const BUSY_READING = 0.9;
-/** Most gathered partitions. All of them elect new leaders when this node fails. */
-const PARTITIONS_MAX = 32;
 /** Looks in a row that must find a light load, or too much load, before leaders move. */
 const LIGHT_LOOKS = 3;
 const HEAVY_LOOKS = 2;
+/** A heavy load lasts after this many looks. A lighter look takes one back. */
+const LASTING_LOOKS = 30;
+/** A topic with less load per second is not what keeps a node busy. */
+const HEAVY_LOAD_MIN = loadOf(0, 2_000);
 /** An idle topic stays gathered for this time, so that pauses in its load move no leaders. */
 const IDLE_MILLISECONDS = 600_000;
 
@@ -67,6 +68,7 @@ interface Watched {
   sent: number;
   lightLooks: number;
   bulkLooks: number;
+  heavyLooks: number;
   activeAt: number;
   gatheredAt: number;
   /** That of its last overload. */
@@ -75,9 +77,9 @@ interface Watched {
 
 const LOAD_FIELDS = ['load', 'messages', 'entries'] as const;
 const NO_LOAD = { load: 0, messages: 0, entries: 0 };
-const UNSEEN = { ...NO_LOAD, partitions: 0, sent: 0, lightLooks: 0, bulkLooks: 0, ban: null };
+const UNSEEN = { ...NO_LOAD, partitions: 0, sent: 0, lightLooks: 0, bulkLooks: 0, heavyLooks: 0, ban: null };
 
-/** Watches the load of topics. It is not replicated: a new leader of meta begins with none. */
+/** Watches the load of topics. It is not replicated. */
 export class LeaderGathering {
   readonly #options: GatheringOptions;
   #watched = new Map<TopicId, Watched>();
@@ -105,12 +107,12 @@ export class LeaderGathering {
     return watched.lightLooks > 0 ? 'stay' : 'spread';
   }
 
-  /** True if it is time for the next look. `now` is in monotonic milliseconds. */
-  isDue(now: number): boolean {
-    return now - this.#lookedAt >= LOOK_MILLISECONDS;
+  /** True if the topic has been too heavy for one node for a long time. */
+  isLastinglyHeavy(topic: TopicId): boolean {
+    return this.#watched.get(topic)?.heavyLooks === LASTING_LOOKS;
   }
 
-  /** Looks at the load. It takes one step for each topic. */
+  /** Looks at the load. Call it once a second. It takes one step for each topic. */
   *lookInSteps(now: number, topics: Iterable<TopicPartitions>): Generator<void, void> {
     const passed = now - this.#lookedAt;
     const busyMilliseconds = this.#options.busyMilliseconds();
@@ -125,11 +127,18 @@ export class LeaderGathering {
     this.#shedHeavy(now);
     this.#shedIfBusy(now, isBusy && !isSpreadingHarmful);
     for (const topic of this.#watched.values()) {
+      const step = this.#isHeavy(topic, now, isBusy) ? 1 : -1;
+      topic.heavyLooks = Math.min(LASTING_LOOKS, Math.max(0, topic.heavyLooks + step));
       if (this.#gathered.has(topic)) continue;
       const isLight = !isBusy && !topic.ban?.holds(now) && topic.load >= LOAD_MIN && this.#hasRoom(topic);
       topic.lightLooks = isLight ? topic.lightLooks + 1 : 0;
       if (topic.lightLooks >= LIGHT_LOOKS) this.#gather(topic, now);
     }
+  }
+
+  #isHeavy(topic: Watched, now: number, isBusy: boolean): boolean {
+    if (this.#gathered.has(topic) || topic.load < HEAVY_LOAD_MIN) return false;
+    return isBusy || topic.sent > SENT_MAX / 2 || topic.ban?.isHeavyAt(now) === true;
   }
 
   /** Watches only the topics that have all their partitions on this node. */
@@ -193,7 +202,7 @@ export class LeaderGathering {
       if (needsBan && topic.bulkLooks >= HEAVY_LOOKS) this.#ban(topic, now, 'bulk');
     }
     const isOverLimits = (): boolean =>
-      this.#sum('sent') > SENT_MAX || this.#sum('partitions') > PARTITIONS_MAX;
+      this.#sum('sent') > SENT_MAX || this.#sum('partitions') > GATHERED_PARTITIONS_MAX;
     this.#heavyLooks = isOverLimits() ? this.#heavyLooks + 1 : 0;
     if (this.#heavyLooks < HEAVY_LOOKS) return;
     for (const topic of [...this.#gathered].sort((left, right) => right.sent - left.sent))
@@ -226,7 +235,10 @@ export class LeaderGathering {
 
   #hasRoom({ sent, partitions, bulkLooks }: Watched): boolean {
     if (bulkLooks > 0) return false;
-    return this.#sum('sent') + sent <= SENT_MAX / 2 && this.#sum('partitions') + partitions <= PARTITIONS_MAX;
+    return (
+      this.#sum('sent') + sent <= SENT_MAX / 2 &&
+      this.#sum('partitions') + partitions <= GATHERED_PARTITIONS_MAX
+    );
   }
 
   #sum(field: Summed): number {

@@ -1,5 +1,6 @@
 /** Decides which replica moves next, and which nodes vote in the meta shard. All pure. */
 import type { NodeId, ShardId } from '@seriatim/multiraft';
+import type { TopicId } from '../../contracts/cluster.ts';
 import { META_VOTERS_MAX } from '../../meta/membership.ts';
 import { type PartitionRecord, placedPartitions, type TopicRecord } from '../../meta/model.ts';
 import { isLess, LABELS, type Labels, least, majorityLabel, overlap } from '../../meta/placement.ts';
@@ -38,6 +39,7 @@ interface Move {
 /** One change of the placement. */
 export type PlannedChange =
   | Move
+  | { readonly type: 'moveHome'; readonly topic: TopicId; readonly home: readonly NodeId[] }
   | { readonly type: 'preferLeader'; readonly shard: ShardId; readonly node: NodeId };
 
 /** The cost of a move that improves nothing. See {@link movesOf}. */
@@ -61,34 +63,81 @@ export function* planInSteps(facts: PlanFacts): Generator<void, PlannedChange | 
     const target = nodes.get(to);
     return isLed(shard) && target?.health !== 'down' && !target?.isFull;
   });
-  const inCluster = new ReplicaCounts();
+  // Light topics count apart, so that they keep no heavy topic off a node.
+  const [wide, atHome] = [new ReplicaCounts(), new ReplicaCounts()];
   for (const topic of topics) {
-    for (const { replicas } of placedPartitions(topic)) inCluster.add(replicas);
+    const home = topic.home?.map((node) => ({ node }));
+    for (const { replicas } of placedPartitions(topic)) (home ? atHome : wide).add(home ?? replicas);
     yield;
   }
-  function* useful(topic: TopicRecord): ReturnType<typeof movesOf> {
-    let counts: PartitionFacts['counts'] | undefined;
-    for (const partition of placedPartitions(topic)) {
-      const free = takers.filter(({ id }) => partition.replicas.every(({ node }) => node !== id));
-      if (free.length === 0) continue;
-      const target = moving.get(partition.shard);
-      if (!isLed(partition.shard) || (target === undefined && running.length >= MOVES_MAX)) continue;
-      counts ??= [inCluster.replicas, countReplicas(placedPartitions(topic))];
-      yield* movesOf({ nodes, free, counts, target, wanted: topic.replicas }, partition);
+  const homeMove = yield* bestOf(topics, (topic) => homeMovesOf({ nodes, takers }, atHome.replicas, topic));
+  if (homeMove !== undefined) return homeMove;
+  function* replicaMoves(topic: TopicRecord): Generator<UsefulMove> {
+    const imbalances = imbalancesOf(topic, wide.replicas);
+    for (const { shard, replicas } of placedPartitions(topic)) {
+      const placed = replicas.map(({ node }) => node);
+      if (takers.every(({ id }) => placed.includes(id))) continue;
+      const target = moving.get(shard);
+      if (!isLed(shard) || (target === undefined && running.length >= MOVES_MAX)) continue;
+      for (const { from, to, cost } of movesOf(
+        { nodes, takers, imbalances, target, wanted: topic.replicas },
+        placed,
+      ))
+        yield { move: { type: 'moveReplica', shard, from: from ?? null, to }, cost };
     }
   }
+  const replicaMove = yield* bestOf(topics, replicaMoves);
+  if (replicaMove !== undefined || moving.size > 0) return replicaMove;
+  return yield* bestOf(topics, (topic) => {
+    const partitions = placedPartitions(topic);
+    const counts = topic.home ? new ReplicaCounts(partitions.map(({ replicas }) => replicas)) : wide;
+    return leaderMovesOf(nodes, counts.preferred, partitions);
+  });
+}
+
+/** The move with the lowest cost, in one step for each topic. */
+function* bestOf(
+  topics: readonly TopicRecord[],
+  movesOfTopic: (topic: TopicRecord) => Iterable<UsefulMove>,
+): Generator<void, PlannedChange | undefined> {
   let best: UsefulMove | undefined;
   for (const topic of topics) {
-    for (const one of useful(topic)) if (best === undefined || isLess(one.cost, best.cost)) best = one;
-    yield;
-  }
-  if (best !== undefined || moving.size > 0) return best?.move;
-  for (const topic of topics) {
-    for (const one of leaderMovesOf(nodes, inCluster.preferred, placedPartitions(topic)))
-      if (best === undefined || isLess(one.cost, best.cost)) best = one;
+    for (const one of movesOfTopic(topic)) if (best === undefined || isLess(one.cost, best.cost)) best = one;
     yield;
   }
   return best?.move;
+}
+
+/** A home moves by the rules of one partition, with the weight of all its topic's partitions. */
+function* homeMovesOf(
+  cluster: Pick<PartitionFacts, 'nodes' | 'takers'>,
+  counts: ReadonlyMap<NodeId, number>,
+  topic: TopicRecord,
+): Generator<UsefulMove> {
+  if (topic.home === undefined) return;
+  const placed = topic.home.filter((node) => cluster.nodes.has(node));
+  const { length } = placedPartitions(topic);
+  const imbalances: Imbalances = (from, to) => [imbalanceChange(counts, from, to) + length - 1];
+  const facts = { ...cluster, imbalances, target: undefined, wanted: topic.replicas };
+  for (const { from, to, cost } of movesOf(facts, placed)) {
+    const home = from === undefined ? [...placed, to] : placed.map((node) => (node === from ? to : node));
+    yield { move: { type: 'moveHome', topic: topic.id, home }, cost };
+  }
+}
+
+/** What a move changes in the balance, the most important part first. Negative is better. */
+type Imbalances = (from: NodeId | undefined, to: NodeId) => readonly number[];
+
+/** Replicas go home. Without a home they even out the cluster, and then their topic. */
+function imbalancesOf(topic: TopicRecord, inCluster: ReadonlyMap<NodeId, number>): Imbalances {
+  const { home } = topic;
+  if (home !== undefined)
+    return (from, to) => [Number(from !== undefined && home.includes(from)) - Number(home.includes(to))];
+  let inTopic: ReadonlyMap<NodeId, number> | undefined;
+  return (from, to) => {
+    inTopic ??= countReplicas(placedPartitions(topic));
+    return [imbalanceChange(inCluster, from, to), imbalanceChange(inTopic, from, to)];
+  };
 }
 
 interface UsefulMove {
@@ -98,10 +147,9 @@ interface UsefulMove {
 
 interface PartitionFacts {
   readonly nodes: ReadonlyMap<NodeId, PlannedNode>;
-  /** The nodes that could take a replica of this partition. */
-  readonly free: readonly PlannedNode[];
-  /** Replicas on each node: of all topics, and of this topic. */
-  readonly counts: readonly ReadonlyMap<NodeId, number>[];
+  /** The nodes that take replicas now. */
+  readonly takers: readonly PlannedNode[];
+  readonly imbalances: Imbalances;
   /** The target of this partition's running move. */
   readonly target: NodeId | undefined;
   readonly wanted: number;
@@ -109,11 +157,15 @@ interface PartitionFacts {
 
 /**
  * The useful moves of one partition. A cost is a list of changes, the most important one first:
- * urgency, replicas that share a machine, replicas that share a zone, imbalance of all replicas,
- * imbalance of the topic's replicas. Each move lowers the sum, so moves never go in circles.
+ * urgency, replicas that share a machine, replicas that share a zone, and the imbalances.
+ * Each move lowers the sum, so moves never go in circles.
  */
-function* movesOf(facts: PartitionFacts, { shard, replicas }: PartitionRecord): Generator<UsefulMove> {
-  const holders = replicas.flatMap(({ node }) => facts.nodes.get(node) ?? []);
+function* movesOf(
+  facts: PartitionFacts,
+  placed: readonly NodeId[],
+): Generator<{ readonly from: NodeId | undefined; readonly to: NodeId; readonly cost: readonly number[] }> {
+  const holders = placed.flatMap((node) => facts.nodes.get(node) ?? []);
+  const free = facts.takers.filter(({ id }) => !placed.includes(id));
   const isCalm = facts.target === undefined && holders.every(takesReplicas);
   const lacks = facts.target === undefined && holders.length < facts.wanted;
   for (const from of lacks ? [undefined] : holders) {
@@ -122,13 +174,12 @@ function* movesOf(facts: PartitionFacts, { shard, replicas }: PartitionRecord): 
     const others = holders.filter((node) => node !== from && node.isActive);
     const [machines, zones] = overlap(from ?? {}, others);
     const awaited = urgency === 0 ? [] : awaitedNodes(facts.nodes.values(), holders, urgency === 1);
-    for (const to of facts.free) {
+    for (const to of free) {
       if (awaited.some((node) => isSafer([...others, node], [...others, to]))) continue;
       const shared = overlap(to, others);
-      const imbalances = facts.counts.map((counts) => imbalanceChange(counts, from?.id, to.id));
+      const imbalances = facts.imbalances(from?.id, to.id);
       const cost = [-urgency, shared[0] - machines, shared[1] - zones, ...imbalances];
-      if (isLess(cost, NO_GAIN))
-        yield { move: { type: 'moveReplica', shard, from: from?.id ?? null, to: to.id }, cost };
+      if (isLess(cost, NO_GAIN)) yield { from: from?.id, to: to.id, cost };
     }
   }
 }

@@ -13,6 +13,7 @@ import { json, jsonAnswer } from '../../peer/codec.ts';
 import { before } from '../../runtime/deadline.ts';
 import { MetaFormatError } from '../../runtime/json.ts';
 import { RepairWaits, type RepairWaitsOptions } from './repair-waits.ts';
+import type { GatherOrder, GatherReport } from './topic-gatherer.ts';
 
 /** A question of the meta leader; each may be asked again with the same effect. */
 export type AgentQuestion =
@@ -26,6 +27,8 @@ export type AgentQuestion =
   | { readonly type: 'steady' }
   /** Bring the meta state up to date. Needs feature level 8. */
   | { readonly type: 'catchUp' }
+  /** Which of these topics does the node want to lead? Another node needs feature level 10. */
+  | ({ readonly type: 'gather' } & GatherOrder)
   /** Report on the replicas of these shards here. */
   | { readonly type: 'survey'; readonly shards: readonly ShardId[] }
   /** Make these the only voters without asking a majority, if the replica is still in `term`. */
@@ -52,6 +55,7 @@ export interface AgentAnswer {
   readonly reason: string;
   readonly shards: readonly ShardId[];
   readonly replicas?: readonly ReplicaReport[];
+  readonly gathered?: GatherReport;
   /** From a node whose disk is nearly full: the writes that it still takes. See DISK_LEVELS. */
   readonly diskLevel?: number;
 }
@@ -92,6 +96,7 @@ export interface NodeAgentOptions
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** True while a replica applies entries from before the node's start. */
   readonly isReplaying: () => boolean;
+  readonly gather: (order: GatherOrder) => Promise<GatherReport>;
   /** See AgentAnswer. */
   readonly diskLevel: () => number;
   /** Brings this node's meta state up to date. */
@@ -133,6 +138,8 @@ export class NodeAgent {
    * no later leader can act on an older one.
    */
   async #answerIfCurrent(question: AgentQuestion, deadline: number): Promise<AgentAnswer> {
+    if (question.type === 'gather')
+      return { ...done('the load is measured'), gathered: await this.#options.gather(question) };
     if (question.type === 'catchUp') await this.#options.catchUp(deadline);
     if (question.type !== 'converge') return this.answer(question);
     const { catchUp, clock, wanted } = this.#options;

@@ -8,6 +8,7 @@ import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
+  GATHERED_PARTITIONS_MAX,
   PARTITIONS_MAX,
   type PartitionRecord,
   placedPartitions,
@@ -15,8 +16,10 @@ import {
   type Refused,
   refused,
   type Stamp,
+  type TopicRecord,
+  withoutHome,
 } from '../model.ts';
-import { placeReplicas } from '../placement.ts';
+import { chooseHome, placeReplicas } from '../placement.ts';
 import { RouteTable } from '../route-table.ts';
 import { endSubscriptionOperation } from './subscriptions.ts';
 import { endSending } from './topic-deletion.ts';
@@ -28,6 +31,8 @@ interface NewTopic extends TopicSettings, Stamp {
   readonly replicas: number;
   /** Nodes that are down or still join. They get replicas only if there are too few others. */
   readonly avoid?: readonly NodeId[];
+  /** All partitions shall share their nodes. Only set from feature level 10 on. */
+  readonly hasHome?: boolean;
 }
 
 /**
@@ -53,10 +58,14 @@ export function createTopic(
   // The command may be from before a setting was added.
   const settings = { ...DEFAULT_TOPIC_SETTINGS, ...command };
   const id = takeTopicId(tables, name);
+  const home = command.hasHome
+    ? chooseHome(candidates(tables, command), tables.homeCounts, replicas, tables.nodes)
+    : undefined;
   tables.putTopic({
     id,
     name,
-    partitions: newPartitions(tables, command, 0, partitions),
+    partitions: newPartitions(tables, { ...command, home }, 0, partitions),
+    ...(home && { home }),
     replicas,
     ...topicSettings((setting) => settings[setting]),
     ready: false,
@@ -69,13 +78,22 @@ export function createTopic(
 /** Places the partitions with the numbers from `first` to below `end`. */
 function newPartitions(
   tables: MetaTables,
-  wanted: Pick<NewTopic, 'replicas' | 'avoid'>,
+  wanted: Pick<NewTopic, 'replicas' | 'avoid'> & Pick<TopicRecord, 'home'>,
   first: number,
   end: number,
 ): readonly PartitionRecord[] {
   // Nodes of earlier versions ignore labels, and all nodes must compute the same placement.
   const labels = tables.membership === null ? undefined : tables.nodes;
-  const rows = placeReplicas(candidates(tables, wanted), tables.counts, end - first, wanted.replicas, labels);
+  const usable = candidates(tables, wanted);
+  const { home = [] } = wanted;
+  const isHomeUsable = home.filter((node) => usable.includes(node)).length === wanted.replicas;
+  const rows = placeReplicas(
+    isHomeUsable ? home : usable,
+    tables.countsOf(wanted),
+    end - first,
+    wanted.replicas,
+    labels,
+  );
   return rows.map((nodes, at) => newPartition(tables, nodes, first + at));
 }
 
@@ -177,8 +195,10 @@ export function growTopic(
     );
   }
   if (partitions === length) return DONE;
-  const added = newPartitions(tables, { replicas: topic.replicas, avoid }, length, partitions);
-  tables.putTopic({ ...topic, adding: [...(topic.adding ?? []), ...added] });
+  const grown = partitions > GATHERED_PARTITIONS_MAX ? withoutHome(topic) : topic;
+  tables.putTopic(grown);
+  const added = newPartitions(tables, { ...grown, avoid }, length, partitions);
+  tables.putTopic({ ...grown, adding: [...(topic.adding ?? []), ...added] });
   tables.putOperation({
     kind: 'growTopic',
     ...tables.newOperation(command),
@@ -186,6 +206,23 @@ export function growTopic(
     name,
     partitions,
   });
+  return DONE;
+}
+
+/** Lets a topic use all nodes. The meta leader then relocates its replicas. */
+export function widenTopic(tables: MetaTables, command: { readonly topic: TopicId }): Done {
+  const topic = tables.topics.get(command.topic) ?? tables.sendingTopics.get(command.topic);
+  if (topic !== undefined) tables.putTopic(withoutHome(topic));
+  return DONE;
+}
+
+/** Gives a topic other home nodes, unless it was widened. Its replicas then follow. */
+export function moveHome(
+  tables: MetaTables,
+  command: { readonly topic: TopicId; readonly home: readonly NodeId[] },
+): Done {
+  const topic = tables.topics.get(command.topic) ?? tables.sendingTopics.get(command.topic);
+  if (topic?.home !== undefined) tables.putTopic({ ...topic, home: command.home });
   return DONE;
 }
 

@@ -46,7 +46,7 @@ function watching(...sizes: number[]) {
     }
     return topics.map(({ id }) => gathering.placeOf(id));
   };
-  return { pass, topics };
+  return { pass, topics, heavy: () => topics.map(({ id }) => gathering.isLastinglyHeavy(id)) };
 }
 
 test('gathers a topic after three seconds of light load, and moves no leader meanwhile', () => {
@@ -230,7 +230,7 @@ test.each([3, 10, 60])('an hour of waves with pauses of %i s gathers a topic at 
   let places = `${pass(3, [500])}`;
   for (let second = 0; second < 3_600; second++)
     places += pass(1, [second % (10 + light) < 10 ? OVERLOAD : 500]);
-  expect(places.match(/stayhere/g)?.length).toBeLessThanOrEqual(6);
+  expect([...places.matchAll(/stayhere/g)].length).toBeLessThanOrEqual(6);
 });
 
 test('hourly bursts do not prolong that time', () => {
@@ -285,4 +285,16 @@ test.each([0, 500])('bulk after %i messages a second stays spread until its requ
   for (let second = 0; second < 3_600; second++)
     expect(pass(1, [second % 20 < 10 ? 30_000 : 90_000], bulk)).toEqual(['spread']);
   expect(pass(4, [30_000])).toEqual(['here']);
+});
+
+test('only a heavy load that lasts asks for more nodes, and not for its quiet neighbour', () => {
+  const { pass, heavy } = watching(8, 8);
+  const bulk = { batch: 500, busyPart: 0.99 };
+  for (let burst = 0; burst < 10; burst++) {
+    pass(20, [80_000, 500], bulk);
+    expect(heavy()).toEqual([false, false]);
+    pass(60, [5_000, 500]);
+  }
+  pass(30, [80_000, 500], bulk);
+  expect(heavy()).toEqual([true, false]);
 });

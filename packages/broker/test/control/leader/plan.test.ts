@@ -14,14 +14,16 @@ const nodesWith = (label: string, values: string): PlannedNode[] =>
   ids(values.length).map((id) => ({ id, [label]: values[id - 1], isActive: true, health: 'up' }));
 
 /** A cluster whose replicas are all on the first three nodes. */
-function crowded(nodes: readonly PlannedNode[], partitions: number) {
+function crowded(nodes: readonly PlannedNode[], partitions: number, hasHome = false) {
   const meta = new FakeMetaShard(1);
   const state = meta.state(1);
   meta.apply({ type: 'form', clusterId: 'c', nodes: ids(nodes.length) });
   for (const { id } of nodes) {
     const start = { pid: 1, bootNumber: 1, featureLevel: NODES_LEVEL };
     meta.apply({ type: 'registerNode', id, clientAddress: '', peerAddress: '', ...start });
-    if (id === 3) for (const name of ['a', 'b']) meta.apply(topicCommand(name, partitions, 3));
+    if (id === 3)
+      for (const name of ['a', 'b'])
+        meta.apply(Object.assign(topicCommand(name, partitions, 3), { hasHome }));
   }
   meta.apply({ type: 'raiseFeatureLevel', level: NODES_LEVEL });
   const change = (now = nodes) => {
@@ -141,4 +143,32 @@ test.each([
   );
   expect(crowded(nodes, 1).change()).toEqual(to && expect.objectContaining({ from: 1, to }));
   expect([...chooseVoters(nodes, ids(3))].sort()).toEqual(to ? [2, 3, to] : ids(3));
+});
+
+test('light topics move whole to new nodes, and a widened one uses all nodes', () => {
+  const { meta, settle, state } = crowded(nodesWith('machine', 'abcabc'), 8, true);
+  const counts = () => state.topics().map(({ partitions }) => [...countReplicas(partitions).values()]);
+  expect([...countReplicas(settle()).values()]).toEqual(Array(6).fill(8));
+  expect(counts()).toEqual([Array(3).fill(8), Array(3).fill(8)]);
+  for (const { id } of state.topics().slice(1)) meta.apply({ type: 'widenTopic', topic: id });
+  settle();
+  expect(counts()).toEqual([Array(3).fill(8), Array(6).fill(4)]);
+});
+
+test('light topics leave a draining node, and end on three nodes that are apart', () => {
+  const random = new Random('homes');
+  for (let round = 0; round < 100; round++) {
+    const values = Array.from({ length: 4 + random.below(5) }, () => random.pick([...'abcd'])).join('');
+    const nodes = nodesWith('machine', values).map((node) => ({ ...node, isActive: node.id > 1 }));
+    const { settle, state } = crowded(nodes, 2 + random.below(7), true);
+    settle();
+    for (const { partitions } of state.topics()) {
+      const used = [...countReplicas(partitions).keys()];
+      expect(used, values).toHaveLength(3);
+      expect(used).not.toContain(1);
+      expect(new Set(used.map((node) => values[node - 1])).size).toBe(
+        Math.min(3, new Set(values.slice(1)).size),
+      );
+    }
+  }
 });
