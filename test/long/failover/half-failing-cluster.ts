@@ -196,6 +196,8 @@ async function openParts({ nodes: count, tls, ownDisks }: HalfFailingOptions): P
   }));
   const nodes: ProcessCluster = await ProcessCluster.prepare({
     nodes: count,
+    // Each node must lead a partition of the quiet topic.
+    settings: { spreadLeaders: count > REPLICAS },
     advertisedPeers: network.ports,
     ...(security === null ? {} : { security }),
     settingsOf: (id) => (ownDisks ? { dataDirectory: join(volumes[id - 1]?.mountPoint ?? '', 'data') } : {}),

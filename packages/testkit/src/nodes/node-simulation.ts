@@ -1,6 +1,6 @@
 import { hasMembers, type OpenPartition, wantedMembers } from '@seriatim/broker/internal';
 import type { NodeId } from '@seriatim/multiraft';
-import { type ListNodesResponse, RefusalError } from '@seriatim/protocol';
+import { DEFAULT_TOPIC_SETTINGS, type ListNodesResponse, RefusalError } from '@seriatim/protocol';
 import type { StorageConfig } from '@seriatim/storage';
 import { Random } from '../simulation/random.ts';
 import { CountingClients } from './counting-clients.ts';
@@ -21,6 +21,8 @@ export class NodeSimulation {
   readonly #random: Random;
   /** Number of machines; 0: the nodes have no labels. */
   readonly #machines: number;
+  /** The topic begins with the founders as its home nodes. */
+  readonly #hasHome: boolean;
   #isFormed = false;
   /** A second disk may be lost only after the first loss is repaired. */
   #hasLostDisk = false;
@@ -28,6 +30,7 @@ export class NodeSimulation {
   constructor(seed: number, machines?: number, storage: Partial<StorageConfig> = {}) {
     this.#random = new Random(`nodes ${seed}`);
     this.#machines = machines ?? this.#random.pick([0, 2, 3]);
+    this.#hasHome = machines === undefined && seed % 3 === 2;
     this.world = new SimulatedCluster(this.#random.fork('world'), { storage });
     for (const node of FOUNDERS) this.start(node);
     this.clients = new CountingClients(this.world, this.#random.fork('clients'));
@@ -115,6 +118,15 @@ export class NodeSimulation {
   async #form(): Promise<void> {
     await this.until('the cluster forms', async () => (await this.#list()).featureLevel > 0);
     this.#isFormed = true;
+    if (this.#hasHome) {
+      const topic = { ...DEFAULT_TOPIC_SETTINGS, name: TOPIC, partitions: 3, replicas: 3, hasHome: true };
+      await this.world.call(({ meta: { context } }, deadline) =>
+        context.submit(
+          { type: 'createTopic', ...topic, token: TOPIC, time: context.clock.wallTime() },
+          deadline,
+        ),
+      );
+    }
     await this.#createTopic(TOPIC, 3);
     for (let group = 0; group < 3; group++) this.clients.addGroup();
   }
@@ -124,6 +136,7 @@ export class NodeSimulation {
     const hasAll = await this.clients.consume('first');
     const changes: Promise<unknown>[] = [];
     for (let step = 0; step < 16; step++) {
+      if (this.#hasHome && step === 12) changes.push(this.#widen().catch(ignoreRefusal));
       changes.push(this.#change().catch(ignoreRefusal));
       await this.world.scheduler.sleep(this.#random.exponential(1_000));
       this.#disturb();
@@ -162,6 +175,13 @@ export class NodeSimulation {
     }
     if (action !== 'add')
       await this.#setState(random.pick(members), action === 'replace' ? 'leaving' : action);
+  }
+
+  #widen(): Promise<void> {
+    return this.world.call(async ({ meta, state }, deadline) => {
+      const topic = state.topic(TOPIC)?.id;
+      if (topic !== undefined) await meta.context.submit({ type: 'widenTopic', topic }, deadline);
+    });
   }
 
   #disturb(): void {
@@ -208,6 +228,11 @@ function isInPlace({ node, host, meta, process, state, storage }: ServingNode): 
   return (
     !process.paused &&
     meta.isWhole &&
+    state
+      .topics()
+      .every(({ home, partitions: own }) =>
+        own.flatMap(({ replicas }) => replicas).every((one) => home?.includes(one.node) ?? true),
+      ) &&
     state.operations().every((operation) => operation.state === 'done') &&
     partitions.every(
       ({ shard, replicas }) => storage.store.has(shard) === replicas.some((one) => one.node === node),

@@ -22,7 +22,7 @@ import {
   type Stamp,
   TIMERS_LEVEL,
 } from '../../meta/model.ts';
-import { overlap } from '../../meta/placement.ts';
+import { LABELS, overlap } from '../../meta/placement.ts';
 import type { ControlContext } from '../context.ts';
 import { isUnknownQuestion } from '../member/node-agent.ts';
 import { laterStage } from './later-stage.ts';
@@ -232,10 +232,11 @@ export class MetaAdmin {
     return { avoid: nodes.filter((id) => !allowed.includes(id)), token: token(), time: clock.wallTime() };
   }
 
-  /** A topic with few replicas gets none, because the loss of one node would stop all of it. */
+  /** A topic gets none if the loss of one node, or one of two machines, would stop all of it. */
   #needsHome(partitions: number, replicas: number): boolean {
     const { gathering, state } = this.#context;
     if (gathering === undefined || state.featureLevel < HOME_LEVEL) return false;
+    if (LABELS.some((label) => new Set(state.nodes().map((node) => node[label])).size === 2)) return false;
     const canGather = partitions > 1 && partitions <= GATHERED_PARTITIONS_MAX;
     return canGather && replicas >= REPLICAS_DEFAULT && replicas < this.#nodesConfigured;
   }
