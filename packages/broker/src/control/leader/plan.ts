@@ -3,7 +3,7 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { TopicId } from '../../contracts/cluster.ts';
 import { META_VOTERS_MAX } from '../../meta/membership.ts';
 import { type PartitionRecord, placedPartitions, type TopicRecord } from '../../meta/model.ts';
-import { isLess, LABELS, type Labels, least, majorityLabel, overlap } from '../../meta/placement.ts';
+import { isLess, type Labels, least, overlap } from '../../meta/placement.ts';
 import { ReplicaCounts } from '../../meta/replica-counts.ts';
 
 /** Most replicas that move at the same time in a cluster. The others wait. */
@@ -173,39 +173,13 @@ function* movesOf(
     if (urgency === 0 && !isCalm) continue;
     const others = holders.filter((node) => node !== from && node.isActive);
     const [machines, zones] = overlap(from ?? {}, others);
-    const awaited = urgency === 0 ? [] : awaitedNodes(facts.nodes.values(), holders, urgency === 1);
     for (const to of free) {
-      if (awaited.some((node) => isSafer([...others, node], [...others, to]))) continue;
       const shared = overlap(to, others);
       const imbalances = facts.imbalances(from?.id, to.id);
       const cost = [-urgency, shared[0] - machines, shared[1] - zones, ...imbalances];
       if (isLess(cost, NO_GAIN)) yield { from: from?.id, to: to.id, cost };
     }
   }
-}
-
-/**
- * The nodes that could soon take a replica. A replica that still works can wait for any of them. A
- * missing one waits only for a node that has just come up or gone down.
- */
-function awaitedNodes(
-  nodes: Iterable<PlannedNode>,
-  holders: readonly PlannedNode[],
-  canWait: boolean,
-): readonly PlannedNode[] {
-  return [...nodes].filter((node) => {
-    if (!node.isActive || holders.includes(node)) return false;
-    // A node without labels may never have started, so nobody knows whether it would help.
-    const isKnown = LABELS.some((label) => node[label] !== undefined);
-    return canWait && isKnown ? node.health !== 'up' || node.isFull : node.health === 'unsure';
-  });
-}
-
-/** True if only `right` has a majority on one machine, or else in one zone. */
-function isSafer(left: readonly Labels[], right: readonly Labels[]): boolean {
-  const majorities = (nodes: readonly Labels[]): readonly number[] =>
-    LABELS.map((label) => Number(majorityLabel(nodes, label) !== undefined));
-  return isLess(majorities(left), majorities(right));
 }
 
 /** 2: the partition lacks a working replica. 1: the replica must leave its node. 0: it may stay. */
@@ -283,22 +257,9 @@ export function chooseVoters(
   const three = chosen.slice(0, 3);
   const takesFive = chosen.length === META_VOTERS_MAX && !isLess(risksOf(three), risksOf(chosen));
   const voters = takesFive ? chosen : three;
-  if (awaitsSaferVoter(nodes, current, voters)) return current;
   // A starting node waits for a majority of the chosen voters, so that majority must be up.
   const up = voters.filter(({ health }) => health === 'up').length;
   return up * 2 > voters.length ? voters.map(({ id }) => id) : current;
-}
-
-/** True if the `next` voters would newly share a machine or zone only because a node is absent. */
-function awaitsSaferVoter(
-  nodes: readonly PlannedNode[],
-  current: readonly NodeId[],
-  next: readonly PlannedNode[],
-): boolean {
-  const voters = nodes.filter(({ id }) => current.includes(id));
-  if (voters.length < next.length || !isSafer(voters, next)) return false;
-  const canWait = voters.every(({ health }) => health === 'up');
-  return awaitedNodes(nodes, next, canWait).some((node) => isSafer([...next.slice(0, -1), node], next));
 }
 
 /** Whether one machine has half of the voters or more, and whether one zone has. */

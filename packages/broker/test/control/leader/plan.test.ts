@@ -33,8 +33,8 @@ function crowded(nodes: readonly PlannedNode[], partitions: number, hasHome = fa
     if (next !== undefined) meta.apply({ ...next, ...stamp });
     return next;
   };
-  const settle = () => {
-    for (let changes = 0; change() !== undefined; changes++) {
+  const settle = (now = nodes) => {
+    for (let changes = 0; change(now) !== undefined; changes++) {
       expect(changes).toBeLessThan(10 * partitions);
       for (const { id } of state.replicaMoves()) meta.apply({ type: 'endOperation', operation: id, time: 2 });
     }
@@ -130,20 +130,20 @@ test('a learner that is down does not keep a leaving node among the meta voters'
   expect(chooseVoters(nodes, ids(5))).toEqual([1, 2, 3]);
 });
 
-test.each([
-  ['machine', 'up', 'down', undefined],
-  ['zone', 'up', 'down', undefined],
-  ['machine', 'down', 'unsure', undefined],
-  ['machine', 'down', 'down', 5],
-  ['machine', 'up', 'up', 4],
-] as const)('by %s, a leaving node that is %s beside one that is %s gives to %s', (label, own, other, to) => {
-  const health = [own, 'up', 'up', other, 'up'] as const;
-  const nodes = nodesWith(label, 'abcab').map(
-    (node, at): PlannedNode => ({ ...node, isActive: at > 0, health: health[at] ?? 'up' }),
-  );
-  expect(crowded(nodes, 1).change()).toEqual(to && expect.objectContaining({ from: 1, to }));
-  expect([...chooseVoters(nodes, ids(3))].sort()).toEqual(to ? [2, 3, to] : ids(3));
-});
+// A node that crashes again and again stays `unsure` for ever.
+test.each([{ health: 'down' }, { health: 'unsure' }, { isFull: true }] as const)(
+  'a drain ends beside a node with %o, which gets the replicas when it is well',
+  (trouble) => {
+    for (const hasHome of [false, true]) {
+      const well = nodesWith('machine', 'abcab').map((node) => ({ ...node, isActive: node.id > 1 }));
+      const troubled = well.map((node) => (node.id === 4 ? { ...node, ...trouble } : node));
+      const { settle } = crowded(well, 2, hasHome);
+      expect([...countReplicas(settle(troubled)).keys()].sort()).toEqual([2, 3, 5]);
+      expect(chooseVoters(troubled, ids(3))).not.toContain(1);
+      expect(countReplicas(settle()).get(4 as NodeId)).toBe(4);
+    }
+  },
+);
 
 test('light topics move whole to new nodes, and a widened one uses all nodes', () => {
   const { meta, settle, state } = crowded(nodesWith('machine', 'abcabc'), 8, true);
