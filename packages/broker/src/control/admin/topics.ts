@@ -12,6 +12,8 @@ import {
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
 import { memberOf } from '../../meta/membership.ts';
 import {
+  GATHERED_PARTITIONS_MAX,
+  HOME_LEVEL,
   IDS_LEVEL,
   MOVES_LEVEL,
   PARTITIONS_DEFAULT,
@@ -20,7 +22,7 @@ import {
   type Stamp,
   TIMERS_LEVEL,
 } from '../../meta/model.ts';
-import { overlap } from '../../meta/placement.ts';
+import { LABELS, overlap } from '../../meta/placement.ts';
 import type { ControlContext } from '../context.ts';
 import { isUnknownQuestion } from '../member/node-agent.ts';
 import { laterStage } from './later-stage.ts';
@@ -31,7 +33,16 @@ const FIT_ANSWER_MILLISECONDS = 500;
 
 type Context = Pick<
   ControlContext,
-  'clock' | 'state' | 'leaders' | 'submitChecked' | 'waits' | 'token' | 'cluster' | 'alive' | 'ask'
+  | 'clock'
+  | 'state'
+  | 'leaders'
+  | 'submitChecked'
+  | 'waits'
+  | 'token'
+  | 'cluster'
+  | 'alive'
+  | 'ask'
+  | 'gathering'
 >;
 
 /** A topic that is to be created. 0 stands for the default. */
@@ -77,6 +88,7 @@ export class MetaAdmin {
       replicas,
       ...this.#storable(name, this.#withKnownWindow(name, settings)),
       ...this.#placing(replicas, state.topic(name) ? [] : await this.#unfitNodes(replicas, deadline)),
+      ...(this.#needsHome(partitions, replicas) && { hasHome: true }),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
@@ -218,6 +230,15 @@ export class MetaAdmin {
     const usable = [joined, fit].find(({ length }) => length >= replicas) ?? up;
     const allowed = this.#keptApart(usable, replicas);
     return { avoid: nodes.filter((id) => !allowed.includes(id)), token: token(), time: clock.wallTime() };
+  }
+
+  /** A topic gets none if the loss of one node, or one of two machines, would stop all of it. */
+  #needsHome(partitions: number, replicas: number): boolean {
+    const { gathering, state } = this.#context;
+    if (gathering === undefined || state.featureLevel < HOME_LEVEL) return false;
+    if (LABELS.some((label) => new Set(state.nodes().map((node) => node[label])).size === 2)) return false;
+    const canGather = partitions > 1 && partitions <= GATHERED_PARTITIONS_MAX;
+    return canGather && replicas >= REPLICAS_DEFAULT && replicas < this.#nodesConfigured;
   }
 
   /** The `usable` nodes, and others that keep replicas from sharing a machine or a zone. */

@@ -14,14 +14,16 @@ const nodesWith = (label: string, values: string): PlannedNode[] =>
   ids(values.length).map((id) => ({ id, [label]: values[id - 1], isActive: true, health: 'up' }));
 
 /** A cluster whose replicas are all on the first three nodes. */
-function crowded(nodes: readonly PlannedNode[], partitions: number) {
+function crowded(nodes: readonly PlannedNode[], partitions: number, hasHome = false) {
   const meta = new FakeMetaShard(1);
   const state = meta.state(1);
   meta.apply({ type: 'form', clusterId: 'c', nodes: ids(nodes.length) });
   for (const { id } of nodes) {
     const start = { pid: 1, bootNumber: 1, featureLevel: NODES_LEVEL };
     meta.apply({ type: 'registerNode', id, clientAddress: '', peerAddress: '', ...start });
-    if (id === 3) for (const name of ['a', 'b']) meta.apply(topicCommand(name, partitions, 3));
+    if (id === 3)
+      for (const name of ['a', 'b'])
+        meta.apply(Object.assign(topicCommand(name, partitions, 3), { hasHome }));
   }
   meta.apply({ type: 'raiseFeatureLevel', level: NODES_LEVEL });
   const change = (now = nodes) => {
@@ -31,8 +33,8 @@ function crowded(nodes: readonly PlannedNode[], partitions: number) {
     if (next !== undefined) meta.apply({ ...next, ...stamp });
     return next;
   };
-  const settle = () => {
-    for (let changes = 0; change() !== undefined; changes++) {
+  const settle = (now = nodes) => {
+    for (let changes = 0; change(now) !== undefined; changes++) {
       expect(changes).toBeLessThan(10 * partitions);
       for (const { id } of state.replicaMoves()) meta.apply({ type: 'endOperation', operation: id, time: 2 });
     }
@@ -128,17 +130,45 @@ test('a learner that is down does not keep a leaving node among the meta voters'
   expect(chooseVoters(nodes, ids(5))).toEqual([1, 2, 3]);
 });
 
-test.each([
-  ['machine', 'up', 'down', undefined],
-  ['zone', 'up', 'down', undefined],
-  ['machine', 'down', 'unsure', undefined],
-  ['machine', 'down', 'down', 5],
-  ['machine', 'up', 'up', 4],
-] as const)('by %s, a leaving node that is %s beside one that is %s gives to %s', (label, own, other, to) => {
-  const health = [own, 'up', 'up', other, 'up'] as const;
-  const nodes = nodesWith(label, 'abcab').map(
-    (node, at): PlannedNode => ({ ...node, isActive: at > 0, health: health[at] ?? 'up' }),
-  );
-  expect(crowded(nodes, 1).change()).toEqual(to && expect.objectContaining({ from: 1, to }));
-  expect([...chooseVoters(nodes, ids(3))].sort()).toEqual(to ? [2, 3, to] : ids(3));
+// A node that crashes again and again stays `unsure` for ever.
+test.each([{ health: 'down' }, { health: 'unsure' }, { isFull: true }] as const)(
+  'a drain ends beside a node with %o, which gets the replicas when it is well',
+  (trouble) => {
+    for (const hasHome of [false, true]) {
+      const well = nodesWith('machine', 'abcab').map((node) => ({ ...node, isActive: node.id > 1 }));
+      const troubled = well.map((node) => (node.id === 4 ? { ...node, ...trouble } : node));
+      const { settle } = crowded(well, 2, hasHome);
+      expect([...countReplicas(settle(troubled)).keys()].sort()).toEqual([2, 3, 5]);
+      expect(chooseVoters(troubled, ids(3))).not.toContain(1);
+      expect(countReplicas(settle()).get(4 as NodeId)).toBe(4);
+    }
+  },
+);
+
+test('light topics move whole to new nodes, and a widened one uses all nodes', () => {
+  const { meta, settle, state } = crowded(nodesWith('machine', 'abcabc'), 8, true);
+  const counts = () => state.topics().map(({ partitions }) => [...countReplicas(partitions).values()]);
+  expect([...countReplicas(settle()).values()]).toEqual(Array(6).fill(8));
+  expect(counts()).toEqual([Array(3).fill(8), Array(3).fill(8)]);
+  for (const { id } of state.topics().slice(1)) meta.apply({ type: 'widenTopic', topic: id });
+  settle();
+  expect(counts()).toEqual([Array(3).fill(8), Array(6).fill(4)]);
+});
+
+test('light topics leave a draining node, and end on three nodes that are apart', () => {
+  const random = new Random('homes');
+  for (let round = 0; round < 100; round++) {
+    const values = Array.from({ length: 4 + random.below(5) }, () => random.pick([...'abcd'])).join('');
+    const nodes = nodesWith('machine', values).map((node) => ({ ...node, isActive: node.id > 1 }));
+    const { settle, state } = crowded(nodes, 2 + random.below(7), true);
+    settle();
+    for (const { partitions } of state.topics()) {
+      const used = [...countReplicas(partitions).keys()];
+      expect(used, values).toHaveLength(3);
+      expect(used).not.toContain(1);
+      expect(new Set(used.map((node) => values[node - 1])).size).toBe(
+        Math.min(3, new Set(values.slice(1)).size),
+      );
+    }
+  }
 });
