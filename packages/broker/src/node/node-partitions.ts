@@ -27,6 +27,7 @@ import {
 import type { Logger } from '../runtime/log.ts';
 import { ReadAllowance } from '../runtime/read-allowance.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
+import { StateCache } from '../runtime/state-cache.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
 import { releaseEntries } from './disk/release-entries.ts';
@@ -35,6 +36,8 @@ import { levelSwitches } from './level-switches.ts';
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
 const READ_BYTES_MAX = 256 * 1024 * 1024;
+/** The size of the cache of states, unless the memory budget allows less. */
+export const STATE_CACHE_BYTES_MAX: number = 512 * 1024 * 1024;
 const DAMAGED_SLEEP =
   'no replica can read an entry with sleeping groups, so retention frees no later file; see runbook 22';
 const LATE_HAND_OVER =
@@ -110,6 +113,7 @@ export class NodePartitions implements LocalPartitions {
   readonly readAllowance: ReadAllowance;
   /** What the memory budget leaves for {@link readAllowance} at present. */
   readBudgetBytes: number = Number.POSITIVE_INFINITY;
+  readonly stateCache: StateCache = new StateCache(STATE_CACHE_BYTES_MAX);
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
@@ -189,6 +193,7 @@ export class NodePartitions implements LocalPartitions {
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
+      stateCache: this.stateCache,
       timerPace: this.#timerPace,
       timerSpill: this.#context.timerSpill,
       diskHasRoom: () => space.hasRoom(shard),

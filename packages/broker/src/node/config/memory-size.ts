@@ -8,13 +8,14 @@ export function memorySize({ memoryBytesMax }: Pick<Settings, 'memoryBytesMax'>,
   return memoryBytesMax ?? Math.max(MEMORY_BYTES_MIN, Math.floor(available / nodes));
 }
 
-type BufferKind = 'arriving' | 'readAhead' | 'segments' | 'tasks' | 'unsent';
+type BufferKind = 'arriving' | 'readAhead' | 'segments' | 'states' | 'tasks' | 'unsent';
 
-/** The part of the budget that each kind of buffer may fill. With 2 GiB, no default is above it. */
+/** The part of the budget that each kind of buffer may fill. With 2 GiB, it limits only states. */
 const BUFFER_PARTS: Readonly<Record<BufferKind, number>> = {
   arriving: 1 / 8,
   readAhead: 1 / 8,
   segments: 1 / 16,
+  states: 1 / 8,
   tasks: 1 / 8,
   unsent: 1 / 16,
 };

@@ -17,7 +17,7 @@ export function memoryMetrics(sources: Sources): PulledMetric[] {
     ),
     gauge(
       'seriatim_memory_used_bytes',
-      'Memory by `use`: timers, ids, replies, groups, entry_cache, read_ahead, requests, and other. The last has the program, partitions, subscriptions, streams and garbage.',
+      'Memory by `use`: timers, ids, replies, groups, entry_cache, state_cache, read_ahead, requests, and other. The last has the program, partitions, subscriptions, streams and garbage.',
       by(['use'], () => usedSamples(sources)),
     ),
     gauge(
@@ -34,6 +34,7 @@ function usedSamples({ api, budget, grpc, host, partitions, workers }: Sources):
   const samples: Sample[] = [
     ...TABLE_USES.map((use): Sample => [{ use }, bytesOfUses(uses.filter((one) => one.use === use))]),
     [{ use: 'entry_cache' }, host.cachedBytes()],
+    [{ use: 'state_cache' }, partitions.stateCache.usedBytes],
     [{ use: 'read_ahead' }, partitions.readAllowance.usedBytes],
     [
       { use: 'requests' },

@@ -10,6 +10,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contra
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { Timer } from '../../contracts/timers.ts';
 import type { ReadAllowance } from '../../runtime/read-allowance.ts';
+import type { StateCache } from '../../runtime/state-cache.ts';
 import type { TimerPace } from '../../runtime/timer-pace.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -100,7 +101,8 @@ export interface NodeServices {
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },
     deadline: number,
   ) => Promise<readonly Timer[]>;
-  /** All partitions of a node share the next two. */
+  /** All partitions of a node share the next three. */
+  readonly stateCache: Pick<StateCache, 'open'>;
   readonly readAllowance: Pick<ReadAllowance, 'open'>;
   readonly timerPace: Pick<TimerPace, 'fired' | 'sliceTimers'>;
   /** False while this node's disk, or one that a commit needs, is too full for producers. */

@@ -18,7 +18,7 @@ export interface SubscriptionsContext
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
     Pick<LeaderContext, 'acrossTerms' | 'hasSafeguards' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
-    Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks'> {
+    Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks' | 'stateCache'> {
   readonly shardId: number;
   readonly log: LogReader;
   readonly entries: StepEntries;

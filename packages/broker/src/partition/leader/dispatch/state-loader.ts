@@ -1,8 +1,10 @@
 import { RefusalError } from '@seriatim/protocol';
 import { SIZES } from '../../../runtime/sizes.ts';
+import type { Entry } from '@seriatim/raft';
+import type { CachedStates } from '../../../runtime/state-cache.ts';
 import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
-import { NO_STATE } from '../../state/steps/step-command.ts';
+import { type DecodedSteps, NO_STATE } from '../../state/steps/step-command.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-partitions.ts';
 import { committedState, type MovedStatesOptions, mayBeElsewhere } from '../steps/moved-states.ts';
 import { stateIn } from '../steps/step-entries.ts';
@@ -17,7 +19,7 @@ const RETRY_MILLISECONDS = 200;
 
 export interface StateLoaderOptions
   extends MovedStatesOptions,
-    Pick<DispatchContext, 'applied' | 'clock' | 'term'> {
+    Pick<DispatchContext, 'applied' | 'clock' | 'stateCache' | 'term'> {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
@@ -26,9 +28,10 @@ export interface StateLoaderOptions
   readonly wake: () => void;
 }
 
-/** Gets the states of the groups whose turn has come: from the log, or from their earlier stays. */
+/** Gets the states of the groups whose turn has come: from the cache, the log, or earlier stays. */
 export class StateLoader {
   readonly #options: StateLoaderOptions;
+  readonly #cached: CachedStates;
   /** The keys that wait for each entry. */
   readonly #toRead = new Map<number, Set<GroupKey>>();
   /** The entries of the last reads, and the keys that waited for them. */
@@ -42,6 +45,14 @@ export class StateLoader {
   constructor(options: StateLoaderOptions) {
     this.#options = options;
     this.#fetches = new TaskQueue(options.term, SIZES.stateFetches, (key) => this.#fetch(key));
+    this.#cached = options.stateCache.open();
+    options.term.onEnd(() => this.#cached.clear());
+    options.term.listen({
+      stepped: (entry, command) => this.#cacheValues(entry, command),
+      forgotten: (groups) => {
+        for (const group of groups) this.#cached.delete(group);
+      },
+    });
   }
 
   /** Undefined: the state is not in memory. The group is then offered again after {@link load}. */
@@ -56,8 +67,14 @@ export class StateLoader {
     }
     const pointer = state.steps.pointer(applied.id, groupOfKey(key));
     if (!pointer?.length) return NO_STATE;
+    const cached = this.#cached.get(groupOfKey(key), pointer);
+    if (cached !== undefined) return cached;
     const entry = entries.cached(pointer.index) ?? this.#read.get(pointer.index);
-    if (entry !== undefined) return stateIn(entry, pointer);
+    if (entry !== undefined) {
+ const stored = stateIn(entry, pointer);
+ this.#cached.set(groupOfKey(key), pointer, stored);
+ return stored;
+}
     this.#toRead.set(pointer.index, (this.#toRead.get(pointer.index) ?? new Set<GroupKey>()).add(key));
     return undefined;
   }
@@ -99,6 +116,15 @@ export class StateLoader {
     for (const [index, keys] of this.#toRead) {
       if (this.#reads === SIZES.stateReads) return;
       this.#options.term.spawn(() => this.#readEntry(index, keys));
+    }
+  }
+
+  /** The deletion of a group comes as an empty value. */
+  #cacheValues({ data, index }: Entry, { subscription, values }: DecodedSteps): void {
+    if (subscription !== this.#options.applied.id) return;
+    for (const { group, stored } of values) {
+      if (stored.length === 0) this.#cached.delete(group);
+      else this.#cached.set(group, { index, start: stored.byteOffset - data.byteOffset }, stored);
     }
   }
 
