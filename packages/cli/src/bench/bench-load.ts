@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import type { OrderedMessage, OrderedProducer, SendResult } from '@seriatim/client';
 import type { Progress } from '../output/terminal.ts';
+import { noise } from './noise.ts';
 
 /** What to produce. */
 export interface LoadShape {
@@ -109,7 +110,7 @@ export class Load {
     const underWay = new Set<Promise<unknown>>();
     for (let first = 0; first < groups; first += perCall) {
       const count = Math.min(perCall, groups - first);
-      const bytes = Buffer.alloc(count * size, 0x78);
+      const bytes = noise(count * size);
       const messages = Array.from({ length: count }, (_, index) =>
         this.#message(bytes, index, first + index),
       );
@@ -225,7 +226,7 @@ export class Load {
 
   #make(count: number): OrderedMessage[] {
     const { size, groups } = this.shape;
-    const bytes = Buffer.alloc(count * size, 0x78);
+    const bytes = noise(count * size);
     const messages: OrderedMessage[] = [];
     for (let index = 0; index < count; index++) {
       // xorshift: cheap, and the same groups in every run
