@@ -540,6 +540,9 @@ type CreateTopicRequest struct {
 	// The time for which the topic remembers the id of a send, and the reply to a call; 0: 10
 	// minutes.
 	IDWindow time.Duration
+
+	// 1: new messages are stored as they are. 0: the nodes compress batches where that saves space.
+	Uncompressed uint64
 }
 
 // CreateTopicResponse is the response of [Client.CreateTopic].
@@ -585,6 +588,9 @@ type TopicInfo struct {
 
 	// The time for which the topic remembers ids and replies. 0: below feature level 9.
 	IDWindow time.Duration
+
+	// 1: new messages are stored without compression.
+	Uncompressed uint64
 }
 
 // ListTopicsRequest is the request of [Client.ListTopics].

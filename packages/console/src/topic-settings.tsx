@@ -17,9 +17,13 @@ const SETTINGS: Readonly<Record<Setting, readonly [string, (value: number) => st
   cleanupIntervalMs: ['Cleanup interval', span],
   autoBalance: ['Automatic balancing', (isOn) => (isOn ? 'on' : 'off')],
   holdTimers: ['Holds timers', (isOn) => (isOn ? 'yes' : 'no')],
+  uncompressed: ['Compression', (isOff) => (isOff ? 'off' : 'on')],
 };
 
 export function TopicSettings({ overview, info }: { overview: Overview; info: TopicInfo }) {
-  const facts = Object.entries(SETTINGS).map(([name, [label, text]]) => [label, text(info[name as Setting])]);
+  const facts = Object.entries(SETTINGS).map(([name, [label, text]]) => [
+    label,
+    text(info[name as Setting] ?? 0),
+  ]);
   return <SettingsCard overview={overview} of="topic" facts={Object.fromEntries(facts)} />;
 }

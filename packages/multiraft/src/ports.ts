@@ -118,6 +118,8 @@ export interface EntryDescription {
   readonly timestamp: number;
   /** Group numbers (of the shard's group table) with records in it. */
   readonly groups: readonly number[];
+  /** Only for a compressed entry: the length of its data without compression. */
+  readonly plainBytes?: number;
 }
 
 /**

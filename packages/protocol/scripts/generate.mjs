@@ -35,6 +35,8 @@ const OPTIONAL = new Set([
   'ListRoutesRequest.awakeOnly',
   'CreateTopicRequest.holdTimers',
   'CreateTopicRequest.idWindowMs',
+  'CreateTopicRequest.uncompressed',
+  'TopicInfo.uncompressed',
   'OrderedProduceRequest.timers',
   'OrderedProduceRequest.runIds',
   'OrderedProduceRequest.runAgesMs',

@@ -285,7 +285,10 @@ export class NodeStore implements LogStore {
     const { config, images } = this.#parts;
     const dueBytes = Math.max(config.checkpointBytes, LOG_PER_IMAGE * (images.newest(shard)?.bytes ?? 0));
     return (
-      stored.isPressed || stored.awaitsRemoval || stored.hasDamagedImage || stored.uncoveredBytes >= dueBytes
+      stored.isPressed ||
+      stored.awaitsRemoval ||
+      stored.hasDamagedImage ||
+      stored.uncoveredPlainBytes >= dueBytes
     );
   }
 

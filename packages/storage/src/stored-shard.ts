@@ -120,7 +120,7 @@ export class StoredShard {
    */
   get canEndNewest(): boolean {
     const { options, segments } = this.segments;
-    const bytes = segments.at(-1)?.index.bytes ?? 0;
+    const bytes = segments.at(-1)?.index.plainBytes ?? 0;
     return this.#waiting.length === 0 && bytes * EARLY_END_PART >= options.config.segmentBytes;
   }
 
@@ -142,11 +142,17 @@ export class StoredShard {
     return this.#bytes - this.#bytesCovered;
   }
 
+  /** The same without compression. The time of a replay depends on these. */
+  get uncoveredPlainBytes(): number {
+    return this.uncoveredBytes + this.segments.savedBytes;
+  }
+
   /**
    * Called before an image is written. The returned function notes that the image covers all
    * entries committed until this call.
    */
   beginCover(): () => void {
+    this.segments.savedBytes = 0;
     const covered = this.#bytes - this.#waiting.reduce((sum, { data }) => sum + data.length, 0);
     return () => {
       this.#bytesCovered = Math.max(this.#bytesCovered, covered);

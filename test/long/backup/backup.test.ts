@@ -23,6 +23,8 @@ import { TestSecurity } from '../../support/test-security.ts';
 
 const GROUPS = Array.from({ length: 20 }, (_, at) => `g${at}`);
 const VALUE_BYTES = 1_000;
+/** Compression removes it. Otherwise a wave would exceed the limit of the first test. */
+const PADDING = Buffer.alloc(VALUE_BYTES);
 const SMALL = 64 * 1024;
 let security: TestSecurity;
 let origin: ProcessCluster;
@@ -35,7 +37,7 @@ async function send(cluster: Cluster, topic: string, waves: number): Promise<voi
   for (let wave = 0; wave < waves; wave++) {
     await producer.sendOrderedMessages(
       topic,
-      GROUPS.map((group) => ({ group, value: randomBytes(VALUE_BYTES) })),
+      GROUPS.map((group) => ({ group, value: Buffer.concat([randomBytes(VALUE_BYTES), PADDING]) })),
     );
   }
   await producer.close();

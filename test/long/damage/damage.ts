@@ -69,7 +69,17 @@ async function inflictAll(
   const history = new History();
   const producers = [1, 2, 3].map((number) => {
     const random = seededRandom(seed * 31 + number);
-    return new ChaosProducer({ ...load, name: `p${number}`, topic, endpoints, history, random });
+    // With ballast, the larger calls become compressed entries.
+    const ballastBytes = number === 1 ? 700 : 0;
+    return new ChaosProducer({
+      ...load,
+      ballastBytes,
+      name: `p${number}`,
+      topic,
+      endpoints,
+      history,
+      random,
+    });
   });
   const producing = Promise.all(producers.map((producer) => producer.run()));
   const follower = new ChaosReader(topic, endpoints, history);

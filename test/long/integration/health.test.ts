@@ -1,4 +1,5 @@
 /** `/livez` and `/readyz` mean what an orchestrator expects. */
+import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrderedProducer } from '@seriatim/client';
@@ -36,7 +37,7 @@ it.each(['old', 'empty'])('a node with an %s disk is ready only when it has what
   await cluster.stop(node);
   if (disk === 'empty') rmSync(node.directory, { recursive: true });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
-  const message = { group: 'g', value: Buffer.alloc(1_000_000) };
+  const message = { group: 'g', value: randomBytes(1_000_000) };
   for (let count = 0; count < 40; count++) await producer.send('orders', message);
   await producer.close();
   wire.pieceBytes = 32 * 1024;

@@ -88,6 +88,8 @@ export const FENCES_LEVEL = 10;
 export const EXCESS_IDS_LEVEL = 10;
 /** Producers without a name don't displace the named ones of a group. */
 export const KEEP_NAMED_LEVEL = 10;
+/** Leaders compress entries, and topics have `uncompressed`. */
+export const COMPRESSION_LEVEL = 10;
 /** Rows say since when their head fails, and subscriptions can retry for a time. */
 export const RETRY_FOR_LEVEL = 10;
 /** A deletion also empties the reasons of a group's stays that have ended. */

@@ -1,4 +1,5 @@
 import {
+  COMPRESSION_LEVEL,
   EXCESS_IDS_LEVEL,
   HANDLER_TIMERS_LEVEL,
   IDS_LEVEL,
@@ -14,6 +15,7 @@ import type { PartitionOptions } from '../partition/index.ts';
 type LevelSwitches = Pick<
   PartitionOptions,
   | 'hasSafeguards'
+  | 'canCompress'
   | 'canSleep'
   | 'canSleepLasting'
   | 'canCarrySends'
@@ -28,6 +30,7 @@ type LevelSwitches = Pick<
 export function levelSwitches(featureLevel: () => number): LevelSwitches {
   return {
     hasSafeguards: () => featureLevel() >= SAFEGUARDS_LEVEL,
+    canCompress: () => featureLevel() >= COMPRESSION_LEVEL,
     canSleep: () => featureLevel() >= SLEEP_LEVEL,
     canSleepLasting: () => featureLevel() >= LASTING_SLEEP_LEVEL,
     canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,

@@ -15,6 +15,7 @@ import type { MetaService } from '../control/service.ts';
 import { STUCK_SENDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import {
   awaitedRoute,
+  type CompressionConfig,
   defaultPartitionConfig,
   NameFilters,
   type OpenPartition,
@@ -70,6 +71,8 @@ export interface PartitionPorts
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
   readonly indexTableCommandsMax?: number;
+  /** Simulations compress their small entries too. */
+  readonly compression?: CompressionConfig | undefined;
 }
 
 interface Context extends PartitionPorts, Pick<ControlContext, 'clock' | 'state'> {
@@ -141,6 +144,7 @@ export class NodePartitions implements LocalPartitions {
     );
     this.#config = {
       ...defaultPartitionConfig,
+      ...context.compression,
       retentionIntervalMilliseconds: context.retentionMs,
       indexTableCommandsMax: context.indexTableCommandsMax ?? defaultPartitionConfig.indexTableCommandsMax,
     };

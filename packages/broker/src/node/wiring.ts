@@ -48,7 +48,7 @@ import { MemoryBudget, type MemoryBudgetOptions } from './memory/memory-budget.t
 import type { MemoryGauge } from './memory/memory-gauge.ts';
 import { Shortages } from './memory/shortages.ts';
 import { nodeHealth } from './metrics/node-health.ts';
-import type { PartitionPorts, STATE_CACHE_BYTES_MAX } from './node-partitions.ts';
+import { type PartitionPorts, STATE_CACHE_BYTES_MAX } from './node-partitions.ts';
 import { admit, type Links } from './peers.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import type { Security } from './security.ts';
@@ -208,7 +208,9 @@ function openBudget(
   const limitCaches = (bytesMax: number): void => {
     cache.resize(Math.min(bytesMax, config.entryCacheBytesMax));
     partitions.readBudgetBytes = Math.min(bytesMax, bufferBytesMax(gauge.bytesMax, 'readAhead'));
-    partitions.stateCache.resize(Math.min(bytesMax, bufferBytesMax(gauge.bytesMax, 'states'), STATE_CACHE_BYTES_MAX));
+    partitions.stateCache.resize(
+      Math.min(bytesMax, bufferBytesMax(gauge.bytesMax, 'states'), STATE_CACHE_BYTES_MAX),
+    );
   };
   const budget = new MemoryBudget({ ...parts, gauge, limitCaches });
   stops.add('memory budget', budget.start());

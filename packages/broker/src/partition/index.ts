@@ -8,5 +8,5 @@ export type { RecordSource } from './read/record-source.ts';
 export { shardPrefix } from './sleep/index-table.ts';
 export { NameFilters } from './sleep/name-filter.ts';
 export { awaitedRoute } from './state/await-route.ts';
-export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
+export { type CompressionConfig, defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
 export type { TimerSpill } from './state/timers/spilled-records.ts';

@@ -90,7 +90,16 @@ export class StateCache {
     } else {
       this.#remove(slot);
       if (capacity + STATE_BYTES > this.#bytesMax) return;
-      slot = { table, group, buffer: new Uint8Array(capacity), length, index, start, older: null, newer: null };
+      slot = {
+        table,
+        group,
+        buffer: new Uint8Array(capacity),
+        length,
+        index,
+        start,
+        older: null,
+        newer: null,
+      };
       table.set(group, slot);
       this.#bytes += capacity + STATE_BYTES;
       this.#count++;

@@ -39,7 +39,7 @@ function metaAt(featureLevel: number) {
       admin.createTopic({ name: 't', partitions: 1, replicas: 1, holdTimers }, 0),
     alter: (holdTimers: number) => admin.alterTopic('t', { holdTimers }, 0),
     written: () => JSON.stringify(commands) + image().join(''),
-    reloaded(setting: 'holdTimers' | 'idWindowMs' = 'holdTimers') {
+    reloaded(setting: 'holdTimers' | 'idWindowMs' | 'uncompressed' = 'holdTimers') {
       const steps = readImage(image());
       for (let step = steps.next(); ; step = steps.next())
         if (step.done) return step.value.tables.topicsByName.get('t')?.[setting];
@@ -89,4 +89,17 @@ it('keeps idWindowMs in the image, also when another setting changes', async () 
   await alter(1);
   expect(reloaded('idWindowMs')).toBe(5);
   expect(await admin.alterTopic('t', { idWindowMs: 0 }, 0)).toMatchObject({ idWindowMs: 600_000 });
+});
+
+it('writes uncompressed only from feature level 10 on', async () => {
+  const meta = metaAt(9);
+  const alter = (uncompressed: number) => meta.admin.alterTopic('t', { uncompressed }, 0);
+  await meta.create(0);
+  await alter(0);
+  await expect(alter(1)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  expect(meta.written()).not.toContain('uncompressed');
+  meta.state.featureLevel = 10;
+  await alter(1);
+  await expect(alter(2)).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+  expect(meta.reloaded('uncompressed')).toBe(1);
 });

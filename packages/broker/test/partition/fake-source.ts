@@ -1,7 +1,8 @@
 import type { Entry } from '@seriatim/raft';
 import type { RecordSource, SegmentView } from '../../src/partition/read/record-source.ts';
 import { AppendHeader } from '../../src/partition/state/append-header.ts';
-import { COMMAND_APPEND, commandKind } from '../../src/partition/state/command.ts';
+import { commandKind } from '../../src/partition/state/command.ts';
+import { isAppend, plainLength } from '../../src/partition/state/compressed-append.ts';
 import type { EntriesFound } from '../../src/partition/state/memory-tail.ts';
 import type { FakeShard } from './fake-shard.ts';
 
@@ -31,7 +32,7 @@ export class FakeSource implements RecordSource {
       nextOffset = end;
       if (group !== null && !header.group.slice(0, header.runs).includes(group)) continue;
       entries.push(entry);
-      bytes += entry.data.length;
+      bytes += plainLength(entry.data);
     }
     this.bytesRead += bytes;
     return Promise.resolve({ entries, nextOffset });
@@ -75,7 +76,7 @@ export class FakeSource implements RecordSource {
     if (this.shard === null || this.empty) return;
     const header = new AppendHeader();
     for (const entry of this.shard.log.slice(0, this.shard.committed)) {
-      if (entry.type !== 'command' || commandKind(entry.data) !== COMMAND_APPEND) continue;
+      if (entry.type !== 'command' || !isAppend(commandKind(entry.data))) continue;
       header.read(entry.data);
       yield { entry, header };
     }

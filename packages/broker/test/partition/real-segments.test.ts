@@ -26,8 +26,8 @@ beforeEach(async () => {
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
 /** Entries of a partition with 300 messages in three groups, as a leader made them. */
-async function someLog() {
-  const setup = await setUp();
+async function someLog(compressedBytesMin: number) {
+  const setup = await setUp({ blockBytes: 50, compressedBytesMin, compressedPercentMax: 1_000 });
   setup.shard.leadConfirmed();
   for (let n = 0; n < 100; n++) {
     const runs = ['a', `g${n % 10}`, 'z'].map((group) => ({ group, values: [`${n}`.padEnd(50, '.')] }));
@@ -38,7 +38,10 @@ async function someLog() {
   return setup.shard.log;
 }
 
-describe('a partition whose records lie in real segments', () => {
+describe.each([
+  ['plain', 1_000],
+  ['compressed', 0],
+])('a partition whose %s records lie in real segments', (form, compressedBytesMin) => {
   it('is read by offset and by group, and its oldest segments go by retention', async () => {
     const opened = await openNodeStore({
       directory,
@@ -60,7 +63,7 @@ describe('a partition whose records lie in real segments', () => {
     if (opened.type !== 'open') throw new Error(opened.reason);
     const { store } = opened;
     const state = new PartitionState({ tailBytesMax: 1 });
-    const entries = await someLog();
+    const entries = await someLog(compressedBytesMin);
     const hardState = { term: 1 as Term, vote: 1 as ReplicaId };
     await new Promise<void>((durable) => {
       store.write({ shard: SHARD, replica: 1 as ReplicaId, hardState, entries, reset: null }, durable);
@@ -90,6 +93,7 @@ describe('a partition whose records lie in real segments', () => {
     expect(await read(0, 'g4')).toEqual(everything.filter((content) => content.startsWith('g4')));
     const views = source.segments();
     expect(views.length).toBeGreaterThan(5);
+    expect(views[0]?.savedBytes === 0).toBe(form === 'plain');
     expect(views.at(-1)?.nextOffset).toBe(300);
     const meta = {
       index: entries.length as Index,

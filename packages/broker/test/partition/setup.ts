@@ -13,8 +13,8 @@ import {
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
-import { StateCache } from '../../src/runtime/state-cache.ts';
 import { ReadAllowance } from '../../src/runtime/read-allowance.ts';
+import { StateCache } from '../../src/runtime/state-cache.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
 import { FakeSource } from './fake-source.ts';
@@ -60,8 +60,8 @@ export const ALONE = {
     return new ReadAllowance(new ManualClock(), () => Number.POSITIVE_INFINITY);
   },
   get stateCache() {
- return new StateCache(1024 * 1024);
-},
+    return new StateCache(1024 * 1024);
+  },
   get drainers() {
     return new Map();
   },

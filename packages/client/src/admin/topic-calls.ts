@@ -1,4 +1,5 @@
 import {
+  type AlterTopicResponse,
   type CreateTopicRequest,
   type DeleteTopicResponse,
   type DescribeTopicResponse,
@@ -8,6 +9,7 @@ import {
   protoName,
   TOPIC_SETTINGS,
   type TopicInfo,
+  type TopicSetting,
   type TopicSettings,
   topicSettingNamed,
   topicSettings,
@@ -133,6 +135,7 @@ export interface TopicCalls {
  * | `idWindow` | `10m` | how long the topic remembers the id of a send, and a call's reply |
  * | `autoBalance` | `0` | 1: groups move by themselves, so that partitions have the same load |
  * | `holdTimers` | `0` | 1: timers do not fire |
+ * | `uncompressed` | `0` | 1: the nodes store new messages without compression |
  *
  * The four durations need a text with a unit, because a forgotten unit might make the broker remove
  * messages too early. `create` ignores an invalid `retention` or `idWindow`, with a warning. **So a
@@ -183,6 +186,7 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   idWindowMs: amount,
   autoBalance: optional(uint64()),
   holdTimers: optional(uint64()),
+  uncompressed: optional(uint64()),
 };
 
 /** A described topic has an `id`, and may be passed back. */
@@ -243,13 +247,13 @@ export function topicCalls(sender: RequestSender): TopicCalls {
           })),
       };
       const call = callOptions(options);
-      const { topic } = await sender.call('AlterTopic', request, call).catch((error: unknown) => {
-        const window = request.settings.find((setting) => setting.name === ID_WINDOW_FIELD);
-        if (!refusesDefaultWindow(error, window?.value)) throw error;
-        const others = request.settings.filter((setting) => setting !== window);
-        return sender.call('AlterTopic', { ...request, settings: others }, call);
-      });
-      return present(topic, name);
+      const send = (named: typeof request.settings): Promise<AlterTopicResponse> =>
+        sender.call('AlterTopic', { ...request, settings: named }, call).catch((error: unknown) => {
+          const others = named.filter((setting) => !refusesDefault(error, setting));
+          if (others.length === named.length) throw error;
+          return send(others);
+        });
+      return present((await send(request.settings)).topic, name);
     },
 
     async delete(name, options = {}) {
@@ -291,6 +295,14 @@ export function topicCalls(sender: RequestSender): TopicCalls {
       return sender.call('PreviewRetention', { ...limits, subscription, deleted }, callOptions(options));
     },
   };
+}
+
+/** True if a node of an earlier release has refused a change to the default of a later setting. */
+function refusesDefault(error: unknown, { name, value }: TopicSetting): boolean {
+  if (name === ID_WINDOW_FIELD)
+    return refusesDefaultWindow(error, value) && String(error).includes(`"${name}"`);
+  const isRefused = error instanceof SeriatimError && error.code === 'INVALID_REQUEST';
+  return isRefused && name === 'uncompressed' && value === 0 && error.message.includes(name);
 }
 
 /**

@@ -1297,6 +1297,10 @@ export interface CreateTopicRequest {
    * minutes.
    */
   readonly idWindowMs?: number;
+  /**
+   * 1: new messages are stored as they are. 0: the nodes compress batches where that saves space.
+   */
+  readonly uncompressed?: number;
 }
 
 export interface CreateTopicResponse {
@@ -1330,6 +1334,8 @@ export interface TopicInfo {
   readonly holdTimers: number;
   /** Milliseconds for which the topic remembers ids and replies. 0: below feature level 9. */
   readonly idWindowMs: number;
+  /** 1: new messages are stored without compression. */
+  readonly uncompressed?: number;
 }
 
 export type ListTopicsRequest = Record<never, never>;

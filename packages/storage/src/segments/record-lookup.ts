@@ -2,12 +2,12 @@
 import type { Index, Term } from '@seriatim/raft';
 import { groupPositions, seekPointsOf } from './index-lookup.ts';
 import { type Segment, scanSegment } from './segment.ts';
-import type { SegmentRecord } from './segment-format.ts';
+import { plainBytesOf, type SegmentRecord } from './segment-format.ts';
 import type { ShardSegments } from './shard-segments.ts';
 
 /**
  * What can be asked of a shard's committed records. Answers have about `bytesMax` bytes of data, at
- * least one record if there is one.
+ * least one record if there is one. Questions by offset or group count the plain bytes.
  */
 export type RecordQuestion =
   | IndexQuestion
@@ -134,14 +134,15 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
   const records: SegmentRecord[] = [];
   let bytes = 0;
   const start = (await seekPointsOf(shard, segment)).positionOfOffset(offset);
-  await scanSegment(shard.options.files, segment, start, window(bytesMax), (record) => {
+  const storedBytes = Math.ceil((bytesMax * segment.index.bytes) / segment.index.plainBytes);
+  await scanSegment(shard.options.files, segment, start, window(storedBytes), (record) => {
     const { description } = record;
     if (description === null || description.offset + description.count <= offset) return true;
-    bytes += record.entry.data.length;
+    bytes += plainBytesOf(record);
     if (records.length > 0 && bytes > bytesMax) return false;
     records.push(record);
     // Stop if another record of this size would not fit: it would be read and checked in vain.
-    return bytes + record.entry.data.length <= bytesMax;
+    return bytes + plainBytesOf(record) <= bytesMax;
   });
   return records.length > 0 ? found(records) : notRead(shard, segment, firstOffset(shard));
 }
@@ -155,13 +156,13 @@ async function readGroup(
   let searchedTo = Math.max(Math.min(endOffset(shard), end), offset);
   let loadedBytes = 0;
   const take = (record: SegmentRecord): boolean => {
-    const { description, entry } = record;
+    const { description } = record;
     if (description === null || description.offset + description.count <= offset) return true;
     if (description.offset >= searchedTo) return true;
-    bytes += entry.data.length;
+    bytes += plainBytesOf(record);
     if (records.length > 0 && bytes > bytesMax) return false;
     records.push(record);
-    return bytes + entry.data.length <= bytesMax;
+    return bytes + plainBytesOf(record) <= bytesMax;
   };
   // Decide now what to read from files and what from memory. Both change while this waits for the
   // disk.

@@ -1,7 +1,8 @@
 /**
  * Bytes of a segment: a head of 64 bytes, then records. A record is a header of 56 bytes, the
  * numbers of the groups in it (4 bytes each) and the entry's data as it came. Header and data have
- * checksums, seeded by the shard.
+ * checksums, seeded by the shard. For a compressed entry, the list of groups has one more word at
+ * its end: the plain length.
  */
 
 import { ByteReader, ByteWriter, crc32, crc32OfImmutable } from '@seriatim/bytes';
@@ -14,6 +15,7 @@ const SEGMENT_VERSION = 1;
 const SEGMENT_MAGIC = 0x4d474553; // "SEGM"
 const RECORD_MAGIC = 0x45;
 const DESCRIBED = 1;
+const COMPRESSED = 2;
 const ENTRY_TYPES: readonly EntryType[] = ['noop', 'command', 'configuration'];
 
 /** What a segment says of itself. */
@@ -30,6 +32,15 @@ export interface SegmentRecord {
   readonly entry: Entry;
   /** The state machine's description of the entry, or null if the entry holds no records. */
   readonly description: EntryDescription | null;
+}
+
+/** The length of a record's data once a reader has unpacked it. */
+export const plainBytesOf = ({ entry, description }: SegmentRecord): number =>
+  description?.plainBytes ?? entry.data.length;
+
+/** How much longer a record would be without compression. It holds for damaged data too. */
+export function savedBytesOf({ groups, plainBytes }: EntryDescription, recordBytes: number): number {
+  return plainBytes === undefined ? 0 : RECORD_HEADER_BYTES + groups.length * 4 + plainBytes - recordBytes;
 }
 
 /** `short`: the bytes end inside the record, which has at least `bytes`. */
@@ -71,16 +82,18 @@ export function encodeSegmentRecord(
   description: EntryDescription | null,
 ): void {
   const groups = description?.groups ?? [];
+  const plainBytes = description?.plainBytes;
+  const words = plainBytes === undefined ? groups : [...groups, plainBytes];
   // The header must be in one piece of memory, also in a writer of parts.
-  writer.reserve(RECORD_HEADER_BYTES + groups.length * 4);
+  writer.reserve(RECORD_HEADER_BYTES + words.length * 4);
   const start = writer.length;
   writer
     .u8(RECORD_MAGIC)
     .u8(ENTRY_TYPES.indexOf(entry.type))
-    .u16(description === null ? 0 : DESCRIBED);
+    .u16((description === null ? 0 : DESCRIBED) | (plainBytes === undefined ? 0 : COMPRESSED));
   writer
     .u32(entry.data.length)
-    .u32(groups.length)
+    .u32(words.length)
     .u32(description?.count ?? 0);
   writer
     .f64(entry.index)
@@ -88,8 +101,8 @@ export function encodeSegmentRecord(
     .f64(description?.offset ?? 0)
     .f64(description?.timestamp ?? 0);
   writer.u32(crc32OfImmutable(entry.data, shard)).u32(0);
-  for (const group of groups) writer.u32(group);
-  const checksum = headerChecksum(writer.view(start), groups.length, shard);
+  for (const word of words) writer.u32(word);
+  const checksum = headerChecksum(writer.view(start), words.length, shard);
   writer.bytes.writeUInt32LE(checksum, start + RECORD_HEADER_BYTES - 4);
   writer.raw(entry.data);
 }
@@ -126,7 +139,8 @@ export function decodeSegmentRecord(
   const isSound = crc32(data, shard) === dataChecksum;
   const groups: number[] = [];
   for (let i = 0; i < groupCount; i++) groups.push(reader.u32());
-  const description = (flags & DESCRIBED) === 0 ? null : { offset, count, timestamp, groups };
+  const size = (flags & COMPRESSED) === 0 ? null : { plainBytes: groups.pop() ?? length };
+  const description = (flags & DESCRIBED) === 0 ? null : { offset, count, timestamp, groups, ...size };
   return {
     type: isSound ? 'record' : 'damagedData',
     record: {

@@ -5,10 +5,12 @@ import { countLeading } from '../runtime/count-leading.ts';
 import { invariant } from '../runtime/invariant.ts';
 import { checksumInSlices, encodeGroups, type Pause } from './group-index.ts';
 import { SEEK_POINT_BYTES, SeekPoints } from './seek-points.ts';
-import { SEGMENT_HEAD_BYTES, type SegmentHead, type SegmentRecord } from './segment-format.ts';
+import { SEGMENT_HEAD_BYTES, type SegmentHead, type SegmentRecord, savedBytesOf } from './segment-format.ts';
 
 const INDEX_MAGIC = 0x58444e49; // "INDX"
 const INDEX_VERSION = 1;
+/** It has `savedBytes` as an f64 after the seek points. Only segments that need it get it. */
+const COMPRESSED_INDEX_VERSION = 2;
 const POSTINGS_MIN = 16;
 const NO_POSTINGS = new Uint32Array(0);
 
@@ -22,7 +24,7 @@ export class SegmentIndex {
   readonly head: SegmentHead;
   readonly #stride: number;
   #seekPoints: SeekPoints | null = new SeekPoints();
-  /** The next entry at or after this position gets a seek point. */
+  /** The next entry at or after so many plain bytes gets a seek point. */
   #nextPoint = 0;
   #postings = NO_POSTINGS;
   #postingCount = 0;
@@ -31,6 +33,8 @@ export class SegmentIndex {
   lastTerm: Term;
   /** Length of the segment in bytes, its head included. */
   bytes: number = SEGMENT_HEAD_BYTES;
+  /** How much longer the segment would be without compression. */
+  savedBytes = 0;
   /** The offset of its first record, or -1 if it has no records. */
   firstOffset = -1;
   /** The offset after its last record, or -1 if it has no records. */
@@ -62,6 +66,11 @@ export class SegmentIndex {
     return this.#seekPoints;
   }
 
+  /** Its length without compression. So a segment takes the same records in either form. */
+  get plainBytes(): number {
+    return this.bytes + this.savedBytes;
+  }
+
   get isMissing(): boolean {
     return this.bytes === 0;
   }
@@ -76,10 +85,10 @@ export class SegmentIndex {
 
   /** Takes the next record, which ends at `end`. */
   add(record: SegmentRecord, end: number): void {
-    if (this.bytes >= this.#nextPoint) {
+    if (this.plainBytes >= this.#nextPoint) {
       invariant(this.#seekPoints !== null, 'a segment with an index file does not grow');
       this.#seekPoints.add(record.entry.index, this.bytes, this.endOffset, this.lastTimestamp);
-      this.#nextPoint = this.bytes + this.#stride;
+      this.#nextPoint = this.plainBytes + this.#stride;
     }
     const { description } = record;
     if (description !== null) {
@@ -90,6 +99,7 @@ export class SegmentIndex {
       this.endOffset = description.offset + description.count;
       this.lastTimestamp = Math.max(this.lastTimestamp, description.timestamp);
       for (const group of description.groups) this.#post(group, this.bytes);
+      this.savedBytes += savedBytesOf(description, end - this.bytes);
     }
     this.last = record.entry.index;
     this.lastTerm = record.entry.term;
@@ -128,7 +138,7 @@ export class SegmentIndex {
     const writer = new ByteWriter(256 + points.length);
     writer
       .u32(INDEX_MAGIC)
-      .u32(INDEX_VERSION)
+      .u32(this.savedBytes === 0 ? INDEX_VERSION : COMPRESSED_INDEX_VERSION)
       .u32(this.head.shard)
       .f64(this.head.first)
       .f64(this.head.previousTerm);
@@ -139,6 +149,7 @@ export class SegmentIndex {
       .u32(points.length / SEEK_POINT_BYTES)
       .u32(groups.length);
     writer.raw(points);
+    if (this.savedBytes !== 0) writer.f64(this.savedBytes);
     writer.u32(crc32(writer.view()));
     return [writer.view(), groups, new ByteWriter(4).u32(groupsChecksum).view()];
   }
@@ -168,8 +179,10 @@ export class SegmentIndex {
   static decode(bytes: Uint8Array, shard: ShardId): SegmentIndex | null {
     try {
       const reader = new ByteReader(bytes);
-      if (reader.u32() !== INDEX_MAGIC || reader.u32() !== INDEX_VERSION || reader.u32() !== shard)
-        return null;
+      if (reader.u32() !== INDEX_MAGIC) return null;
+      const version = reader.u32();
+      if (version !== INDEX_VERSION && version !== COMPRESSED_INDEX_VERSION) return null;
+      if (reader.u32() !== shard) return null;
       const head = { shard, first: reader.f64() as Index, previousTerm: reader.f64() as Term };
       const index = new SegmentIndex(head, 0);
       index.last = reader.f64() as Index;
@@ -180,8 +193,9 @@ export class SegmentIndex {
       index.firstTimestamp = reader.f64();
       index.lastTimestamp = reader.f64();
       const pointCount = reader.u32();
-      reader.advance(4);
-      const checked = reader.position + pointCount * SEEK_POINT_BYTES;
+      reader.advance(4 + pointCount * SEEK_POINT_BYTES);
+      if (version === COMPRESSED_INDEX_VERSION) index.savedBytes = reader.f64();
+      const checked = reader.position;
       if (new ByteReader(bytes.subarray(checked)).u32() !== crc32(bytes.subarray(0, checked))) return null;
       index.keepOnlyBounds();
       return index;
@@ -198,14 +212,19 @@ export const BOUNDS_BYTES: number = 4 * 3 + 8 * 9 + 4 * 2;
 /** How many bytes {@link SegmentIndex.decode} needs of an index file that begins with `start`. */
 export function bytesBeforeGroups(start: Uint8Array): number {
   if (start.length < BOUNDS_BYTES) return BOUNDS_BYTES;
-  return BOUNDS_BYTES + new ByteReader(start, BOUNDS_BYTES - 8).u32() * SEEK_POINT_BYTES + 4;
+  const hasSavedBytes = new ByteReader(start, 4).u32() === COMPRESSED_INDEX_VERSION;
+  return seekPointsEnd(start) + (hasSavedBytes ? 8 : 0) + 4;
+}
+
+function seekPointsEnd(start: Uint8Array): number {
+  return BOUNDS_BYTES + new ByteReader(start, BOUNDS_BYTES - 8).u32() * SEEK_POINT_BYTES;
 }
 
 /** The seek points in the index file of a segment; null if they are damaged or not its own. */
 export function seekPointsIn(file: Uint8Array, { head, last }: SegmentIndex): SeekPoints | null {
   const found = SegmentIndex.decode(file, head.shard);
   if (found?.head.first !== head.first || found.last !== last) return null;
-  return new SeekPoints(file.subarray(BOUNDS_BYTES, bytesBeforeGroups(file) - 4));
+  return new SeekPoints(file.subarray(BOUNDS_BYTES, seekPointsEnd(file)));
 }
 
 /** The group index in the index file of the segment with `head`; null if it is damaged. */

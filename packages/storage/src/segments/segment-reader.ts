@@ -17,6 +17,8 @@ export interface SegmentExtent {
   /** Highest time stamp in it, milliseconds since 1970; -1: none. */
   readonly lastTimestamp: number;
   readonly bytes: number;
+  /** How much longer it would be without compression. */
+  readonly savedBytes: number;
   /** Nothing is written to it any more. */
   readonly closed: boolean;
   /** It is closed, or the next entry can close it: see {@link SegmentReader.removeBefore}. */
@@ -145,6 +147,7 @@ function extentsOf(shard: ShardSegments | undefined, canEndNewest: boolean): Seg
       firstTimestamp: index.firstTimestamp,
       lastTimestamp: index.lastTimestamp,
       bytes: index.bytes,
+      savedBytes: index.savedBytes,
       closed,
       isRemovable: closed || canEndNewest,
       endOfOlder: (timestamp) => index.endOfOlder(timestamp, seekPoints.cached(segment)),

@@ -165,7 +165,7 @@ async function rebuild(
   const { head, last } = segment.index;
   const limit = segment.index.isMissing ? segmentBytes : Number.POSITIVE_INFINITY;
   let index: SegmentIndex | null = null;
-  while (index === null || (index.last < last && index.bytes < limit)) {
+  while (index === null || (index.last < last && index.plainBytes < limit)) {
     const from = ((index?.last ?? head.first - 1) + 1) as Index;
     let records = await soundRecords(shard, segment, index?.bytes ?? SEGMENT_HEAD_BYTES, from);
     let { previousTerm } = head;

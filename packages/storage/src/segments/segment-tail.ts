@@ -1,6 +1,6 @@
 /** The newest entries of a shard in memory: those not yet in a file. */
 import type { Index, Term } from '@seriatim/raft';
-import type { SegmentRecord } from './segment-format.ts';
+import { plainBytesOf, type SegmentRecord } from './segment-format.ts';
 
 const COMPACT_MIN = 1_024;
 
@@ -47,7 +47,7 @@ export class SegmentTail {
   }
 
   /**
-   * Records from position `from` on with about `bytesMax` bytes of data, at least one if there is
+   * Records from position `from` on with about `bytesMax` plain bytes, at least one if there is
    * one.
    */
   take(from: number, bytesMax: number): SegmentRecord[] {
@@ -55,7 +55,7 @@ export class SegmentTail {
     let bytes = 0;
     for (let i = this.#head + from; i < this.#records.length; i++) {
       const record = this.#records[i] as SegmentRecord;
-      bytes += record.entry.data.length;
+      bytes += plainBytesOf(record);
       if (taken.length > 0 && bytes > bytesMax) break;
       taken.push(record);
     }

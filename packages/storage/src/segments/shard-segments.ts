@@ -7,7 +7,12 @@ import { Serial } from '../runtime/serial.ts';
 import type { EarlySyncs } from './early-syncs.ts';
 import type { IndexCache } from './index-cache.ts';
 import { SEGMENT_SUFFIX, type Segment, segmentPath, writeIndexFile } from './segment.ts';
-import { encodeSegmentHead, encodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
+import {
+  encodeSegmentHead,
+  encodeSegmentRecord,
+  plainBytesOf,
+  type SegmentRecord,
+} from './segment-format.ts';
 import { SegmentIndex } from './segment-index.ts';
 import {
   boundGaps,
@@ -59,6 +64,8 @@ export class ShardSegments {
   /** Segments whose seek points a read had to do without. `DamagedSegments` takes them out. */
   readonly withDamagedIndex: Set<Segment> = new Set();
   tail: SegmentTail;
+  /** What compression has saved in the entries appended since the last image began. */
+  savedBytes = 0;
   readonly #serial: Serial;
   #next: Index;
   #lastTerm: Term;
@@ -352,9 +359,10 @@ export class ShardSegments {
     segment.index.add(record, segment.index.bytes + this.#piece.totalBytes - before);
     if (isFirstRecord) boundGaps(this.segments);
     this.tail.push(record);
+    this.savedBytes += plainBytesOf(record) - entry.data.length;
     this.#next = (entry.index + 1) as Index;
     this.#lastTerm = entry.term;
-    if (segment.index.bytes >= segmentBytes) this.closeNewest();
+    if (segment.index.plainBytes >= segmentBytes) this.closeNewest();
   }
 
   async #writePiece(): Promise<void> {

@@ -109,3 +109,13 @@ describe('the records of a segment that are older than a time', () => {
     expect(indexOf([]).endOfOlder(1e15)).toBe(-1);
   });
 });
+
+it('keeps what compression saves, and the released version of the file if that is nothing', async () => {
+  const index = indexOf([[1]]);
+  expect((await fileOf(index))[4]).toBe(1);
+  const description = { offset: 1, count: 1, timestamp: 0, groups: [2], plainBytes: 1_040 };
+  index.add({ entry: entry(2), description }, index.bytes + 100);
+  const file = await fileOf(index);
+  expect(SegmentIndex.decode(file.subarray(0, bytesBeforeGroups(file)), SHARD)?.savedBytes).toBe(1_000);
+  expect(await positionsIn(file, 2)).toEqual([164]);
+});

@@ -14,6 +14,8 @@ import { configOf, type ReachedNode, reach } from './node-addresses.ts';
 import { SimulatedIndex } from './simulated-index.ts';
 import { TermWatch } from './term-watch.ts';
 
+/** Two starts in three compress even entries that grow by it. So logs have both forms. */
+const COMPRESS_EVERYTHING = { blockBytes: 64, compressedBytesMin: 0, compressedPercentMax: 10_000 };
 /** A node that has joined its cluster. */
 export interface ServingNode extends broker.OpenNode, ReachedNode {}
 
@@ -187,6 +189,7 @@ export class SimulatedCluster {
       storage,
       indexStore: this.index(node).open(process),
       indexTableCommandsMax: 1 + (process.id % 2),
+      compression: process.id % 3 === 0 ? undefined : COMPRESS_EVERYTHING,
       olderLevel: this.olderLevel,
       watchTerm: (ports) => this.terms.watch(ports),
       links: this.#links(node, process, storage),

@@ -1,4 +1,5 @@
 /** The floods. Each uses the longest names and ids, and topics with default settings. */
+import { randomBytes } from 'node:crypto';
 import type { OrderedMessage, OrderedProducer, ReadOptions, ReplyingStep } from '@seriatim/client';
 import { withoutConnectionLines } from '../without-connection-lines.ts';
 import type { FloodClient } from './flood-client.ts';
@@ -19,7 +20,7 @@ const STEPS = 'steps';
 const STATE = Buffer.alloc(16_000, 's');
 const LARGE_REPLY = Buffer.alloc(64_000, 'r');
 const LARGE_REPLY_EVERY = 16;
-const LARGE_MESSAGE = Buffer.alloc(1_000_000, 'm');
+const LARGE_MESSAGE = randomBytes(1_000_000);
 const BACKLOG_GROUPS = 1_000;
 /** Below the limit of a topic, so that the flood goes on until memory is short. */
 const SUBSCRIPTIONS_PER_TOPIC = 240;

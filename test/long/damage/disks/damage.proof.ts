@@ -2,6 +2,7 @@
  * Records that are damaged on the disk of their partition's leader: read from another replica at
  * once, and restored from it.
  */
+import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Consumer, OrderedProducer, Reader } from '@seriatim/client';
@@ -14,7 +15,9 @@ const topic = 'orders';
 /** More than the newest messages that a partition keeps in memory. */
 const messageCount = 4_000;
 const groupCount = 20;
-const contentOf = (message: number): string => `${message}`.padEnd(1_000, '.');
+/** Compression leaves about a tenth of it. */
+const contentOf = (message: number): string =>
+  createHash('sha512').update(`${message}`).digest('hex').padEnd(1_000, '.');
 
 let cluster: ProcessCluster;
 const expected = Array.from({ length: messageCount }, (_, message) => contentOf(message));
@@ -63,6 +66,8 @@ it('serves what is damaged to readers, and restores the files while it runs', as
   await until('closed segments', 10_000, async () => (await closedSegments()).length > 5);
   const files = await closedSegments();
   const sound = files.map((path) => readFileSync(path));
+  // A closed segment is shorter than `segmentBytes` only if its entries are compressed.
+  for (const { length } of sound) expect(length).toBeLessThan(256 * 1024);
   for (const [i, path] of files.entries()) {
     const bytes = Buffer.from(sound[i] ?? []);
     bytes[1_000 * (i + 1)] = (bytes[1_000 * (i + 1)] ?? 0) ^ 1;

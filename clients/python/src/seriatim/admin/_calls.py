@@ -133,6 +133,7 @@ class Admin:
         auto_balance: int = 0,
         hold_timers: int = 0,
         id_window: timedelta | None = None,
+        uncompressed: int = 0,
         timeout: Duration = 30,
     ) -> types.CreateTopicResponse:
         """Creates a topic and answers when each of its partitions has a leader. A topic that
@@ -168,6 +169,8 @@ class Admin:
                 when they are due.
             id_window: The time for which the topic remembers the id of a send, and the reply to
                 a call; None: 10 minutes.
+            uncompressed: 1: new messages are stored as they are. 0: the nodes compress batches
+                where that saves space.
         """
         fields: dict[str, object] = {
             "name": name,
@@ -181,6 +184,7 @@ class Admin:
             "auto_balance": auto_balance,
             "hold_timers": hold_timers,
             "id_window": id_window,
+            "uncompressed": uncompressed,
         }
         return self._invoker.call("Broker", "CreateTopic", fields, types.CreateTopicResponse, timeout, repeatable=True)
 

@@ -331,6 +331,8 @@ class TopicInfo:
     """1: timers do not fire."""
     id_window: timedelta | None = None
     """The time for which the topic remembers ids and replies. None: below feature level 9."""
+    uncompressed: int = 0
+    """1: new messages are stored without compression."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1407,6 +1409,10 @@ class TopicSettings(TypedDict, total=False):
     id_window: timedelta | None
     """The time for which the topic remembers the id of a send, and the reply to a call; None: 10
     minutes.
+    """
+    uncompressed: int
+    """1: new messages are stored as they are. 0: the nodes compress batches where that saves
+    space.
     """
 
 

@@ -11,6 +11,7 @@ import {
 } from '@seriatim/protocol';
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
 import {
+  COMPRESSION_LEVEL,
   IDS_LEVEL,
   MOVES_LEVEL,
   PARTITIONS_DEFAULT,
@@ -25,6 +26,12 @@ import { laterStage } from './later-stage.ts';
 
 /** A node that needs longer to apply an entry counts as unfit for new replicas. */
 const FIT_ANSWER_MILLISECONDS = 500;
+
+/** The settings with the values 0 and 1 that came after the first release. */
+const LATER_SWITCHES = [
+  { setting: 'holdTimers', level: TIMERS_LEVEL, needs: 'timers need' },
+  { setting: 'uncompressed', level: COMPRESSION_LEVEL, needs: 'the setting uncompressed needs' },
+] as const;
 
 type Context = Pick<
   ControlContext,
@@ -186,16 +193,22 @@ export class MetaAdmin {
     throw new RefusalError(state.featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
   }
 
-  /** Checks `holdTimers`, and leaves it out while a node may not know it. */
-  #storable<T extends Partial<TopicSettings>>(name: string, settings: T): Omit<T, 'holdTimers'> {
-    const { holdTimers = 0, ...others } = settings;
-    const { featureLevel } = this.#context.state;
-    if (holdTimers > 1) throw new RefusalError('INVALID_REQUEST', `holdTimers is ${holdTimers}; use 0 or 1`);
-    // A restored topic can hold its timers before the new cluster has a level.
-    if (featureLevel >= TIMERS_LEVEL || this.#context.state.topic(name)?.holdTimers) return settings;
-    if (holdTimers === 0) return others;
-    const message = `the cluster is at feature level ${featureLevel}, timers need ${TIMERS_LEVEL}: upgrade every node, then finish the upgrade`;
-    throw new RefusalError(featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
+  /** Checks the switches, and leaves out those that a node may not know. */
+  #storable<T extends Partial<TopicSettings>>(name: string, settings: T): T {
+    const { state } = this.#context;
+    const { featureLevel } = state;
+    const known = { ...settings };
+    for (const { setting, level, needs } of LATER_SWITCHES) {
+      const value = settings[setting] ?? 0;
+      if (value > 1) throw new RefusalError('INVALID_REQUEST', `${setting} is ${value}; use 0 or 1`);
+      // A restored topic can have a switch on before the new cluster has a level.
+      if (featureLevel >= level || state.topic(name)?.[setting]) continue;
+      delete known[setting];
+      if (value === 0) continue;
+      const message = `the cluster is at feature level ${featureLevel}, ${needs} ${level}: upgrade every node, then finish the upgrade`;
+      throw new RefusalError(featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
+    }
+    return known;
   }
 
   /**

@@ -234,7 +234,7 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
     ),
     counter(
       'seriatim_partition_appended_bytes_total',
-      'Bytes appended to a partition while this node led it.',
+      'Bytes appended to a partition while this node led it, before compression.',
       of('appendedBytes'),
     ),
     gauge(

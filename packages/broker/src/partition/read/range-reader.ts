@@ -2,6 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 import type { Entry } from '@seriatim/raft';
 import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordRange } from '../../contracts/partition.ts';
+import { plainLength } from '../state/compressed-append.ts';
 import type { DeletedRecords } from '../state/deleted-records.ts';
 import { messageEnd } from '../state/field-walk.ts';
 import { EVERY_GROUP, type GroupKey, keyOfGroup, UNGROUPED_KEY } from '../state/group-key.ts';
@@ -48,7 +49,7 @@ export async function readRange(
     passRemoved(range, log);
     for (const entry of found.entries) {
       if (range.isFull) break;
-      looked += entry.data.length;
+      looked += plainLength(entry.data);
       range.add(entry, key, end, log.state.deleted);
     }
     const readTo = Math.min(found.nextOffset, lastOffset + 1, end);
@@ -105,7 +106,8 @@ class GrowingRange implements RecordRange {
   readonly #bytesMax: number;
   readonly #runs = new RunCursor();
   #bytes = 0;
-  /** Part of the current entry that was taken and is not in `body` yet. */
+  /** Part of an entry or block that was taken and is not in `body` yet. */
+  #data: Uint8Array | null = null;
   #from = 0;
   #to = 0;
 
@@ -129,7 +131,7 @@ class GrowingRange implements RecordRange {
       cutBefore(run, this.nextOffset);
       if (run.count > 0) this.#take(run);
     }
-    this.#closePart(entry.data);
+    this.#closePart();
   }
 
   #take(run: RecordRun): void {
@@ -142,8 +144,9 @@ class GrowingRange implements RecordRange {
     this.runOffsets.push(run.offset);
     this.nextOffset = (run.offset + run.count) as Offset;
     this.#bytes += run.end - run.start;
-    if (run.start !== this.#to) {
-      this.#closePart(run.data);
+    if (run.start !== this.#to || run.data !== this.#data) {
+      this.#closePart();
+      this.#data = run.data;
       this.#from = run.start;
     }
     this.#to = run.end;
@@ -160,9 +163,8 @@ class GrowingRange implements RecordRange {
     run.count = count;
   }
 
-  #closePart(data: Uint8Array): void {
-    if (this.#to > this.#from) this.body.push(data.subarray(this.#from, this.#to));
-    this.#from = 0;
-    this.#to = 0;
+  #closePart(): void {
+    if (this.#data !== null) this.body.push(this.#data.subarray(this.#from, this.#to));
+    this.#data = null;
   }
 }

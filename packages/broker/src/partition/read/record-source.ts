@@ -15,6 +15,8 @@ export interface SegmentView {
   /** Highest time stamp in it, milliseconds since 1970. */
   readonly lastTimestamp: number;
   readonly bytes: number;
+  /** How much longer it would be without compression. Default: 0. */
+  readonly savedBytes?: number;
   /** Nothing is written to it any more; only such a segment can be removed. */
   readonly closed: boolean;
   /**
@@ -25,6 +27,9 @@ export interface SegmentView {
   /** True if `endOfOlder` needs seek points that are only on disk. `offsetAtTime` loads them. */
   lacksSeekPoints?(timestamp: number): boolean;
 }
+
+/** What a segment counts for retention, which keeps the same messages with compression. */
+export const plainSize = ({ bytes, savedBytes = 0 }: SegmentView): number => bytes + savedBytes;
 
 /** One shard's segments. */
 export interface RecordSource {

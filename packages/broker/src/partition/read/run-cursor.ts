@@ -1,8 +1,11 @@
 import type { Entry } from '@seriatim/raft';
 import { AppendHeader } from '../state/append-header.ts';
+import { type Block, decodeBlocks, isCompressed } from '../state/compressed-append.ts';
 import { skipMessages } from '../state/field-walk.ts';
 import { type GroupKey, type GroupNumber, keyOfGroup, NO_GROUP, UNGROUPED_KEY } from '../state/group-key.ts';
+import { mustHold } from '../state/shard-fault.ts';
 import { readTimers } from '../state/timers/timer-list.ts';
+import { plainBlock } from './plain-blocks.ts';
 import { type TimerEvent, timerEventsOf } from './timer-events.ts';
 
 /** Messages of one group that lie next to each other in an entry, or a part of them. */
@@ -16,7 +19,7 @@ export interface RecordRun {
   count: number;
   timestamp: number;
   /** The messages are `data[start, end)`. */
-  data: Uint8Array;
+  readonly data: Uint8Array;
   start: number;
   end: number;
   /** What the whole run did to timers, if the reader has asked for it. See {@link RunCursor}. */
@@ -34,13 +37,18 @@ export class RunCursor implements RecordRun {
   sequence = 0;
   count = 0;
   timestamp = 0;
-  data: Uint8Array = new Uint8Array(0);
   start = 0;
   end = 0;
   timerEvents: readonly TimerEvent[] | undefined;
   readonly #withTimers: boolean;
   #hasTimers = false;
   readonly #header = new AppendHeader();
+  #command: Uint8Array = new Uint8Array(0);
+  /** Null for a plain entry. */
+  #blocks: readonly Block[] | null = null;
+  #block = 0;
+  /** Null until somebody needs the messages of the current block. */
+  #data: Uint8Array | null = null;
   #run = 0;
   #nextOffset = 0;
 
@@ -52,11 +60,20 @@ export class RunCursor implements RecordRun {
   /** Starts before the first run of an entry. Throws a ShardFault for an entry without records. */
   open(entry: Entry): void {
     this.#header.read(entry.data);
-    this.data = entry.data;
+    this.#command = entry.data;
+    this.#blocks = isCompressed(entry.data) ? decodeBlocks(entry.data) : null;
+    this.#block = 0;
+    this.#data = this.#blocks === null ? entry.data : null;
     this.timestamp = this.#header.timestamp;
     if (this.#withTimers) this.#hasTimers = this.#header.findTimerChanges(entry.data);
     this.#run = 0;
     this.#nextOffset = this.#header.baseOffset;
+  }
+
+  /** In a compressed entry, this unpacks the run's block. So ask only for runs that you need. */
+  get data(): Uint8Array {
+    this.#data ??= plainBlock(this.#command, this.#blocks?.[this.#block] as Block);
+    return this.#data;
   }
 
   /** Offset of the first record of the entry. */
@@ -84,13 +101,26 @@ export class RunCursor implements RecordRun {
     this.count = header.count[run] as number;
     this.start = run === 0 ? header.bodyStart : (header.bodyEnd[run - 1] as number);
     this.end = header.bodyEnd[run] as number;
+    if (this.#blocks !== null) this.#enterBlock(this.#blocks);
     this.#nextOffset += this.count;
     if (this.#withTimers) {
-      const changes = this.#hasTimers ? header.changesOf(this.data, run) : null;
+      const changes = this.#hasTimers ? header.changesOf(this.#command, run) : null;
       this.timerEvents =
         changes === null ? undefined : timerEventsOf(readTimers(changes), this, header.producer[run] === 0);
     }
     return true;
+  }
+
+  /** Finds the block of the current run, and makes `start` and `end` relative to it. */
+  #enterBlock(blocks: readonly Block[]): void {
+    while ((blocks[this.#block] as Block).end < this.end) {
+      this.#block++;
+      this.#data = null;
+    }
+    const { start } = blocks[this.#block] as Block;
+    mustHold(start <= this.start, 'compressed append command: a run lies in two blocks');
+    this.start -= start;
+    this.end -= start;
   }
 }
 
@@ -108,6 +138,6 @@ export function cutBefore(run: RecordRun, offset: number): void {
 export function cutFrom(run: RecordRun, offset: number): void {
   const kept = Math.max(0, offset - run.offset);
   if (kept >= run.count) return;
-  run.end = skipMessages(run.data, run.start, run.end, kept);
+  run.end = kept === 0 ? run.start : skipMessages(run.data, run.start, run.end, kept);
   run.count = kept;
 }

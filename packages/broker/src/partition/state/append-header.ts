@@ -1,7 +1,8 @@
 /** The parsed header of an append command, in columns. The layout is in command.ts. */
 import { ByteReader } from '@seriatim/bytes';
 import { RUN_ID_WORDS } from '../../contracts/ids.ts';
-import { COMMAND_APPEND, commandKind } from './command.ts';
+import { commandKind } from './command.ts';
+import { isAppend, plainLength } from './compressed-append.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 import { ListOutline } from './timers/timer-list.ts';
@@ -38,7 +39,7 @@ export class AppendHeader {
   epoch: number[] = [];
   producerSequence: number[] = [];
   checksum: number[] = [];
-  /** End of the run in the entry's data. */
+  /** End of the run in the plain command. Only a RunCursor can read the body. */
   bodyEnd: number[] = [];
   /** Where the run's timer changes begin; 0: it has none. */
   changesStart: number[] = [];
@@ -60,7 +61,7 @@ export class AppendHeader {
    * this node understands.
    */
   read(data: Uint8Array): void {
-    mustHold(commandKind(data) === COMMAND_APPEND, 'not an append command');
+    mustHold(isAppend(commandKind(data)), 'not an append command');
     const reader = this.#reader;
     reader.open(data, 2);
     const bodyStart = reader.u32();
@@ -71,7 +72,7 @@ export class AppendHeader {
     this.baseOffset = reader.varint();
     this.records = reader.varint();
     this.#readTables(reader);
-    this.#readRuns(reader, data.length);
+    this.#readRuns(reader, plainLength(data));
     this.ids = 0;
     this.timersStart = reader.position;
     if (reader.done || reader.varint() !== this.runs + 1) return;

@@ -1,5 +1,6 @@
 /** All commands of a partition's log. The file of each decoder describes the command's bytes. */
 import type { Entry } from '@seriatim/raft';
+import type { AppendHeader } from './append-header.ts';
 import { applyAppend } from './apply-append.ts';
 import { applyRemoveBefore } from './apply-retention.ts';
 import { applyPosition, applyStanding, applySteps } from './apply-subscription.ts';
@@ -17,6 +18,7 @@ import {
   decodeRemoveBefore,
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
+import { COMMAND_COMPRESSED_APPEND } from './compressed-append.ts';
 import { applyDeleteGroup, COMMAND_DELETE_GROUP, decodeDeleteGroup } from './delete-command.ts';
 import { applyForgetReasons, COMMAND_FORGET_REASONS, decodeForgetReasons } from './forget-reasons.ts';
 import {
@@ -105,16 +107,18 @@ export interface CommandRow<Decoded = unknown> {
 /** Checks that a row's `apply` takes what its `decode` returns. */
 const row = <Decoded>(command: CommandRow<Decoded>): CommandRow => command;
 
+const decodeAppend: CommandRow<AppendHeader>['decode'] = ({ data }, { appendHeader }) => {
+  appendHeader.read(data);
+  return appendHeader;
+};
+
 export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_APPEND,
     name: 'append',
     level: 1,
     hasRecords: true,
-    decode: ({ data }, { appendHeader }) => {
-      appendHeader.read(data);
-      return appendHeader;
-    },
+    decode: decodeAppend,
     apply: applyAppend,
   }),
   row({
@@ -390,6 +394,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeForgetReasons(data),
     apply: applyForgetReasons,
+  }),
+  row({
+    kind: COMMAND_COMPRESSED_APPEND,
+    name: 'compressedAppend',
+    level: 10,
+    hasRecords: true,
+    decode: decodeAppend,
+    apply: applyAppend,
   }),
 ];
 

@@ -22,6 +22,12 @@ export const defaultPartitionConfig = {
    * Milliseconds before the leader repeats a proposal that Raft refused with `tooMuchUncommitted`.
    */
   proposeRetryMilliseconds: 5,
+  /** A shorter entry stays plain. */
+  compressedBytesMin: 4_096,
+  /** So do messages that would keep more than this part of their size. */
+  compressedPercentMax: 70,
+  /** About the plain bytes of a compressed block. The read of one message unpacks a whole block. */
+  blockBytes: 32_768,
   /** Applied entries kept in memory for readers, bytes. */
   tailBytesMax: 2_097_152,
   /** Bytes of entries that one read of a single group may examine. */
@@ -67,3 +73,9 @@ export const defaultPartitionConfig = {
 
 /** See {@link defaultPartitionConfig}; whole numbers. */
 export type PartitionConfig = { readonly [limit in keyof typeof defaultPartitionConfig]: number };
+
+/** The limits that say which entries are compressed, and how. */
+export type CompressionConfig = Pick<
+  PartitionConfig,
+  'blockBytes' | 'compressedBytesMin' | 'compressedPercentMax'
+>;

@@ -1,4 +1,5 @@
 import type { Entry } from '@seriatim/raft';
+import { plainLength } from './compressed-append.ts';
 import type { GroupNumber } from './group-key.ts';
 
 /** Entries with records, and how far the search went. */
@@ -22,8 +23,8 @@ export interface TailEntry {
 const SHORTEN_MIN = 64;
 
 /**
- * The newest applied entries with records, up to a number of bytes. Their offsets have no gaps.
- * Raft's cache shares the bytes.
+ * The newest applied entries with records, up to a number of plain bytes. Their offsets have no
+ * gaps. Raft's cache shares the bytes.
  */
 export class MemoryTail {
   #items: (TailEntry | undefined)[] = [];
@@ -46,7 +47,7 @@ export class MemoryTail {
 
   push(item: TailEntry): void {
     this.#items.push(item);
-    this.#bytes += item.entry.data.length;
+    this.#bytes += plainLength(item.entry.data);
     while (this.#bytes > this.#bytesMax && this.#first < this.#items.length - 1) this.#drop();
   }
 
@@ -85,13 +86,13 @@ export class MemoryTail {
       nextOffset = baseOffset + records;
       if (group !== null && !groups.includes(group)) continue;
       entries.push(entry);
-      bytes += entry.data.length;
+      bytes += plainLength(entry.data);
     }
     return { entries, nextOffset };
   }
 
   #drop(): void {
-    this.#bytes -= (this.#items[this.#first] as TailEntry).entry.data.length;
+    this.#bytes -= plainLength((this.#items[this.#first] as TailEntry).entry.data);
     // The array is shortened later, but must not keep the entry until then.
     this.#items[this.#first++] = undefined;
     if (this.#first <= SHORTEN_MIN || this.#first * 2 <= this.#items.length) return;

@@ -54,6 +54,8 @@ export interface NodeServices {
    * if none of the groups exists. Otherwise, replicas that have applied this index find them.
    */
   readonly removeRoutes: (routes: readonly OldRoute[], sleepIndex: number) => Promise<void>;
+  /** True when all nodes know compressed entries. */
+  readonly canCompress: () => boolean;
   /** True when all nodes know sleeping groups. */
   readonly canSleep: () => boolean;
   /** True when all nodes know the sleep of groups with states, timers or earlier stays. */

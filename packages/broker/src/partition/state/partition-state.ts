@@ -2,9 +2,10 @@ import { crc32 } from '@seriatim/bytes';
 import type { EntryDescription, Leadership, StateMachine } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
 import { AppendHeader } from './append-header.ts';
-import { COMMAND_APPEND, commandKind } from './command.ts';
+import { commandKind } from './command.ts';
 import { applyCommand } from './command-table.ts';
 import type { CommandTarget } from './command-target.ts';
+import { isAppend, isCompressed, plainLength } from './compressed-append.ts';
 import { DeletedRecords } from './deleted-records.ts';
 import { FormerGroups } from './former-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP, UNGROUPED_KEY } from './group-key.ts';
@@ -189,7 +190,13 @@ export class PartitionState implements StateMachine, CommandTarget {
   }
 
   describe(entry: Entry): EntryDescription | null {
-    if (entry.type !== 'command' || commandKind(entry.data) !== COMMAND_APPEND) return null;
+    if (entry.type !== 'command' || !isAppend(commandKind(entry.data))) return null;
+    const description = this.#describeRecords(entry);
+    if (description === null || !isCompressed(entry.data)) return description;
+    return { ...description, plainBytes: plainLength(entry.data) };
+  }
+
+  #describeRecords(entry: Entry): EntryDescription | null {
     const known = this.tail.byIndex(entry.index);
     if (known !== undefined) {
       return {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
   AWAIT_ROUTE_LEVEL,
+  COMPRESSION_LEVEL,
   DELETE_GROUP_LEVEL,
   FORGET_REASONS_LEVEL,
   IDS_LEVEL,
@@ -37,6 +38,7 @@ const GATES: [number, string[]][] = [
   [LASTING_SLEEP_LEVEL, ['lastingSleep', 'lastingWake']],
   [AWAIT_ROUTE_LEVEL, ['awaitRoute']],
   [FORGET_REASONS_LEVEL, ['forgetReasons']],
+  [COMPRESSION_LEVEL, ['compressedAppend']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {
@@ -64,7 +66,15 @@ describe.each(COMMANDS)('the command $name', ({ kind, name, level }) => {
   });
 
   it('is kept off a full disk only if it carries data of users', () => {
-    const withData = ['append', 'steps', 'repliedSteps', 'carryStates', 'carrySends', 'carryReplies'];
+    const withData = [
+      'append',
+      'compressedAppend',
+      'steps',
+      'repliedSteps',
+      'carryStates',
+      'carrySends',
+      'carryReplies',
+    ];
     expect(hasRecords(entryOf(data))).toBe(withData.includes(name));
   });
 });

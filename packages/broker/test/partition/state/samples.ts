@@ -9,6 +9,7 @@ import {
   encodeOpenWriter,
   encodeRemoveBefore,
 } from '../../../src/partition/state/command.ts';
+import { encodeCompressed } from '../../../src/partition/state/compressed-append.ts';
 import { ALL_SENDS_SO_FAR, encodeDeleteGroup } from '../../../src/partition/state/delete-command.ts';
 import { encodeForgetReasons } from '../../../src/partition/state/forget-reasons.ts';
 import {
@@ -276,6 +277,9 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
     progress({}),
     encodeForget(ENDS, COMMAND_END),
     encodeForgetReasons(ROUTES[0].group),
+  ],
+  compressedAppend: [
+    encodeCompressed(append(), [{ start: 0, end: 3, stored: Buffer.from('0b01807a014103', 'hex') }]),
   ],
 };
 

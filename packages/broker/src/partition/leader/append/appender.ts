@@ -12,6 +12,7 @@ import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { OpenAnswers } from '../term/open-answers.ts';
 import { NOT_LEADER, type Term } from '../term/term.ts';
+import { EntryCompressor } from './entry-compressor.ts';
 import { EntryPlanner, type GroupChange, type PlannedEntry } from './entry-planner.ts';
 import {
   appendRefusal,
@@ -28,6 +29,7 @@ export interface AppenderOptions
   extends Pick<
     LeaderContext,
     | 'acrossTerms'
+    | 'canCompress'
     | 'canExceedGroupIds'
     | 'canKeepNamed'
     | 'clock'
@@ -38,6 +40,7 @@ export interface AppenderOptions
     | 'keepsHandlerTimers'
     | 'knowsIds'
     | 'memory'
+    | 'settings'
     | 'term'
     | 'state'
   > {
@@ -70,6 +73,7 @@ export class Appender {
   readonly #term: Term;
   readonly #config: PartitionConfig;
   readonly #planner: EntryPlanner;
+  readonly #compressor: EntryCompressor;
   readonly #queue: PendingBatch[] = [];
   #queueBytes = 0;
   readonly #flights = new Set<Flight>();
@@ -89,6 +93,7 @@ export class Appender {
     this.#config = options.config;
     this.timers = new PendingTimers(options);
     this.#planner = new EntryPlanner(options.state, this.timers, options);
+    this.#compressor = new EntryCompressor(options.config);
     options.term.onEnd(() => this.#refuseFront(this.#queue.length));
   }
 
@@ -299,7 +304,7 @@ export class Appender {
     }
     const { data, entry } = planner.finish();
     const flight: Flight = { entry, batches };
-    const result = this.#term.propose(data, (fate) => this.#settled(flight, fate));
+    const result = this.#term.propose(this.#stored(data), (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
       planner.rollBack();
       this.#refused(batches, result.reason);
@@ -314,6 +319,12 @@ export class Appender {
       pending.waits = 1;
     }
     return true;
+  }
+
+  /** An append command in the form that the log gets. */
+  #stored(plain: Uint8Array): Uint8Array {
+    const { canCompress, settings } = this.#options;
+    return canCompress() && !settings().uncompressed ? this.#compressor.compress(plain) : plain;
   }
 
   /**

@@ -18,7 +18,10 @@ export interface SubscriptionsContext
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
     Pick<LeaderContext, 'acrossTerms' | 'hasSafeguards' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
-    Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks' | 'stateCache'> {
+    Pick<
+      LeaderContext,
+      'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks' | 'stateCache'
+    > {
   readonly shardId: number;
   readonly log: LogReader;
   readonly entries: StepEntries;

@@ -160,7 +160,7 @@ export class KeptRuns {
     cursor.open(entry);
     const { entryEnd } = cursor;
     while (entryEnd <= window.end && cursor.next()) {
-      const { key, routeEpoch, offset, sequence, count, timestamp, data, start, end, timerEvents } = cursor;
+      const { key, routeEpoch, offset, sequence, count, timestamp, start, end, timerEvents } = cursor;
       if (offset < state.lowWatermark || offset + count <= this.#unsettledFrom(key)) continue;
       runs.push({
         key,
@@ -169,7 +169,7 @@ export class KeptRuns {
         sequence,
         count,
         timestamp,
-        data,
+        data: cursor.data,
         start,
         end,
         timerEvents,

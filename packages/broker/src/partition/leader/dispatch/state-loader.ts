@@ -1,6 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
-import { SIZES } from '../../../runtime/sizes.ts';
 import type { Entry } from '@seriatim/raft';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { CachedStates } from '../../../runtime/state-cache.ts';
 import { TaskQueue } from '../../../runtime/tasks/task-queue.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
@@ -71,10 +71,10 @@ export class StateLoader {
     if (cached !== undefined) return cached;
     const entry = entries.cached(pointer.index) ?? this.#read.get(pointer.index);
     if (entry !== undefined) {
- const stored = stateIn(entry, pointer);
- this.#cached.set(groupOfKey(key), pointer, stored);
- return stored;
-}
+      const stored = stateIn(entry, pointer);
+      this.#cached.set(groupOfKey(key), pointer, stored);
+      return stored;
+    }
     this.#toRead.set(pointer.index, (this.#toRead.get(pointer.index) ?? new Set<GroupKey>()).add(key));
     return undefined;
   }

@@ -8,6 +8,7 @@ import {
 } from '../../../contracts/step-list.ts';
 import { appendTime } from '../../state/append-header.ts';
 import { COMMAND_APPEND, commandKind } from '../../state/command.ts';
+import { COMMAND_COMPRESSED_APPEND } from '../../state/compressed-append.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { COMMAND_REPLIED_STEPS } from '../../state/replies/reply-command.ts';
 import { COMMAND_STEPS, type DecodedSteps, decodeSteps, NO_STATE } from '../../state/steps/step-command.ts';
@@ -90,6 +91,7 @@ export class GroupTrace {
     if (type !== 'command') return null;
     switch (commandKind(data)) {
       case COMMAND_APPEND:
+      case COMMAND_COMPRESSED_APPEND:
         this.#time = appendTime(data);
         return null;
       case COMMAND_POSITION:

@@ -3,6 +3,7 @@ import { delayTime } from '../../../contracts/node-time.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
 import type { RecordRun } from '../../read/run-cursor.ts';
+import { plainLength } from '../../state/compressed-append.ts';
 import { EVERY_GROUP, type GroupKey, groupOfKey, keyOfGroup, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import {
@@ -118,7 +119,7 @@ export class BacklogWalk {
       if (bytes >= READ_BYTES_MAX) return { entries: [], nextOffset: state.nextOffset };
       if (this.#slices.over) await this.#slices.next();
       const found = await log.read(offset, READ_BYTES);
-      for (const { data } of found.entries) bytes += data.length;
+      for (const { data } of found.entries) bytes += plainLength(data);
       return found;
     };
     const take = ({ count, key, offset, timestamp }: RecordRun): true | undefined => {

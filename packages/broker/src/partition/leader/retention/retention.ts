@@ -5,7 +5,7 @@
  */
 import type { TopicSettings } from '@seriatim/protocol';
 import type { KeptMessages } from '../../../contracts/repair.ts';
-import type { SegmentView } from '../../read/record-source.ts';
+import { plainSize, type SegmentView } from '../../read/record-source.ts';
 
 /** For a full disk, one check gives up about this many bytes that wait for an operator. */
 const YIELD_BYTES_MAX = 64 * 1024 * 1024;
@@ -43,10 +43,10 @@ export function decideRetention(
 ): RetentionCut {
   const keptSince = keptSinceOf(limits, wallTime);
   let kept = 0;
-  for (const segment of segments) kept += segment.bytes;
+  for (const segment of segments) kept += plainSize(segment);
   let cut: RetentionCut = { lowWatermark: 0, firstIndex: 0 };
   for (const segment of segments) {
-    kept -= segment.bytes;
+    kept -= plainSize(segment);
     const tooMuch = limits.retentionBytes > 0 && kept >= limits.retentionBytes;
     const tooOld = segment.lastTimestamp < keptSince && segment.nextOffset <= waitingFrom;
     if (!segment.closed || !(tooMuch || tooOld) || segment.nextOffset > neededFrom) {
@@ -88,10 +88,11 @@ export function keptMessages(
 ): KeptMessages {
   const { lowWatermark } = decideRetention(segments, { ...limits, retentionBytes: 0 }, wallTime);
   let [start, newerBytes] = [0, 0];
-  for (const { nextOffset, bytes } of segments) {
+  for (const segment of segments) {
+    const { nextOffset } = segment;
     // Within a segment, all records are taken to have the same size.
     const part = start >= waitingFrom ? 1 : (nextOffset - waitingFrom) / (nextOffset - start);
-    if (nextOffset > waitingFrom) newerBytes += bytes * part;
+    if (nextOffset > waitingFrom) newerBytes += plainSize(segment) * part;
     start = nextOffset;
   }
   return {

@@ -1,6 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { Round } from '../../../runtime/tasks/round.ts';
-import type { SegmentView } from '../../read/record-source.ts';
+import { plainSize, type SegmentView } from '../../read/record-source.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { RecordBounds } from '../../state/record-bounds.ts';
 import type { StateTable } from '../../state/steps/state-table.ts';
@@ -129,11 +129,12 @@ export class StateCarrier {
     let end = 0;
     let copied = 0;
     let freed = 0;
-    for (const [at, { bytes, lastIndex }] of segments.entries()) {
+    for (const [at, segment] of segments.entries()) {
+      const { lastIndex } = segment;
       copied += live[at] ?? 0;
       // Segments before the first state or send go without a copy.
       if (copied === 0) continue;
-      freed += bytes;
+      freed += plainSize(segment);
       if (freed >= GAIN_MIN * copied) end = lastIndex + 1;
       if (at === forced) end = lastIndex + 1;
     }

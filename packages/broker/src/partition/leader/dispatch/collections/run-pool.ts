@@ -1,4 +1,5 @@
 import { ownBytes } from '@seriatim/multiraft';
+import { plainLength } from '../../../state/compressed-append.ts';
 import { skipMessages } from '../../../state/field-walk.ts';
 
 /** Marks the end of a list of runs. */
@@ -146,7 +147,7 @@ export class RunPool {
    * run can wait for a long time, and its few bytes must not keep a whole entry in memory.
    */
   passed(entry: Uint8Array): void {
-    this.#entryBytes += entry.length;
+    this.#entryBytes += plainLength(entry);
     if (this.#entryBytes < ENTRY_BYTES_MAX) return;
     this.#entryBytes = 0;
     for (let run = 0; run < this.#slots; run++)

@@ -71,6 +71,11 @@ public final class TopicInfo {
     return Duration.ofMillis(wire.getIdWindowMs());
   }
 
+  /** True: new messages are stored without compression. */
+  public boolean uncompressed() {
+    return wire.getUncompressed() != 0;
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof TopicInfo that && wire.equals(that.wire);

@@ -108,6 +108,16 @@ public final class TopicSettings {
     return this;
   }
 
+  /**
+   * True: new messages are stored as they are. False: the nodes compress batches where that saves
+   * space.
+   */
+  public TopicSettings uncompressed(boolean value) {
+    wire.setUncompressed(value ? 1 : 0);
+    changed.add("uncompressed");
+    return this;
+  }
+
   seriatim.proto.v1.CreateTopicRequest.Builder toWire() {
     return wire.clone();
   }

@@ -1,0 +1,56 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { expect, test } from 'vitest';
+import { onThreeNodes } from '../../support/node-scenario.ts';
+
+const NODES = [1, 2, 3] as NodeId[];
+const TOPICS = ['packed', 'plain'];
+const VALUES = Array.from({ length: 60 }, (_, at) => `${at}`.padEnd(20_000, '.'));
+
+test('compressed messages outlast power loss, damage and a lost disk, and count in full for retention', () =>
+  onThreeNodes(async (simulation, connect) => {
+    const { world } = simulation;
+    const cluster = connect();
+    const producer = cluster.producer();
+    for (const [uncompressed, name] of TOPICS.entries())
+      await cluster.admin.topics.create({ name, partitions: 1, uncompressed });
+    for (const [at, value] of VALUES.entries())
+      for (const topic of TOPICS) await producer.send(topic, { group: `g${at % 3}`, value });
+    const shard = await world.call(async ({ state }) => state.topic('packed')?.partitions[0]?.shard ?? 0);
+    const read = async (topic: string, group?: string): Promise<number[]> => {
+      const places: number[] = [];
+      for await (const { value } of cluster.reader().read({ topic, group, untilEnd: true }))
+        places.push(VALUES.indexOf(`${value}`));
+      return places;
+    };
+    const sum = (node: NodeId, field: 'bytes' | 'savedBytes'): number =>
+      world.segments(node, shard).reduce((total, segment) => total + segment[field], 0);
+    const restart = async (nodes: NodeId[], meanwhile: (node: NodeId) => void): Promise<void> => {
+      for (const node of nodes) world.kill(node);
+      for (const node of nodes) meanwhile(node);
+      for (const node of nodes) simulation.start(node);
+      await world.scheduler.sleep(30_000);
+      expect(await read('packed')).toEqual([...VALUES.keys()]);
+      expect(await read('packed', 'g1')).toEqual([...VALUES.keys()].filter((at) => at % 3 === 1));
+      expect(new Set(NODES.map((node) => sum(node, 'savedBytes'))).size).toBe(1);
+      for (const node of NODES) expect(sum(node, 'savedBytes')).toBeGreaterThan(10 * sum(node, 'bytes'));
+    };
+
+    await restart(NODES, () => {});
+    await restart(NODES, (node) => {
+      const disk = world.disk(node);
+      const fileOf = (suffix: string) =>
+        disk.find(
+          disk
+            .paths(suffix)
+            .filter((path) => path.includes(`/${shard}/`))
+            .sort()[5 * node] ?? '',
+        );
+      fileOf('.segment').flip(fileOf('.segment').size - 1, 0);
+      fileOf('.index').flip(20, 0);
+    });
+    await restart(NODES.slice(2), (node) => world.erase(node));
+
+    for (const topic of TOPICS) await cluster.admin.topics.alter(topic, { retentionBytes: 210_000 });
+    await world.scheduler.sleep(30_000);
+    for (const topic of TOPICS) expect(await read(topic)).toEqual([...VALUES.keys()].slice(-11));
+  }));
