@@ -10,12 +10,12 @@ const ENTRY_BYTES = 512;
 
 /** Committed entries of one replica that wait to be applied, in order. */
 export class ApplyBacklog {
-  readonly #isCostly: (entry: Entry) => boolean;
+  readonly #costOf: (entry: Entry) => number | undefined;
   #entries: readonly Entry[] = [];
 
-  /** See StateMachine.isCostly. */
-  constructor(isCostly: (entry: Entry) => boolean = () => false) {
-    this.#isCostly = isCostly;
+  /** See StateMachine.costOf. */
+  constructor(costOf: (entry: Entry) => number | undefined = () => undefined) {
+    this.#costOf = costOf;
   }
 
   get empty(): boolean {
@@ -31,7 +31,7 @@ export class ApplyBacklog {
     let count = 0;
     for (let bytes = 0; count < this.#entries.length && bytes < SLICE_BYTES_MAX; count++) {
       const entry = this.#entries[count] as Entry;
-      bytes += this.#isCostly(entry) ? SLICE_BYTES_MAX : entry.data.length + ENTRY_BYTES;
+      bytes += (this.#costOf(entry) ?? entry.data.length) + ENTRY_BYTES;
     }
     const slice = count === this.#entries.length ? this.#entries : this.#entries.slice(0, count);
     this.#entries = this.#entries.slice(count);

@@ -16,7 +16,7 @@ export async function applyUnread(
   if (recovered?.unread === undefined) return spec;
   const { unread, ...found } = recovered;
   let { index, term, configuration } = found.image ?? initialRestored(spec.initial).snapshot;
-  const backlog = new ApplyBacklog((entry) => stateMachine.isCostly?.(entry) ?? false);
+  const backlog = new ApplyBacklog((entry) => stateMachine.costOf?.(entry));
   for await (const piece of unread) {
     backlog.add(piece);
     while (!backlog.empty) {

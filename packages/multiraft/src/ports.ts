@@ -264,8 +264,11 @@ export interface StateMachine {
    * state that may be large. If `chunks` throws, the state stays, and the host may begin again.
    */
   restoreInSteps?(chunks: Iterable<Uint8Array>): Iterable<void>;
-  /** True for a small entry that takes milliseconds to apply. It ends the entries of its turn. */
-  isCostly?(entry: Entry): boolean;
+  /**
+   * The bytes that an entry counts for in the limit of a turn. Default: its length. Infinity ends
+   * the entries of the turn.
+   */
+  costOf?(entry: Entry): number;
   /** For the segments' indexes; null for an entry without records. */
   describe(entry: Entry): EntryDescription | null;
   /**

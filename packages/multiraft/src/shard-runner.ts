@@ -64,7 +64,7 @@ export class ShardRunner implements Shard {
   #appliedTerm: Term;
   #appliedConfiguration: Configuration;
   /** Committed entries that wait for a later turn, or for an image to be loaded. */
-  readonly #backlog = new ApplyBacklog((entry) => this.spec.stateMachine.isCostly?.(entry) ?? false);
+  readonly #backlog = new ApplyBacklog((entry) => this.spec.stateMachine.costOf?.(entry));
   #restoring = false;
   #skipTicks = 0;
   /** Ticks for which a former leader still waits for the fates of its proposals; null: no limit. */

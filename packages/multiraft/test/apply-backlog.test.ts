@@ -27,9 +27,17 @@ describe('a backlog of committed entries', () => {
   });
 
   it('ends a slice after a costly entry', () => {
-    const backlog = new ApplyBacklog(({ index }) => index === 2 || index === 3);
+    const backlog = new ApplyBacklog(({ index }) =>
+      index === 2 || index === 3 ? Number.POSITIVE_INFINITY : 10,
+    );
     backlog.add(entries(1, 5, 10));
     expect([1, 2, 3].map(() => indexes(backlog.takeSlice()))).toEqual([[1, 2], [3], [4, 5]]);
+  });
+
+  it('counts the cost of entries in place of their length', () => {
+    const backlog = new ApplyBacklog(() => 512 * 1024);
+    backlog.add(entries(1, 5, 10));
+    expect(indexes(backlog.takeSlice())).toEqual([1, 2]);
   });
 
   it('gives an entry that is larger than a slice by itself, and nothing when it is empty', () => {

@@ -29,7 +29,7 @@ export function observedHost(host: ShardHost, listener: LeadershipListener): Sha
         image: () => stateMachine.image(),
         restore: (chunks) => stateMachine.restore(chunks),
         restoreInSteps: (chunks) => stateMachine.restoreInSteps?.(chunks) ?? [stateMachine.restore(chunks)],
-        isCostly: (entry) => stateMachine.isCostly?.(entry) ?? false,
+        costOf: (entry) => stateMachine.costOf?.(entry) ?? entry.data.length,
         release: (index) => stateMachine.release?.(index),
         prepareTransfer: (ready) => stateMachine.prepareTransfer?.(ready),
         describe: (entry) => stateMachine.describe(entry),

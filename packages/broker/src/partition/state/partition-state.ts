@@ -158,9 +158,11 @@ export class PartitionState implements StateMachine, CommandTarget {
     this.listeners.notify((listener) => listener.advanced?.());
   }
 
-  /** After an outage, hundreds of these commands come together. Each has thousands of ids. */
-  isCostly({ type, data }: Entry): boolean {
-    return type === 'command' && data[1] === COMMAND_CHECK_IDS;
+  /** Plain bytes count, because dispatchers and readers unpack an entry when it is applied. */
+  costOf({ type, data }: Entry): number {
+    if (type !== 'command') return data.length;
+    // After an outage, hundreds of these commands come together. Each has thousands of ids.
+    return data[1] === COMMAND_CHECK_IDS ? Number.POSITIVE_INFINITY : plainLength(data);
   }
 
   image(): Iterable<Uint8Array> {

@@ -13,6 +13,7 @@ import {
   unpackBlock,
 } from '../../../src/partition/state/compressed-append.ts';
 import { defaultPartitionConfig } from '../../../src/partition/state/config.ts';
+import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { batch } from '../batches.ts';
 import { setUp } from '../setup.ts';
 import { COMMAND_SAMPLES, entryOf, hex } from './samples.ts';
@@ -52,6 +53,12 @@ it('unpacks only the blocks whose messages are needed', () => {
   decodeBlocks(command)[0]?.stored.fill(0xff);
   expect(bodiesOf(command, 6)).toEqual(['0606060606']);
   expect(() => bodiesOf(command)).toThrow("can't be unpacked");
+});
+
+it('counts with its plain bytes in the limit of a turn', () => {
+  const state = new PartitionState({ seed: 5, tailBytesMax: 1_000 });
+  const plain = appendOf(...BODIES);
+  expect(state.costOf(entryOf(compress(plain)))).toBe(plain.length);
 });
 
 it('refuses wrong lengths', () => {
