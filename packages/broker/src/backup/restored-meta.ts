@@ -2,6 +2,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { form } from '../meta/commands/nodes.ts';
+import { keepOldTopicsPlain } from '../meta/commands/topics.ts';
 import { readImage } from '../meta/image.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
 import { placedPartitions, type TopicRecord } from '../meta/model.ts';
@@ -50,6 +51,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   let result = reading.next();
   while (result.done !== true) result = reading.next();
   const { tables: old, applied } = result.value;
+  keepOldTopicsPlain(old);
   const { backup, nodes } = order;
   const tables = new MetaTables();
   const notes: string[] = [];

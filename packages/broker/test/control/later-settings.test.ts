@@ -1,5 +1,6 @@
 import type { Index } from '@seriatim/raft';
 import { expect, it } from 'vitest';
+import { restoredMeta } from '../../src/backup/restored-meta.ts';
 import { MetaAdmin } from '../../src/control/admin/topics.ts';
 import { executeCommand, type MetaCommand } from '../../src/meta/execute.ts';
 import { readImage, writeImage } from '../../src/meta/image.ts';
@@ -35,6 +36,14 @@ function metaAt(featureLevel: number) {
   return {
     state,
     admin,
+    raise: (level: number) => executeCommand(tables, { type: 'raiseFeatureLevel', level }, INDEX),
+    restored: () =>
+      restoredMeta(image(), {
+        backup: 'b',
+        nodes: ids(1),
+        labels: new Map(),
+        topics: [],
+      }).tables.topicsByName.get('t'),
     create: (holdTimers: number) =>
       admin.createTopic({ name: 't', partitions: 1, replicas: 1, holdTimers }, 0),
     alter: (holdTimers: number) => admin.alterTopic('t', { holdTimers }, 0),
@@ -102,4 +111,20 @@ it('writes uncompressed only from feature level 10 on', async () => {
   await alter(1);
   await expect(alter(2)).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
   expect(meta.reloaded('uncompressed')).toBe(1);
+});
+
+it.each([
+  [9, 1],
+  [10, 0],
+  [0, 0],
+])('a topic from feature level %i has uncompressed %i after a restore or upgrade', async (level, value) => {
+  const meta = metaAt(10);
+  meta.raise(level);
+  await meta.create(0);
+  expect(meta.restored()?.uncompressed).toBe(value);
+  meta.raise(10);
+  expect(meta.reloaded('uncompressed')).toBe(value);
+  await meta.admin.alterTopic('t', { uncompressed: 0 }, 0);
+  meta.raise(10);
+  expect(meta.reloaded('uncompressed')).toBe(0);
 });
