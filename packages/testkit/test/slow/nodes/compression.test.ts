@@ -54,3 +54,34 @@ test('compressed messages outlast power loss, damage and a lost disk, and count 
     await world.scheduler.sleep(30_000);
     for (const topic of TOPICS) expect(await read(topic)).toEqual([...VALUES.keys()].slice(-11));
   }));
+
+test('concurrent sends with ids to one group are stored once, though the power fails among them', () =>
+  onThreeNodes(async (simulation, connect) => {
+    const { world } = simulation;
+    const cluster = connect();
+    await cluster.admin.topics.create({ name: 'packed', partitions: 1 });
+    const sendAll = () => {
+      const producer = cluster.producer();
+      return VALUES.map((value, at) => producer.send('packed', { group: 'g', value }, { id: `${at}` }));
+    };
+    const cutPower = (): void => {
+      for (const node of NODES) world.kill(node);
+      for (const node of NODES) simulation.start(node);
+    };
+
+    const sends = sendAll();
+    await sends[0];
+    cutPower();
+    await Promise.all(sends);
+    cutPower();
+    await Promise.all(sendAll());
+
+    const places: number[] = [];
+    for await (const { value } of cluster.reader().read({ topic: 'packed', untilEnd: true }))
+      places.push(VALUES.indexOf(`${value}`));
+    expect(places).toEqual([...VALUES.keys()]);
+    await world.scheduler.sleep(5_000);
+    const shard = await world.call(async ({ state }) => state.topic('packed')?.partitions[0]?.shard ?? 0);
+    for (const node of NODES)
+      expect(world.segments(node, shard).some(({ savedBytes }) => savedBytes > 0)).toBe(true);
+  }));
