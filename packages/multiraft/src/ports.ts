@@ -118,6 +118,8 @@ export interface EntryDescription {
   readonly timestamp: number;
   /** Group numbers (of the shard's group table) with records in it. */
   readonly groups: readonly number[];
+  /** Only for a compressed entry: the length of its data without compression. */
+  readonly plainBytes?: number;
 }
 
 /**
@@ -262,8 +264,11 @@ export interface StateMachine {
    * state that may be large. If `chunks` throws, the state stays, and the host may begin again.
    */
   restoreInSteps?(chunks: Iterable<Uint8Array>): Iterable<void>;
-  /** True for a small entry that takes milliseconds to apply. It ends the entries of its turn. */
-  isCostly?(entry: Entry): boolean;
+  /**
+   * The bytes that an entry counts for in the limit of a turn. Default: its length. Infinity ends
+   * the entries of the turn.
+   */
+  costOf?(entry: Entry): number;
   /** For the segments' indexes; null for an entry without records. */
   describe(entry: Entry): EntryDescription | null;
   /**

@@ -10,6 +10,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contra
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { Timer } from '../../contracts/timers.ts';
 import type { ReadAllowance } from '../../runtime/read-allowance.ts';
+import type { StateCache } from '../../runtime/state-cache.ts';
 import type { TimerPace } from '../../runtime/timer-pace.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -53,6 +54,8 @@ export interface NodeServices {
    * if none of the groups exists. Otherwise, replicas that have applied this index find them.
    */
   readonly removeRoutes: (routes: readonly OldRoute[], sleepIndex: number) => Promise<void>;
+  /** True when all nodes know compressed entries. */
+  readonly canCompress: () => boolean;
   /** True when all nodes know sleeping groups. */
   readonly canSleep: () => boolean;
   /** True when all nodes know the sleep of groups with states, timers or earlier stays. */
@@ -100,7 +103,8 @@ export interface NodeServices {
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },
     deadline: number,
   ) => Promise<readonly Timer[]>;
-  /** All partitions of a node share the next two. */
+  /** All partitions of a node share the next three. */
+  readonly stateCache: Pick<StateCache, 'open'>;
   readonly readAllowance: Pick<ReadAllowance, 'open'>;
   readonly timerPace: Pick<TimerPace, 'fired' | 'sliceTimers'>;
   /** False while this node's disk, or one that a commit needs, is too full for producers. */
