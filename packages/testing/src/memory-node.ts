@@ -67,6 +67,8 @@ export async function startMemoryNode(
     token: () => `${random()}`,
     processToken: `start ${storage.bootNumber}`,
     subscriptionLimits: SUBSCRIPTION_LIMITS,
+    // Work takes no virtual time, so no topic has to give way. A wait would move the test's clock.
+    quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },
   };
   const { api, caller, meta, partitions, state } = await broker.openNode(options, stops, machine);
   while (!meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));

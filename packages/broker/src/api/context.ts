@@ -7,6 +7,7 @@ import type { ControlContext } from '../control/context.ts';
 import type { MetaService } from '../control/service.ts';
 import type { Stamp } from '../meta/fence-table.ts';
 import type { AskLeader } from '../partition-calls/leader-call.ts';
+import type { QuietTopics } from '../runtime/quiet-topics.ts';
 import type { NodeHealth } from './admin/node-report.ts';
 
 /** The public methods of a part of `control`. A test can give any object that has them. */
@@ -32,6 +33,7 @@ export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 
   readonly askFenced?: AskLeader | undefined;
   /** Missing on a node without a budget: in a simulation, or in a user's test. */
   readonly memory?: MemoryAdmission | undefined;
+  readonly quietTopics: Pick<QuietTopics, 'hasOther' | 'recentLoad'>;
   readonly limits: ProduceLimits;
   readonly admitRelayed: AdmitRelayed;
   /** What the node reports of itself. */

@@ -25,6 +25,7 @@ import {
   shardPrefix,
 } from '../partition/index.ts';
 import type { Logger } from '../runtime/log.ts';
+import { QuietTopics } from '../runtime/quiet-topics.ts';
 import { ReadAllowance } from '../runtime/read-allowance.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
@@ -63,6 +64,8 @@ export interface DiskSpace {
 /** What a machine or a simulation can give to all partitions. */
 export interface PartitionPorts
   extends Pick<PartitionOptions, 'subscriptionLimits' | 'timerSpill' | 'watchState' | 'watchTerm'> {
+  /** Default: the topics that are quiet on this node. */
+  readonly quietTopics?: PartitionOptions['quietTopics'];
   /** Where the index of sleeping groups is kept. Default: in memory. */
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
@@ -108,6 +111,7 @@ export interface ReplicaServices extends Pick<ControlContext, 'catchUp'> {
  */
 export class NodePartitions implements LocalPartitions {
   readonly readAllowance: ReadAllowance;
+  readonly quietTopics: PartitionOptions['quietTopics'];
   /** What the memory budget leaves for {@link readAllowance} at present. */
   readBudgetBytes: number = Number.POSITIVE_INFINITY;
   readonly #context: Context;
@@ -130,6 +134,7 @@ export class NodePartitions implements LocalPartitions {
     this.readAllowance = new ReadAllowance(context.clock, () =>
       Math.min(READ_BYTES_MAX, this.readBudgetBytes),
     );
+    this.quietTopics = context.quietTopics ?? new QuietTopics(context.clock);
     this.#timerPace = new TimerPace(context.clock, context.timersPerSecondMax);
     this.#warnings = new RepeatLog(
       (event, fields) => context.log.warn(fields, event),
@@ -189,6 +194,7 @@ export class NodePartitions implements LocalPartitions {
       ...levelSwitches(() => state.featureLevel),
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
+      quietTopics: this.quietTopics,
       timerPace: this.#timerPace,
       timerSpill: this.#context.timerSpill,
       diskHasRoom: () => space.hasRoom(shard),

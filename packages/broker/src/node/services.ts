@@ -130,6 +130,7 @@ export function openServices(foundation: Foundation): Services {
     metaActions: meta.actions,
     nodes,
     operations,
+    quietTopics: partitions.quietTopics,
     router,
     subscriptions,
   };

@@ -98,14 +98,19 @@ export async function openPartition(options: PartitionOptions): Promise<OpenPart
   return partition;
 }
 
-/** Tells the pace of the node's background work what a replica stores. */
-function reportLoad(state: PartitionState, slices: TimeSlices): void {
+/** Tells the node what a replica stores, so that other work can give way. */
+function reportLoad(
+  state: PartitionState,
+  slices: TimeSlices,
+  { quietTopics, topic }: PartitionOptions,
+): void {
   let reported = 0;
   let newGroups = 0;
   state.listen({
     groupAdded: () => void newGroups++,
     advanced: () => {
       slices.pace?.note(state.traffic.load - reported, newGroups);
+      quietTopics.note(topic, state.traffic.load - reported, newGroups);
       reported = state.traffic.load;
       newGroups = 0;
     },
@@ -174,7 +179,7 @@ class LocalPartition implements OpenPartition {
         this.#followLeadership();
       },
     });
-    reportLoad(state, timeSlices(clock, 'background'));
+    reportLoad(state, timeSlices(clock, 'background'), options);
   }
 
   async open(): Promise<void> {

@@ -57,6 +57,10 @@ const DEFAULTS = {
   closedRoutes: 4_096,
   /** Groups with moved ids that one command, and one question to a partition, covers. */
   movedIdGroups: 512,
+  /** The work of a request's slice beside a quiet topic, counted in empty runs. */
+  sliceRuns: 1_024,
+  /** A dispatcher with more unsettled messages has a backlog, and gives way to quiet topics. */
+  liveMessages: 1_024,
 };
 
 /** Read a size where you use it: a copy in a module's constant would not shrink. */

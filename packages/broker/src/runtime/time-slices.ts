@@ -135,7 +135,15 @@ export class TimeSlices {
  * Walks of one kind do not wait for those of another: a thousand long lists must not stop readers
  * and producers. `upkeep` is a node's regular walks over all topics or shards.
  */
-export type WalkKind = 'lists' | 'records' | 'metrics' | 'upkeep' | 'background' | 'images' | 'surveys';
+export type WalkKind =
+  | 'lists'
+  | 'records'
+  | 'metrics'
+  | 'upkeep'
+  | 'background'
+  | 'images'
+  | 'surveys'
+  | 'backlogs';
 
 const ofClock = new WeakMap<Time, Readonly<Record<WalkKind, TimeSlices>>>();
 
@@ -160,6 +168,7 @@ function slicesOf(clock: Time): Readonly<Record<WalkKind, TimeSlices>> {
       background: new TimeSlices(clock),
       images: new TimeSlices(clock),
       surveys: new TimeSlices(clock),
+      backlogs: new TimeSlices(clock),
     };
     ofClock.set(clock, slices);
   }
@@ -167,11 +176,11 @@ function slicesOf(clock: Time): Readonly<Record<WalkKind, TimeSlices>> {
 }
 
 /**
- * Lets the work rest that no producer or consumer waits for. Scrapes and upkeep must end soon, so
+ * Lets the work rest that no new message waits for. Scrapes and upkeep must end soon, so
  * they rest only as long as they work, but under any load.
  */
 export function paceBackground(clock: Clock, pace: BackgroundPace): void {
-  for (const kind of ['background', 'images'] as const) timeSlices(clock, kind).pace = pace;
+  for (const kind of ['background', 'images', 'backlogs'] as const) timeSlices(clock, kind).pace = pace;
   const rest = (workMilliseconds: number, resume: () => void): void => {
     if (workMilliseconds < PACED_SLICE_MILLISECONDS / 2) resume();
     else clock.after(PACED_SLICE_MILLISECONDS, resume);

@@ -228,6 +228,7 @@ export class FakeCluster {
   /** What a node does to learn what it has not heard of. */
   catchUp: () => Promise<void> = async () => {};
   lookUps = 0;
+  hasQuietTopic = false;
 
   constructor(partitions: number, nodes: number, limits: ProduceLimits = DEFAULT_LIMITS) {
     this.partitions = Array.from({ length: partitions }, (_, partition) => new FakePartition(partition));
@@ -292,6 +293,7 @@ export class FakeCluster {
       state,
       catchUp: () => this.catchUp(),
       limits,
+      quietTopics: { recentLoad: () => 0, hasOther: () => this.hasQuietTopic },
       token: () => 'token',
       // Fences need a meta log, so whole nodes test them.
       fences: {

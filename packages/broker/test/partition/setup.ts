@@ -71,6 +71,7 @@ export const ALONE = {
   },
   onCleanup: () => {},
   holdsTimers: () => false,
+  quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },
   timerPace: { sliceTimers: 128, fired: () => 0 },
   diskTakesBacklog: () => true,
   diskHasReserve: () => true,

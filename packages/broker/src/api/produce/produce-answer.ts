@@ -58,7 +58,8 @@ interface OpenError extends PartitionError {
 export class ProduceAnswer {
   readonly #runs: RequestRuns;
   readonly #leaderAddress: (node: number) => string;
-  readonly #responses: PartitionResponse[] = [];
+  /** By partition. `baseOffset` is infinite while no message has an offset. */
+  readonly #responses = new Map<number, PartitionResponse>();
   readonly #errors = new Map<string, OpenError>();
   readonly #statuses: Uint8Array;
   readonly #partitions: Uint32Array;
@@ -121,7 +122,9 @@ export class ProduceAnswer {
     if (this.#successful === 0) throwIfAlike(errors, this.#runs);
     const results = this.#cancelResults;
     return encodeOrderedProduceResponse({
-      partitionResponses: this.#responses,
+      partitionResponses: [...this.#responses.values()].map((one) =>
+        Number.isFinite(one.baseOffset) ? one : { ...one, baseOffset: 0 },
+      ),
       partitionErrors: errors,
       totalMessages: this.#statuses.length,
       successfulMessages: this.#successful,
@@ -191,8 +194,16 @@ export class ProduceAnswer {
       this.#fail(run, partition, code, message, notApplied, leader, currentSequence, first);
     }
     if (messages === 0) return;
-    if (baseOffset === Number.POSITIVE_INFINITY) baseOffset = 0;
-    this.#responses.push({ partition, messages, baseOffset, timestampMs: receipt.timestamp, leader });
+    const before = this.#responses.get(partition);
+    messages += before?.messages ?? 0;
+    baseOffset = Math.min(baseOffset, before?.baseOffset ?? baseOffset);
+    this.#responses.set(partition, {
+      partition,
+      messages,
+      baseOffset,
+      timestampMs: receipt.timestamp,
+      leader,
+    });
   }
 
   #partitionOf(run: number, partition: number): void {

@@ -38,11 +38,13 @@ import {
   requireTimers,
   withoutRoute,
 } from '../look-up.ts';
+import { Admission } from './admission.ts';
 import { assignRoutes } from './assign-routes.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { type ProbeMiss, probesOf, type Retries, retriesOf, withProbes } from './late-retries.ts';
 import { ProduceAnswer, withRetryable } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
+import { type RunSlice, slicesOf } from './request-slices.ts';
 import { runOfGroup, timersOfRuns } from './request-timers.ts';
 import { firstRunWithId } from './run-ids.ts';
 
@@ -76,11 +78,13 @@ export class ProduceHandler {
   readonly #context: ApiContext;
   readonly #walker: MessageWalker;
   readonly #runs: RunBuilder;
+  readonly #admission: Admission;
 
   constructor(context: ApiContext) {
     this.#context = context;
     this.#walker = new MessageWalker(context.limits);
     this.#runs = new RunBuilder(context.state, context.router);
+    this.#admission = new Admission(context.clock, context.quietTopics);
   }
 
   /**
@@ -146,9 +150,13 @@ export class ProduceHandler {
     }
     if (unrouted.length > 0) this.#requireDisk(unrouted.length);
     const sending = { walked, runs, retries, answer, deadline, attempt, adder };
-    const known = this.#appendRuns(sending, routed, topic);
-    if (unrouted.length > 0) await this.#assignAndAppend(sending, unrouted, topic);
-    await known;
+    const slices = this.#slicesToQueue(sending, topic)?.map(({ runs, load, size }) => ({
+      load,
+      size,
+      store: () => this.#storeSlice(sending, runs, topic),
+    }));
+    if (slices === undefined) await this.#store(sending, routed, unrouted, topic);
+    else await this.#admission.store(topic.id, walked.producerId, slices, deadline);
     const { reason, trouble } = this.#context.fitness;
     // As in #requireDisk. With a producer id, the client can safely repeat what is stored already.
     if (trouble === 'stalled-disk' && walked.producerId !== 0 && answer.hasStaleRoute)
@@ -239,6 +247,40 @@ export class ProduceHandler {
     const refusal = new RefusalError('NO_META_LEADER', `new message groups get no route: ${reason}`);
     this.#countUnrouted(newGroups, refusal);
     throw refusal;
+  }
+
+  /** Null if the request need not wait for its admission. */
+  #slicesToQueue({ walked, runs }: Sending, topic: TopicView): RunSlice[] | null {
+    if (this.#admission.hasWaiting(topic.id, walked.producerId)) return slicesOf(walked, runs);
+    if (!this.#context.quietTopics.hasOther(topic.id)) return null;
+    const slices = slicesOf(walked, runs);
+    return slices.reduce((sum, { size }) => sum + size, 0) > 1 ? slices : null;
+  }
+
+  /** The slice has waited, so it looks at fences and routes like a request that arrives now. */
+  async #storeSlice(sending: Sending, slice: readonly number[], before: TopicView): Promise<void> {
+    const { walked, runs, answer, attempt } = sending;
+    const { clock, state } = this.#context;
+    clock.work?.begin('requests');
+    const topic = state.topicById(before.id);
+    if (topic === undefined) return answer.unrouted(slice, withoutRoute(this.#context, before));
+    const fenced = this.#fenceOf(attempt);
+    if (fenced !== null) return answer.unrouted(slice, fenced);
+    for (const run of slice) runs.partition[run] = UNROUTED;
+    const routed = routeAgain(state, walked, topic, runs, slice);
+    const unrouted = slice.filter((run) => runs.partition[run] === UNROUTED);
+    await this.#store(sending, routed, unrouted, topic);
+  }
+
+  async #store(
+    sending: Sending,
+    routed: readonly number[],
+    unrouted: readonly number[],
+    topic: TopicView,
+  ): Promise<void> {
+    const known = this.#appendRuns(sending, routed, topic);
+    if (unrouted.length > 0) await this.#assignAndAppend(sending, unrouted, topic);
+    await known;
   }
 
   async #assignAndAppend(sending: Sending, unrouted: readonly number[], topic: TopicView): Promise<void> {

@@ -9,6 +9,7 @@ import type { FoundGroups } from '../../contracts/sleep.ts';
 import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { Timer } from '../../contracts/timers.ts';
+import type { QuietTopics } from '../../runtime/quiet-topics.ts';
 import type { ReadAllowance } from '../../runtime/read-allowance.ts';
 import type { TimerPace } from '../../runtime/timer-pace.ts';
 import type { PartitionConfig } from './config.ts';
@@ -100,7 +101,8 @@ export interface NodeServices {
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },
     deadline: number,
   ) => Promise<readonly Timer[]>;
-  /** All partitions of a node share the next two. */
+  /** All partitions of a node share the next three. */
+  readonly quietTopics: Pick<QuietTopics, 'hasOther' | 'isBusy' | 'note' | 'recentLoad'>;
   readonly readAllowance: Pick<ReadAllowance, 'open'>;
   readonly timerPace: Pick<TimerPace, 'fired' | 'sliceTimers'>;
   /** False while this node's disk, or one that a commit needs, is too full for producers. */

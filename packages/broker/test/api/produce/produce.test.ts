@@ -1,3 +1,4 @@
+import type { NodeId } from '@seriatim/multiraft';
 import {
   decodeOrderedProduceResponse,
   decodeProduceResponse,
@@ -13,6 +14,7 @@ import {
   writeProduceRequest,
 } from '@seriatim/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { ProduceHandler } from '../../../src/api/produce/produce.ts';
 import { FakeCluster } from '../fakes.ts';
 
 type Line = readonly [group: string, value: string];
@@ -59,6 +61,57 @@ async function refused(promise: Promise<unknown>): Promise<RefusalError> {
   if (error instanceof RefusalError) return error;
   throw new Error(`no refusal but ${String(error)}`);
 }
+
+describe('OrderedProduce beside a quiet topic', () => {
+  const large = request([...'abcd'].map((group) => [group, 'x'.repeat(600_000)]));
+  function crowded(): FakeCluster {
+    const cluster = new FakeCluster(2, 1);
+    cluster.hasQuietTopic = true;
+    for (const group of 'abcd') cluster.addRoute(group, 0);
+    return cluster;
+  }
+
+  test('answers once for each partition, and lets no later request overtake', async () => {
+    const cluster = crowded();
+    const [first, second] = await Promise.all([send(cluster, large), send(cluster, request([['d', '2']]))]);
+    expect(first.partitionResponses).toMatchObject([{ partition: 0, messages: 4, baseOffset: 0 }]);
+    expect([first.sequences, second.sequences]).toEqual([[1, 1, 1, 1], [2]]);
+  });
+
+  test.each([
+    [true, [0, 1, 1, 1]],
+    [false, [0, 0, 0, 0]],
+  ])('a slice that waits (%s) follows the newest route', async (hasQuietTopic, partitions) => {
+    const cluster = Object.assign(crowded(), { hasQuietTopic });
+    const answer = send(cluster, large);
+    for (const route of cluster.routes) route.partition = 1;
+    expect((await answer).partitions).toEqual(partitions);
+  });
+
+  test('stores no further slice of an attempt that is fenced meanwhile', async () => {
+    const cluster = crowded();
+    const context = cluster.context(1 as NodeId);
+    let refusal: RefusalError | null = null;
+    const handler = new ProduceHandler({
+      ...context,
+      fences: { ...context.fences, refusalOf: () => refusal },
+    });
+    const attempt = { client: 'client', number: 1, givenUp: [] };
+    const answer = handler.orderedProduce(
+      large,
+      0,
+      cluster.deadline(),
+      () => {},
+      'producer',
+      undefined,
+      attempt,
+    );
+    refusal = new RefusalError('DEADLINE', 'given up');
+    const { partitionErrors } = decodeOrderedProduceResponse(await answer);
+    expect(partitionErrors).toMatchObject([{ notApplied: true, messageIndexes: [1, 2, 3] }]);
+    expect(cluster.partitions[0]?.records).toHaveLength(1);
+  });
+});
 
 describe('OrderedProduce', () => {
   test('buckets messages by group, keeps their order, and answers for each', async () => {

@@ -18,6 +18,7 @@ export interface SubscriptionsContext
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
     Pick<LeaderContext, 'acrossTerms' | 'hasSafeguards' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
+    Pick<LeaderContext, 'quietTopics'>,
     Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks'> {
   readonly shardId: number;
   readonly log: LogReader;

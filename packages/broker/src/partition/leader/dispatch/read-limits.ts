@@ -2,9 +2,14 @@ import type { SubscriptionLimits } from './limits.ts';
 
 /** Each read from disk opens and closes a file, so the scan reads for several deliveries. */
 const DELIVERIES_PER_SCAN_READ = 4;
+/** A dispatcher that gives way divides its reads and deliveries by this. */
+const SMALL_STEP_PARTS = 4;
 
-/** The {@link SubscriptionLimits} that fall when the node is short of memory. */
+/** The {@link SubscriptionLimits} that fall when the node is short of memory, or of time. */
 export class ReadLimits {
+  /** See BacklogRest.isNeeded. {@link fit} then makes the steps small. */
+  givesWay = false;
+  deliveryBytesMax = 0;
   readAheadBytesMax = 0;
   searchBytesMax = 0;
   keptBytesMax = 0;
@@ -21,8 +26,11 @@ export class ReadLimits {
 
   /** Divides a dispatcher's share. The search includes the ordinary read-ahead. */
   fit(shareBytes: number): void {
-    const { catchUpReadsMax, deliveryBytesMax, keptBytesMax, readAheadBytesMax, searchBytesMax } =
-      this.#limits;
+    const { catchUpReadsMax, keptBytesMax, readAheadBytesMax, searchBytesMax } = this.#limits;
+    const deliveryBytesMax = Math.ceil(
+      this.#limits.deliveryBytesMax / (this.givesWay ? SMALL_STEP_PARTS : 1),
+    );
+    this.deliveryBytesMax = deliveryBytesMax;
     const quarter = Math.floor(shareBytes / 4);
     this.readAheadBytesMax = Math.min(readAheadBytesMax, quarter);
     this.searchBytesMax = Math.min(searchBytesMax, 3 * quarter);

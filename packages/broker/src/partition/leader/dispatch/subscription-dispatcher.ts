@@ -18,6 +18,7 @@ import type { SubscriptionProgress } from '../../state/subscription-progress.ts'
 import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
 import type { Term } from '../term/term.ts';
 import { type Backlog, backlogOf } from './backlog.ts';
+import { BacklogRest } from './backlog-rest.ts';
 import { OffsetWindow } from './collections/offset-window.ts';
 import { RunPool } from './collections/run-pool.ts';
 import { ConsumerAttachment } from './consumer-attachment.ts';
@@ -68,6 +69,7 @@ export interface OperatorCommand {
  * ```
  *
  * With steps, TimerTurns puts a handler's timers in order with its messages.
+ * BacklogRest lets a backlog give way to quiet topics.
  * RetryAdmission lets a mass of retrying groups give way to the others.
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
  * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
@@ -120,6 +122,7 @@ export class SubscriptionDispatcher {
   readonly #scan: RecordScan;
   readonly #readLimits: ReadLimits;
   readonly #memory: DispatcherMemory;
+  readonly #rest: BacklogRest;
   readonly #turns: Turns;
   readonly #retries: RetryAdmission;
   /** Null for a subscription without steps. */
@@ -190,6 +193,11 @@ export class SubscriptionDispatcher {
     this.#turns = new Turns({ ...shared, states: this.#states, timers });
     this.#retries = new RetryAdmission({ ...shared, states: this.#states, wake });
     this.#memory = new DispatcherMemory({ ...shared, kept, scan: this.#scan, states: this.#states, wake });
+    this.#rest = new BacklogRest({
+      ...context,
+      unsettled: () => this.totals.unsettled,
+      resume: () => this.#pump(),
+    });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
       ...shared,
@@ -366,6 +374,7 @@ export class SubscriptionDispatcher {
   #pump(): void {
     this.clock.work?.begin('requests');
     const { term, delivers } = this.#context;
+    this.#readLimits.givesWay = this.#rest.isNeeded;
     this.#memory.limitReads();
     if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
       if (!term.leadsForSure()) this.#confirm();
@@ -393,20 +402,25 @@ export class SubscriptionDispatcher {
   }
 
   #work(): void {
-    let rounds = 0;
     this.#scan.serve(this.#consumers);
-    for (; rounds < ROUNDS_MAX; rounds++) {
-      const scanned = this.#scan.step();
-      const read = this.#scan.readGroups();
-      const delivered = this.#turns.round(this.#consumers);
-      // A delivery can queue another read of a group that is behind, so check the queue again.
-      if (!scanned && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
-    }
-    if (rounds === ROUNDS_MAX) this.wake();
+    if (!this.#rest.isResting) this.#readAndDeliver();
     this.#retries.admit();
     this.#states?.load();
     this.#retryDeferred();
     this.#memory.report();
+  }
+
+  #readAndDeliver(): void {
+    const { givesWay } = this.#readLimits;
+    for (let left = givesWay ? 1 : ROUNDS_MAX; left > 0; left--) {
+      const scanned = this.#scan.step();
+      const read = this.#scan.readGroups();
+      const delivered = this.#turns.round(this.#consumers);
+      // A delivery can queue another read of a group that is behind, so check the queue again.
+      if (!scanned && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) return;
+    }
+    if (givesWay) this.#rest.begin();
+    else this.wake();
   }
 
   #retryDeferred(): void {

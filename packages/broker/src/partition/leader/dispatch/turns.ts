@@ -5,6 +5,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import type { ReadLimits } from './read-limits.ts';
 import type { StateLoader } from './state-loader.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
@@ -20,9 +21,9 @@ const TASK_DELIVERY_TIMES = 4;
 const BUSIER_TIMES = 2;
 const BUSIER_MILLISECONDS = 50;
 
-export interface TurnsOptions
-  extends Pick<DispatchContext, 'applied' | 'limits' | 'pool' | 'settings' | 'tokenEpoch'> {
+export interface TurnsOptions extends Pick<DispatchContext, 'applied' | 'pool' | 'settings' | 'tokenEpoch'> {
   readonly groups: GroupQueues;
+  readonly readLimits: Pick<ReadLimits, 'deliveryBytesMax'>;
   readonly progress: UncommittedProgress;
   /** Null for a subscription without steps. */
   readonly states: Pick<StateLoader, 'stateOf'> | null;
@@ -95,7 +96,7 @@ export class Turns {
     const { leases, ready } = this.#groups;
     const builder = this.#builder;
     const task = sink.taskMessages || 1;
-    const bytesMax = this.#options.limits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
+    const bytesMax = this.#options.readLimits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
     builder.begin(sink.creditMessages, Math.min(sink.creditBytes, bytesMax), task);
     // Suspects come first: no other consumer can get them, so they must not wait for other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);

@@ -1,0 +1,54 @@
+import { SIZES } from '../../../runtime/sizes.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+
+/** A step causes about this many times its own work later: reads, settlements and commits. */
+const LATER_WORK_FACTOR = 2;
+
+export interface BacklogRestOptions
+  extends Pick<DispatchContext, 'clock' | 'quietTopics' | 'term' | 'topic'> {
+  /** Counts the subscription's unsettled messages in this partition. */
+  readonly unsettled: () => number;
+  /** Makes the dispatcher work at once. */
+  readonly resume: () => void;
+}
+
+/**
+ * Makes the delivery of a backlog background work while another topic is quiet. All such
+ * dispatchers of a node take turns, and share their rests. See decision 071.
+ */
+export class BacklogRest {
+  readonly #options: BacklogRestOptions;
+  #isResting = false;
+
+  constructor(options: BacklogRestOptions) {
+    this.#options = options;
+  }
+
+  /** True if the dispatcher must take small steps, and rest between them. */
+  get isNeeded(): boolean {
+    const { quietTopics, topic, unsettled } = this.#options;
+    // With rests, the backlog of a busy topic could grow for ever.
+    return quietTopics.hasOther(topic) && !quietTopics.isBusy(topic) && unsettled() > SIZES.liveMessages;
+  }
+
+  /** True while the dispatcher must neither read nor deliver. It still takes settlements. */
+  get isResting(): boolean {
+    return this.#isResting;
+  }
+
+  /** Call it after a step that has found work. */
+  begin(): void {
+    const { clock, resume, term } = this.#options;
+    const slices = timeSlices(clock, 'backlogs');
+    this.#isResting = true;
+    term.spawn(async () => {
+      await term.wait(slices.next());
+      term.check();
+      this.#isResting = false;
+      const begunAt = clock.now();
+      resume();
+      slices.charge(LATER_WORK_FACTOR * (clock.now() - begunAt));
+    });
+  }
+}
