@@ -26,6 +26,7 @@ import {
   shardPrefix,
 } from '../partition/index.ts';
 import type { Logger } from '../runtime/log.ts';
+import { QuietTopics } from '../runtime/quiet-topics.ts';
 import { ReadAllowance } from '../runtime/read-allowance.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { StateCache } from '../runtime/state-cache.ts';
@@ -67,6 +68,8 @@ export interface DiskSpace {
 /** What a machine or a simulation can give to all partitions. */
 export interface PartitionPorts
   extends Pick<PartitionOptions, 'subscriptionLimits' | 'timerSpill' | 'watchState' | 'watchTerm'> {
+  /** Default: the topics that are quiet on this node. */
+  readonly quietTopics?: PartitionOptions['quietTopics'];
   /** Where the index of sleeping groups is kept. Default: in memory. */
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
@@ -114,6 +117,7 @@ export interface ReplicaServices extends Pick<ControlContext, 'catchUp'> {
  */
 export class NodePartitions implements LocalPartitions {
   readonly readAllowance: ReadAllowance;
+  readonly quietTopics: PartitionOptions['quietTopics'];
   /** What the memory budget leaves for {@link readAllowance} at present. */
   readBudgetBytes: number = Number.POSITIVE_INFINITY;
   readonly stateCache: StateCache = new StateCache(STATE_CACHE_BYTES_MAX);
@@ -137,6 +141,7 @@ export class NodePartitions implements LocalPartitions {
     this.readAllowance = new ReadAllowance(context.clock, () =>
       Math.min(READ_BYTES_MAX, this.readBudgetBytes),
     );
+    this.quietTopics = context.quietTopics ?? new QuietTopics(context.clock);
     this.#timerPace = new TimerPace(context.clock, context.timersPerSecondMax);
     this.#warnings = new RepeatLog(
       (event, fields) => context.log.warn(fields, event),
@@ -198,6 +203,7 @@ export class NodePartitions implements LocalPartitions {
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
       stateCache: this.stateCache,
+      quietTopics: this.quietTopics,
       timerPace: this.#timerPace,
       timerSpill: this.#context.timerSpill,
       diskHasRoom: () => space.hasRoom(shard),

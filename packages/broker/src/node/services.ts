@@ -136,6 +136,7 @@ export function openServices(foundation: Foundation): Services {
     metaActions: meta.actions,
     nodes,
     operations,
+    quietTopics: partitions.quietTopics,
     router,
     subscriptions,
   };

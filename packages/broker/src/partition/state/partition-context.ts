@@ -9,6 +9,7 @@ import type { FoundGroups } from '../../contracts/sleep.ts';
 import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { Timer } from '../../contracts/timers.ts';
+import type { QuietTopics } from '../../runtime/quiet-topics.ts';
 import type { ReadAllowance } from '../../runtime/read-allowance.ts';
 import type { StateCache } from '../../runtime/state-cache.ts';
 import type { TimerPace } from '../../runtime/timer-pace.ts';
@@ -103,8 +104,9 @@ export interface NodeServices {
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },
     deadline: number,
   ) => Promise<readonly Timer[]>;
-  /** All partitions of a node share the next three. */
+  /** All partitions of a node share the next four. */
   readonly stateCache: Pick<StateCache, 'open'>;
+  readonly quietTopics: Pick<QuietTopics, 'hasOther' | 'isBusy' | 'note' | 'recentLoad'>;
   readonly readAllowance: Pick<ReadAllowance, 'open'>;
   readonly timerPace: Pick<TimerPace, 'fired' | 'sliceTimers'>;
   /** False while this node's disk, or one that a commit needs, is too full for producers. */
