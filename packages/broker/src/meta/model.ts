@@ -152,6 +152,8 @@ export interface TopicRecord extends TopicView {
   readonly adding?: readonly PartitionRecord[] | undefined;
   /** The nodes on which all its partitions belong. Without them, the topic uses all nodes. */
   readonly home?: readonly NodeId[] | undefined;
+  /** It was too heavy or too large for its home nodes. */
+  readonly isWidened?: boolean;
   readonly groupsMax: number;
   /** Set when the traffic, and not the number of groups, decides where new groups go. */
   readonly traffic?: TrafficLoads | undefined;

@@ -34,6 +34,8 @@ const LIGHT_LOOKS = 3;
 const HEAVY_LOOKS = 2;
 /** A heavy load lasts after this many looks. A lighter look takes one back. */
 const LASTING_LOOKS = 30;
+/** A topic up to this size is copied in seconds. */
+const SMALL_BYTES_MAX = 256 * 1024 * 1024;
 /** A topic with less load per second is not what keeps a node busy. */
 const HEAVY_LOAD_MIN = loadOf(0, 2_000);
 /** An idle topic stays gathered for this time, so that pauses in its load move no leaders. */
@@ -107,9 +109,15 @@ export class LeaderGathering {
     return watched.lightLooks > 0 ? 'stay' : 'spread';
   }
 
-  /** True if the topic has been too heavy for one node for a long time. */
-  isLastinglyHeavy(topic: TopicId): boolean {
-    return this.#watched.get(topic)?.heavyLooks === LASTING_LOOKS;
+  /**
+   * True if the topic has been too heavy for one node for a long time. A small topic that grows
+   * fast does not wait, because each second adds to what must be copied.
+   */
+  needsAllNodes(id: TopicId, storedBytes: () => number): boolean {
+    const topic = this.#watched.get(id);
+    if (topic === undefined || topic.heavyLooks < HEAVY_LOOKS) return false;
+    const growsFast = topic.bulkLooks > 0 || topic.sent > SENT_MAX;
+    return topic.heavyLooks === LASTING_LOOKS || (growsFast && storedBytes() <= SMALL_BYTES_MAX);
   }
 
   /** Looks at the load. Call it once a second. It takes one step for each topic. */

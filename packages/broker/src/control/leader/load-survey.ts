@@ -10,8 +10,8 @@ import { topicToWiden } from './widening.ts';
 /** Shortest time between two looks at the load. */
 const LOOK_MILLISECONDS = 1_000;
 const ANSWER_MILLISECONDS = 1_000;
-/** One of this many looks may widen a topic. */
-const WIDENING_LOOKS = 5;
+/** One of this many looks compares the disks. */
+const SIZE_LOOKS = 5;
 
 type Context = Pick<ControlContext, 'ask' | 'clock' | 'node' | 'state'>;
 
@@ -47,20 +47,18 @@ export class LoadSurvey {
       .flatMap(({ id }) => ((memberOf(state.membership, id)?.state ?? 'active') === 'active' ? id : []));
     const able = active.filter((id) => id === node || isWell(id));
     const orders = new Map(able.map((id) => [id, [] as TopicId[]]));
-    let hasHomes = false;
     for (const topic of state.topics()) {
       const gatherer = gatherersOf(topic, node).find((id) => orders.has(id));
       if (gatherer !== undefined) orders.get(gatherer)?.push(topic.id);
-      hasHomes ||= topic.home !== undefined;
     }
-    // Two topics that widen together could even out each other's counts, and then neither moves.
-    const withSizes = hasHomes && ++this.#looks % WIDENING_LOOKS === 0 && state.replicaMoves().length === 0;
+    const withSizes = ++this.#looks % SIZE_LOOKS === 0;
     const places: Places = new Map();
     const answers = await Promise.all(
       [...orders].map(([id, topics]) => this.#ask(id, { topics, withSizes }, places)),
     );
     this.#places = places;
-    if (answers.includes(null)) return undefined;
+    // Two topics that widen together could even out each other's counts, and then neither moves.
+    if (state.replicaMoves().length > 0 || answers.includes(null)) return undefined;
     const sizes = answers.flatMap((some) => some ?? []);
     return topicToWiden(
       sizes.map((size) => ({ ...size, home: state.topicById(size.topic)?.home ?? [] })),

@@ -44,6 +44,8 @@ export type PlannedChange =
 
 /** The cost of a move that improves nothing. See {@link movesOf}. */
 const NO_GAIN = [0, 0, 0, 0, 0];
+/** No move that improves only the balance costs less. */
+const ONLY_BALANCE = [0, 0, 0, Number.NEGATIVE_INFINITY, 0];
 
 /** Returns the most useful change, or undefined if none is useful and allowed now. */
 export function nextChange(facts: PlanFacts): PlannedChange | undefined {
@@ -74,16 +76,17 @@ export function* planInSteps(facts: PlanFacts): Generator<void, PlannedChange | 
   if (homeMove !== undefined) return homeMove;
   function* replicaMoves(topic: TopicRecord): Generator<UsefulMove> {
     const imbalances = imbalancesOf(topic, wide.replicas);
+    // Copies slow a heavy topic down, so it evens out the nodes with one replica at a time.
+    const costLimit = topic.isWidened && running.length > 0 ? ONLY_BALANCE : NO_GAIN;
     for (const { shard, replicas } of placedPartitions(topic)) {
       const placed = replicas.map(({ node }) => node);
       if (takers.every(({ id }) => placed.includes(id))) continue;
       const target = moving.get(shard);
       if (!isLed(shard) || (target === undefined && running.length >= MOVES_MAX)) continue;
-      for (const { from, to, cost } of movesOf(
-        { nodes, takers, imbalances, target, wanted: topic.replicas },
-        placed,
-      ))
-        yield { move: { type: 'moveReplica', shard, from: from ?? null, to }, cost };
+      const partition = { nodes, takers, imbalances, target, wanted: topic.replicas };
+      for (const { from, to, cost } of movesOf(partition, placed))
+        if (isLess(cost, costLimit))
+          yield { move: { type: 'moveReplica', shard, from: from ?? null, to }, cost };
     }
   }
   const replicaMove = yield* bestOf(topics, replicaMoves);

@@ -18,6 +18,7 @@ export interface GathererOptions extends GatheringOptions {
 /** The topics that a node may gather. */
 export interface GatherOrder {
   readonly topics: readonly TopicId[];
+  /** False asks only for the sizes of topics that need all nodes. */
   readonly withSizes: boolean;
 }
 
@@ -27,7 +28,7 @@ export interface TopicSize {
   readonly bytes: number;
   /** Of that node's disk. */
   readonly freeBytes: number;
-  /** It has a lasting heavy load, or the node gathers no topics. */
+  /** It is too heavy for its home, or the node gathers no topics. */
   readonly needsAllNodes: boolean;
 }
 
@@ -77,7 +78,7 @@ export class TopicGatherer {
     return {
       here: topics.filter((id) => this.#gathering?.placeOf(id) === 'here'),
       stay: topics.filter((id) => this.#gathering?.placeOf(id) === 'stay'),
-      sizes: withSizes ? yield* this.#sizesInSteps(topics) : [],
+      sizes: yield* this.#sizesInSteps({ topics, withSizes }),
     };
   }
 
@@ -92,23 +93,19 @@ export class TopicGatherer {
     }
   }
 
-  *#sizesInSteps(topics: readonly TopicId[]): Generator<void, readonly TopicSize[]> {
+  *#sizesInSteps({ topics, withSizes }: GatherOrder): Generator<void, readonly TopicSize[]> {
     const { gathering, state } = this.#context;
-    const freeBytes = gathering?.freeBytes() ?? 0;
+    let freeBytes: number | undefined;
     const sizes: TopicSize[] = [];
     for (const id of topics) {
       const topic = state.topicById(id);
       if (topic?.home === undefined) continue;
-      const bytes = topic.partitions.reduce(
-        (sum, { shard }) => sum + (gathering?.storedBytes(shard) ?? 0),
-        0,
-      );
-      sizes.push({
-        topic: id,
-        bytes,
-        freeBytes,
-        needsAllNodes: this.#gathering?.isLastinglyHeavy(id) ?? true,
-      });
+      const bytes = (): number =>
+        topic.partitions.reduce((sum, { shard }) => sum + (gathering?.storedBytes(shard) ?? 0), 0);
+      const needsAllNodes = this.#gathering?.needsAllNodes(id, bytes) ?? true;
+      if (!withSizes && !needsAllNodes) continue;
+      freeBytes ??= gathering?.freeBytes() ?? 0;
+      sizes.push({ topic: id, bytes: bytes(), freeBytes, needsAllNodes });
       yield;
     }
     return sizes;

@@ -212,7 +212,7 @@ export function growTopic(
 /** Lets a topic use all nodes. The meta leader then relocates its replicas. */
 export function widenTopic(tables: MetaTables, command: { readonly topic: TopicId }): Done {
   const topic = tables.topics.get(command.topic) ?? tables.sendingTopics.get(command.topic);
-  if (topic !== undefined) tables.putTopic(withoutHome(topic));
+  if (topic?.home !== undefined) tables.putTopic({ ...withoutHome(topic), isWidened: true });
   return DONE;
 }
 

@@ -46,7 +46,8 @@ function watching(...sizes: number[]) {
     }
     return topics.map(({ id }) => gathering.placeOf(id));
   };
-  return { pass, topics, heavy: () => topics.map(({ id }) => gathering.isLastinglyHeavy(id)) };
+  const heavy = (bytes = 1e9) => topics.map(({ id }) => gathering.needsAllNodes(id, () => bytes));
+  return { pass, topics, heavy };
 }
 
 test('gathers a topic after three seconds of light load, and moves no leader meanwhile', () => {
@@ -297,4 +298,19 @@ test('only a heavy load that lasts asks for more nodes, and not for its quiet ne
   }
   pass(30, [80_000, 500], bulk);
   expect(heavy()).toEqual([true, false]);
+});
+
+test('three seconds of bulk widen a topic only while there is little to copy', () => {
+  const { pass, heavy } = watching(8);
+  pass(3, [500]);
+  pass(2, [100_000], { batch: 500 });
+  expect(heavy(40e6)).toEqual([false]);
+  pass(1, [100_000], { batch: 500 });
+  expect([heavy(60e6), heavy(1e9)]).toEqual([[true], [false]]);
+});
+
+test('some busy seconds do not widen a small topic', () => {
+  const { pass, heavy } = watching(8);
+  pass(10, [5_000], { busyPart: 1 });
+  expect(heavy(10e6)).toEqual([false]);
 });

@@ -172,3 +172,11 @@ test('light topics leave a draining node, and end on three nodes that are apart'
     }
   }
 });
+
+test('a topic widens one replica at a time, which does not hold up a drain', () => {
+  const nodes = nodesWith('machine', 'abcabc');
+  const { change, meta, state } = crowded(nodes, 8, true);
+  for (const { id } of state.topics()) meta.apply({ type: 'widenTopic', topic: id });
+  expect([change(), change()]).toMatchObject([{ type: 'moveReplica' }, undefined]);
+  expect(change(nodes.map((node) => ({ ...node, isActive: node.id !== 2 })))).toMatchObject({ from: 2 });
+});
