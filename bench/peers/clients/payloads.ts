@@ -1,7 +1,8 @@
 /** The groups and the JSON that the loads send. */
-import { randomInt, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { randomBelow } from '../../../test/support/random.mjs';
 import { KNOWN_GROUPS } from '../rows.ts';
 import type { Message } from './topic.ts';
 
@@ -23,12 +24,12 @@ export function madeUpOrders(): Message[] {
       id: randomUUID(),
       at: Date.now() + 37 * number,
       customer: randomUUID(),
-      cents: randomInt(100_000),
+      cents: randomBelow(100_000),
       currency: 'EUR',
       note: '',
     };
     const room = ORDER_BYTES - JSON.stringify(order).length;
-    while (order.note.length < room) order.note += `${WORDS[randomInt(WORDS.length)]} `;
+    while (order.note.length < room) order.note += `${WORDS[randomBelow(WORDS.length)]} `;
     order.note = order.note.slice(0, room);
     return { group, value: Buffer.from(JSON.stringify(order)) };
   });

@@ -1,3 +1,4 @@
+import { randomBelow } from '../../../test/support/random.mjs';
 import { closedLoop } from '../clients/closed-loop.ts';
 import type { Remote } from '../remote.ts';
 
@@ -42,9 +43,7 @@ export class CounterLoads {
 
   /** Each call has a random key and a new id. Returns the calls per second. */
   call(way: Way, { callers, keys, seconds }: CallLoad): Promise<number> {
-    return closedLoop(callers, seconds, () =>
-      this.#add(way, `g${Math.floor(Math.random() * keys)}`, `id-${this.#calls++}`),
-    );
+    return closedLoop(callers, seconds, () => this.#add(way, `g${randomBelow(keys)}`, `id-${this.#calls++}`));
   }
 
   async #add(way: Way, key: string, id: string): Promise<number> {

@@ -108,6 +108,6 @@ describe('appends between nodes', () => {
     ];
     for (const answer of answers) expect(decodeAppendAnswer(encodeAppendAnswer(answer))).toEqual(answer);
     expect(() => decodeAppendAnswer(Uint8Array.of(1, 7))).toThrow(/type 7/);
-    expect(() => decodeAppendAnswer(Uint8Array.of(5))).toThrow(/version 5/);
+    expect(() => decodeAppendAnswer(Uint8Array.of(6))).toThrow(/version 6/);
   });
 });

@@ -20,7 +20,12 @@ export interface SubscriptionsContext
     Pick<LeaderContext, 'acrossTerms' | 'hasSafeguards' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
     Pick<
       LeaderContext,
-      'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers' | 'keepsStreaks' | 'quietTopics' | 'stateCache'
+      | 'askHandlerTimers'
+      | 'holdsTimers'
+      | 'keepsHandlerTimers'
+      | 'keepsStreaks'
+      | 'quietTopics'
+      | 'stateCache'
     > {
   readonly shardId: number;
   readonly log: LogReader;

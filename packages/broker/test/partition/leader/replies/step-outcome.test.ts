@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { SUBSCRIPTION_START_LATEST } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import type { MessagePlace } from '../../../../src/contracts/replies.ts';
@@ -109,7 +110,8 @@ it('a skip counts when the list of actions has lost it', async () => {
 it('a long log hides no late skip, but a step that it hides is unknown', async () => {
   const { act, done, handle, outcomes, sent, setup } = await setUp();
   const receipts = [await sent('fails'), await send(setup, 'a')];
-  const values = [`:${'x'.repeat(TRACE_BYTES_MAX / 16)}`];
+  // The limit counts stored bytes, so the values must not compress.
+  const values = [`:${randomBytes((TRACE_BYTES_MAX / 16) * 0.75).toString('base64')}`];
   for (let left = 17; left > 0; left--)
     await done(setup.partition.append(batch([{ group: 'a', values }]), setup.clock.time + 1_000));
   await review(setup);
