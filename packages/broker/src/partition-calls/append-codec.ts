@@ -122,7 +122,7 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   if (bytes[0] !== VERSION_ALWAYS_FENCED) return decodeWithParts(bytes);
-  return { ...decodeWithParts(bytes.subarray(1)), isAlwaysFenced: true };
+  return { isAlwaysFenced: true, ...decodeWithParts(bytes.subarray(1)) };
 }
 
 function decodeWithParts(bytes: Uint8Array): AppendBatch {
@@ -133,7 +133,7 @@ function decodeWithParts(bytes: Uint8Array): AppendBatch {
   const covers = (one: RunParts | null, run: number): boolean =>
     one === null || one.count.reduce((sum, count) => sum + count, 0) === batch.count[run];
   if (!parts.every(covers)) throw new DecodeError('the parts of a run do not add up to it');
-  return { ...batch, parts };
+  return { parts, ...batch };
 }
 
 function decodeRequest(bytes: Uint8Array): AppendBatch {
@@ -179,8 +179,8 @@ function decodeRequest(bytes: Uint8Array): AppendBatch {
   if (reader.remaining !== start)
     throw new DecodeError(`the body has ${reader.remaining} bytes, but its runs have ${start}`);
   const batch = { shard, producerId, producerEpoch, runs, ...columns, body: reader.view(start) };
-  if (timers !== null) return { ...batch, expectedSequence, timers, forwarded, ids };
-  return expecting ? { ...batch, expectedSequence } : batch;
+  if (timers !== null) return { expectedSequence, timers, forwarded, ids, ...batch };
+  return expecting ? { expectedSequence, ...batch } : batch;
 }
 
 /** An error code. An unknown code, which a newer node might send, is read as INTERNAL. */

@@ -343,7 +343,7 @@ export class GrpcServer {
       try {
         return await this.#produce(
           'OrderedProduceStream',
-          { ...sender, attempt },
+          { caller: sender.caller, check: sender.check, attempt },
           request,
           this.#deadlineIn(timeout),
         );

@@ -368,7 +368,7 @@ export class ProduceHandler {
   ): Promise<void> {
     // This node knows the producer's id, and so its name: one command of meta gives both.
     const isAlwaysFenced = this.#context.state.isAlwaysFenced(planned.batch.producerId);
-    const batch = isAlwaysFenced ? { ...planned.batch, isAlwaysFenced } : planned.batch;
+    const batch = isAlwaysFenced ? { isAlwaysFenced, ...planned.batch } : planned.batch;
     answer.add(planned, await this.#appendBatch(batch, attempt, deadline), probes);
   }
 
