@@ -101,6 +101,22 @@ describe('the calls of one turn', () => {
     expect(await Promise.all(all)).toEqual(['1', 'ID_REUSED', '3']);
   });
 
+  it('get their own replies around a repeat in their group', async () => {
+    const { call } = await checked();
+    const all = [call('first', '2'), call('first', '1', { id: 'used' }), call('first', '3')];
+    expect(await Promise.all(all)).toEqual(['3', '1', '6']);
+  });
+
+  it.each([
+    [false, ['3', 'ID_REUSED', 'EARLIER_FAILED', '5'], '3'],
+    [true, ['3', 'ID_REUSED', '6', '5'], '6'],
+  ])('halt nothing at a reused id in their group; independent: %s', async (independent, outcomes, sum) => {
+    const { call } = await checked();
+    const add = (value: string, id?: string) => call('first', value, { id, independent });
+    expect(await Promise.all([add('2'), add('9', 'used'), add('3'), call('other', '5')])).toEqual(outcomes);
+    expect(await add('0')).toBe(sum);
+  });
+
   it('get the space of a small producer one by one', async () => {
     const { call } = await checked({ pendingMessagesMax: 4, whenFull: 'refuse' });
     const all = [...'abcde'].map((group) => call(group, '1'));
