@@ -79,6 +79,25 @@ it('stores each send once if answers get lost', async () => {
   expect(await stored()).toBe('a x b y c');
 });
 
+it('goes on one by one when the group has many ids, also after a lost answer', async () => {
+  const { broker, producer, requests, send } = await setUp();
+  const fill = (id: string) => producer.send('t', { group, value: '' }, { id });
+  for (let round = 0; round < 12; round++)
+    await Promise.all(Array.from({ length: 10_000 }, (_, at) => fill(`${round}-${at}`)));
+  expect([await send('a b c'), requests]).toEqual(['120001 120002 120003', [3, 1, 1, 1]]);
+  broker.loseAnswer();
+  expect((await send('d a e')).replaceAll('*', '')).toBe('120004 120001 120005');
+});
+
+it('knows the parts of an entry that is worth compressing after a restart', async () => {
+  const { broker, send, stored } = await setUp();
+  const values = [...'abc'].map((letter) => letter.repeat(20_000));
+  const words = values.map((value) => `${value[0]}=${value}`).join(' ');
+  expect(await send(words)).toBe('1 2 3');
+  await broker.restart();
+  expect([await send(words), await stored()]).toEqual(['1* 2* 3*', values.join(' ')]);
+});
+
 it('gives each list its first receipts after a restart and a move', async () => {
   const { broker, producer } = await setUp();
   const list = (id: string, value = id) =>

@@ -52,7 +52,7 @@ export const defaultPartitionConfig = {
   timersMax: 1_000_000,
   timerBytesMax: 268_435_456,
   /**
-   * Ids that a partition and a group remember. Beyond: TOO_MANY_IDS. The ids of one group must fit
+   * Ids that a partition and a group remember. IdLimits has the rules. A group's ids must fit
    * into the answer to a seal. Ids that have moved count only for their group.
    */
   idsMax: 2_000_000,

@@ -87,18 +87,44 @@ function batchWithParts(letters: string, producer: number) {
   };
 }
 
-test.each([{ groupIdsMax: 3 }, { idsMax: 3 }])('each part counts for %j, also in flight', async (config) => {
+/** Each word is a run of a new producer. The runs of one call are in flight together. */
+async function limited(config: { groupIdsMax: number } | { idsMax: number }) {
   const { at, counts, done } = await idTopic({ config });
   const { clock, partition } = at();
-  const batches = [batchWithParts('xy', 1), batchWithParts('vxw', 2)];
-  const [, answer] = await done(Promise.all(batches.map((one) => partition.append(one, clock.time + 1_000))));
-  expect(answer).toMatchObject({
+  let producers = 0;
+  const append = (word: string) => partition.append(batchWithParts(word, ++producers), clock.time + 1_000);
+  return { counts, send: (words: string) => done(Promise.all(words.split(' ').map(append))) };
+}
+
+test.each([
+  [{ groupIdsMax: 6 }, 'xy a b c d e f', 8],
+  [{ idsMax: 3 }, 'xy a', 3],
+])('each part counts for %j, also in flight', async (config, filling, count) => {
+  const { counts, send } = await limited(config);
+  expect((await send(`${filling} xw`)).at(-1)).toMatchObject({
     verdicts: [
-      { first: 1, refusal: null, offset: 0, sequence: 1 },
-      { first: 2, refusal: { code: 'TOO_MANY_IDS' }, sequence: 0 },
+      { first: 0, refusal: null, offset: 0, sequence: 1 },
+      { first: 1, refusal: { code: 'TOO_MANY_IDS' }, sequence: 0 },
     ],
   });
-  expect(counts()).toEqual([2]);
+  expect(counts()).toEqual([count]);
+});
+
+test.each([{ groupIdsMax: 9 }, { idsMax: 6 }])('ids must come one by one well before %j', async (config) => {
+  const { counts, send } = await limited(config);
+  const [stored, refused] = [{ errors: [] }, { errors: [{ code: 'BATCH_TOO_LARGE' }] }];
+  expect(await send('abcd ab cd')).toMatchObject([refused, stored, refused]);
+  expect(await send('cd c d')).toMatchObject([refused, stored, stored]);
+  expect(counts()).toEqual([4]);
+});
+
+test('shared runs leave the whole limit of a group to single sends', async () => {
+  const { counts, send } = await limited({ groupIdsMax: 9 });
+  await send('xyz');
+  await send('a b c d e f g h i');
+  expect(counts()).toEqual([12]);
+  const refusal = { code: 'TOO_MANY_IDS', message: expect.stringContaining('remembers 12 ids') };
+  expect(await send('j')).toMatchObject([{ verdicts: [{ refusal }] }]);
 });
 
 test('a part gets no receipt of an original that is lost', async () => {

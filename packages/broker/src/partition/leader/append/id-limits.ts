@@ -8,6 +8,8 @@ import type { LeaderContext } from '../term/leader-context.ts';
 const RELEASED_FACTOR = 2;
 /** A seal checks only the applied ids of its group. It has space for this many further ones. */
 const PENDING_EXCESS_MAX = 4_096;
+/** Runs with several new ids can fill these parts of the limits. */
+const SHARED_PART = { group: 1 / 3, partition: 1 / 2 };
 
 type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>;
 
@@ -17,9 +19,13 @@ type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>
  * When a subscription is deleted or catches up, the ids that it held stay for up to two windows:
  * one of their steps may have run just now. They don't count for the limits meanwhile, so sends
  * work again at once. A group above its limit can't move, because its ids must fit into a seal.
+ *
+ * Shared runs would fill a group in seconds, so they stop early. Their ids come on top of the
+ * group's limit, and take nothing from sends that come one by one. See decision 067.
  */
 export class IdLimits {
   readonly groupIdsMax: number;
+  readonly #sharedIdsMax: number;
   readonly #options: IdLimitsOptions;
   /** A full partition asks for each run, so an estimate serves until the state changes. */
   #estimate: { readonly index: number; readonly steps: number; readonly held: HeldIds } | null = null;
@@ -27,6 +33,12 @@ export class IdLimits {
   constructor(options: IdLimitsOptions) {
     this.#options = options;
     this.groupIdsMax = options.config.groupIdsMax;
+    this.#sharedIdsMax = Math.floor(this.groupIdsMax * SHARED_PART.group);
+  }
+
+  /** True if a run can bring one more id after its first. The counts include the pending ids. */
+  mayShare(inGroup: number, inPartition: number): boolean {
+    return inGroup < this.#sharedIdsMax && inPartition < this.#options.config.idsMax * SHARED_PART.partition;
   }
 
   /** The message for a partition that is full with `size` ids. Null: a further one fits. */
@@ -40,12 +52,13 @@ export class IdLimits {
     return this.#message('partition', idsMax, 'add partitions', holders[0]?.subscription);
   }
 
-  /** True if a full group takes a further id, because many of its ids only wait for their end. */
+  /** True if a group with at least `groupIdsMax` ids takes a further one. */
   mayExceed(group: GroupNumber, pending: number): boolean {
     const { canExceedGroupIds, state } = this.#options;
     // A leader of an earlier release would seal the group, however many ids it has.
     if (!canExceedGroupIds() || pending >= PENDING_EXCESS_MAX) return false;
     const count = state.ids.countOf(group) + pending;
+    if (count < this.groupIdsMax + this.#sharedIdsMax) return true;
     if (count >= RELEASED_FACTOR * this.groupIdsMax) return false;
     return count - state.ids.prolongedOf(group) < this.groupIdsMax && this.#held().releasedGroups.has(group);
   }
@@ -57,7 +70,8 @@ export class IdLimits {
       .map((progress) => ({ id: progress.id, next: firstUnsettled(progress, keyOfGroup(group)) }))
       .filter(({ next }) => ids.prolongedOf(group) > 0 && next <= records.lastOffset(group))
       .sort((a, b) => a.next - b.next);
-    return this.#message('group', this.groupIdsMax, 'use more groups', slowest?.id);
+    const limit = this.groupIdsMax + (this.#options.canExceedGroupIds() ? this.#sharedIdsMax : 0);
+    return this.#message('group', limit, 'use more groups', slowest?.id);
   }
 
   #held(): HeldIds {

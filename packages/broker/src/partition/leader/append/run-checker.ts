@@ -178,11 +178,24 @@ export class RunChecker {
       if (!hasId(ids, part)) continue;
       const original = routeEpoch === null ? null : this.#findId(ids, part, routeEpoch);
       if (original === null && ofRun !== VERDICT_TAKE) continue;
+      if (original === null && newIds > 0 && !this.#mayShare(newIds))
+        return this.refuse(
+          'BATCH_TOO_LARGE',
+          'space for ids is short; send the parts of this run one by one',
+        );
       const verdict = original ? this.#checkRepeat(parts, part, original) : this.#checkRoomForId(newIds);
       if (verdict === VERDICT_TAKE) newIds++;
       else this.#noteVerdict(verdict, run, first, count[part] as number);
     }
     return this.verdicts.length > 0 ? VERDICT_PARTS : ofRun;
+  }
+
+  /** `earlier`: the new ids in the earlier parts of the run. */
+  #mayShare(earlier: number): boolean {
+    const { ids } = this.#state;
+    const inGroup = this.#pendingIds.countOf(this.group) + ids.countOf(this.group);
+    const inPartition = this.#pendingIds.size + ids.size - ids.movedSize;
+    return this.#limits.mayShare(inGroup + earlier, inPartition + earlier);
   }
 
   #noteVerdict(verdict: number, run: number, first: number, count: number): void {
