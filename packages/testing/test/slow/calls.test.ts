@@ -108,13 +108,13 @@ describe('the calls of one turn', () => {
   });
 
   it.each([
-    [false, ['3', 'ID_REUSED', 'EARLIER_FAILED', '5'], '3'],
-    [true, ['3', 'ID_REUSED', '6', '5'], '6'],
+    [false, ['3', 'ID_REUSED', 'EARLIER_FAILED', '5'], '13'],
+    [true, ['3', 'ID_REUSED', '6', '5'], '16'],
   ])('halt nothing at a reused id in their group; independent: %s', async (independent, outcomes, sum) => {
     const { call } = await checked();
     const add = (value: string, id?: string) => call('first', value, { id, independent });
     expect(await Promise.all([add('2'), add('9', 'used'), add('3'), call('other', '5')])).toEqual(outcomes);
-    expect(await add('0')).toBe(sum);
+    expect(await add('10')).toBe(sum);
   });
 
   it('get the space of a small producer one by one', async () => {
