@@ -3,12 +3,14 @@ import contextvars
 import gc
 import pickle
 import threading
+import time
+from types import SimpleNamespace
 
 import pytest
 from conftest import WAIT, refuse
 
 from seriatim import AsyncClient, CallError, Client, Receipt, SeriatimError, Worker
-from seriatim._replies import Wait, _take_answers
+from seriatim._replies import FREE_STREAMS_MAX, ReplyWaits, Wait, _take_answers
 from seriatim.v1.subscription_pb2 import AwaitRepliesResponse
 
 
@@ -26,6 +28,20 @@ def test_frees_the_waits_of_a_subscription_that_nobody_uses(client, ledger):
     client.topic("t", int).subscription("other", reply=int)
     gc.collect()
     assert list(client._reply_waits) == [("t", "s")]
+
+
+@pytest.mark.parametrize(("open_streams", "gathered"), [(0, 1), (FREE_STREAMS_MAX, 2)])
+def test_a_round_waits_for_more_callers_only_beside_other_streams(monkeypatch, open_streams, gathered):
+    def add(*_):
+        waits.add([Wait(None, time.monotonic() + WAIT)])
+
+    rounds, served = [], []
+    waits = ReplyWaits(SimpleNamespace(pool=SimpleNamespace(submit=rounds.append)), "t", "s")
+    waits._streams, waits._serve = open_streams, served.extend
+    monkeypatch.setattr("seriatim._replies.time", SimpleNamespace(sleep=add, monotonic=time.monotonic))
+    add()
+    rounds[0]()
+    assert len(served) == gathered
 
 
 def test_checks_a_subscription_again_after_many_others(node, client, ledger, monkeypatch):

@@ -21,6 +21,9 @@ ROUND_SECONDS = 1
 STREAMS_MAX = 32
 # Half of the streams have short rounds, so that slow replies can't take all for long.
 CROWDED_ROUND_SECONDS = 0.05
+# Callers wake one by one. So a round gathers them for this long for each stream beyond a few.
+GATHER_SECONDS = 0.0005
+FREE_STREAMS_MAX = 2
 
 
 @dataclass(eq=False)
@@ -81,6 +84,8 @@ class ReplyWaits:
             self._streams += 1
 
     def _round(self) -> None:
+        if (crowd := self._streams - FREE_STREAMS_MAX) > 0 and len(self._queue) < RECEIPTS_MAX:
+            time.sleep(crowd * GATHER_SECONDS)
         with self._lock:
             waits = [self._queue.popleft() for _ in range(min(len(self._queue), RECEIPTS_MAX))]
             self._is_starting = False
