@@ -49,6 +49,8 @@ type run struct {
 	lastError     *Error
 	parts         []*part // Nil unless the run is shared.
 	openParts     []*part // The parts of the next attempt.
+	deferredParts []*part // They wait while the run tries one part at a time.
+	deferredBy    *Error
 }
 
 // entry is a queued message.

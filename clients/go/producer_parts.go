@@ -95,14 +95,43 @@ func (p *Producer) shrink(r *request, run sentRun) {
 			g.openParts = append(g.openParts, part)
 		}
 		if part.refusal != nil && !part.send.independent {
+			g.deferredParts = nil
 			break
 		}
 		at += part.length()
 	}
-	if g.openParts == nil {
+	switch {
+	case g.openParts == nil && len(g.deferredParts) > 0:
+		g.openFirstOf(g.deferredParts)
+	case g.openParts == nil:
 		p.endSharedRun(g)
+	case g.retriesInVain():
+		p.dissolve(g, nil)
 	}
 }
+
+// mayTryOnePart tells whether a refused run might be stored, and has a part that might pass alone.
+func (g *group) mayTryOnePart(err *Error) bool {
+	switch err.Code {
+	case ErrInvalidMessage, ErrInvalidRequest, ErrMessageTooLarge, ErrBatchTooLarge, ErrUnsupported:
+		return g.unknown && (len(g.openParts) > 1 || len(g.deferredParts) > 0 && g.head.independent)
+	default:
+		return false
+	}
+}
+
+// tryOnePart keeps the run's sequence. So a stored part proves that no earlier attempt was stored.
+func (g *group) tryOnePart(err *Error) {
+	g.deferredBy = err
+	if len(g.openParts) > 1 {
+		g.openFirstOf(g.openParts)
+		return
+	}
+	g.openParts[0].refusal = err
+	g.openFirstOf(g.deferredParts)
+}
+
+func (g *group) openFirstOf(parts []*part) { g.openParts, g.deferredParts = parts[:1], parts[1:] }
 
 // confirmParts ends a shared run whose open parts are stored.
 func (p *Producer) confirmParts(r *request, run sentRun) {
@@ -113,7 +142,24 @@ func (p *Producer) confirmParts(r *request, run sentRun) {
 	}
 	g.stored += uint64(run.length)
 	g.bucket = r.reply.Partitions[run.firstMessage] % partitionBuckets
+	if len(g.deferredParts) > 0 {
+		p.endBeforeDeferred(g)
+		return
+	}
 	p.endSharedRun(g)
+}
+
+// endBeforeDeferred ends a run that has stored one part. Each later part then tries alone.
+func (p *Producer) endBeforeDeferred(g *group) {
+	at := slices.Index(g.parts, g.deferredParts[0])
+	rest, length, cause := g.parts[at:], g.parts[at].from, g.deferredBy
+	g.parts, g.length = g.parts[:at], length
+	p.endSharedRun(g)
+	for _, part := range rest {
+		part.from, part.to = part.from-length, part.to-length
+	}
+	g.parts = rest
+	p.refuseSharedRun(g, cause)
 }
 
 // endSharedRun gives the parts their results, in order.
@@ -142,7 +188,7 @@ func (p *Producer) endSharedRun(g *group) {
 }
 
 // dissolve lets the sends of a shared run wait again. The run must certainly not be stored. A send
-// that has given up leaves the queue, and no ordered send overtakes it.
+// that has given up leaves the queue, and no ordered send overtakes it. Only those need the cause.
 func (p *Producer) dissolve(g *group, cause *Error) {
 	parts := g.parts
 	g.run = run{lastError: g.lastError}
@@ -167,6 +213,9 @@ func (p *Producer) refuseSharedRun(g *group, err *Error) {
 		return
 	}
 	for _, part := range g.parts {
+		if hasVerdict := part.reply != nil || part.refusal != nil; hasVerdict && part.send.independent {
+			continue
+		}
 		part.refusal = err
 		if part.send.form != formCall && !part.send.independent {
 			p.halted[g.groupKey] = err

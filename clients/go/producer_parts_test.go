@@ -128,6 +128,34 @@ func TestAllPartsFailIfARefusedRunMightBeStored(t *testing.T) {
 	}
 }
 
+func TestARunThatMightBeStoredTriesOnePartAtATime(t *testing.T) {
+	begin := func(t *testing.T, options ...SendOption) (*fakeNode, []*Future) {
+		n, p, busy := startBusy(t, 10)
+		sends := sendParts(t, p, 3, options...)
+		busy.store()
+		n.expect("a1", "a2", "a3").end <- errProxy
+		n.expect("a1", "a2", "a3").refuse(codes.InvalidArgument, ErrMessageTooLarge)
+		return n, sends
+	}
+	t.Run("independent", func(t *testing.T) {
+		n, sends := begin(t, Independent())
+		n.expect("a1").refuse(codes.InvalidArgument, ErrMessageTooLarge)
+		second := n.expect("a2")
+		equal(t, second.RunSequences, []uint64{2})
+		second.store()
+		n.expect("a3").store()
+		failsWith(t, errorOf(t, sends[0]), ErrMessageTooLarge, Unknown)
+		equal(t, resultOfPart(t, sends[2]).Sequence, 3)
+	})
+	t.Run("ordered", func(t *testing.T) {
+		n, sends := begin(t)
+		n.expect("a1").store()
+		n.expect("a2").refuse(codes.InvalidArgument, ErrMessageTooLarge)
+		equal(t, resultOfPart(t, sends[0]).Sequence, 2)
+		failsWith(t, errorOf(t, sends[2]), ErrEarlierFailed, NotApplied)
+	})
+}
+
 func TestACallThatGivesUpInASharedRun(t *testing.T) {
 	begin := func(t *testing.T, options ...SendOption) (*fakeNode, *produceCall, *Future) {
 		n, p, busy := startBusy(t, 10)
@@ -153,6 +181,11 @@ func TestACallThatGivesUpInASharedRun(t *testing.T) {
 		request.refuse(codes.InvalidArgument, ErrInvalidMessage)
 		n.expect("a1")
 		failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
+	})
+	t.Run("leaves after verdicts if it is independent", func(t *testing.T) {
+		n, request, _ := begin(t, Independent())
+		request.judge(2, 0)
+		n.expect("a1", "a3")
 	})
 	t.Run("leaves alone if it is independent", func(t *testing.T) {
 		n, request, _ := begin(t, Independent())

@@ -50,6 +50,8 @@ func (p *Producer) settle(r *request, callErr *Error) {
 			g.triedNewToken = true
 		case len(r.runs) > 1 && err.refusedRun == 0 && mayBeOfOneRun(err):
 			g.runsMax = len(r.runs) / 2
+		case g.mayTryOnePart(err):
+			g.tryOnePart(err)
 		case len(g.queue) > 0:
 			p.refuse(g, err)
 		}

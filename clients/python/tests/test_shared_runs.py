@@ -104,6 +104,22 @@ def test_all_parts_fail_if_a_refused_run_might_be_stored(node, producer, indepen
     assert bool(producer._pipeline._groups.halted) != independent
 
 
+def test_independent_parts_that_might_be_stored_try_one_at_a_time(node, producer):
+    node.before.append(lose)
+    bad, *others = send_parts(producer, ["bad", "x", "y"], independent=True)
+    assert failure(bad) == ("INVALID_MESSAGE", "unknown")
+    assert [one.result(WAIT)[0].sequence for one in others] == [1, 2]
+    assert sent(node)[-4:] == ["badxy", "bad", "x", "y"]
+    assert len({request.producer_id for request in node.requests}) == 1
+
+
+def test_ordered_parts_that_might_be_stored_try_one_at_a_time(node, producer):
+    node.before.append(lose)
+    ahead, bad, behind = send_parts(producer, ["x", "bad", "y"])
+    assert ahead.result(WAIT)[0].sequence == 1
+    assert (failure(bad), failure(behind)) == (("INVALID_MESSAGE", "not-applied"), ("EARLIER_FAILED", "not-applied"))
+
+
 @pytest.mark.parametrize(
     ("independent", "is_lost", "retry"), [(False, True, "abc"), (False, False, "a"), (True, False, "ac")]
 )

@@ -209,7 +209,19 @@ class Groups:
         group.shared.shrink(answer.verdicts)
         if not group.shared.open_parts:
             self._end_shared_run(group, group.shared.verdicts)
+        elif answer.stored_messages:
+            self._end_before(group, group.shared.open_parts[0], group.shared.verdicts)
         elif self._retries_in_vain(group):
+            self._drop_run(group)
+
+    def _end_before(self, group: Group, deferred: Send, verdicts: Verdicts) -> None:
+        """Ends a run that has stored one part. Each part from `deferred` on then tries alone."""
+        group.isolate_run()
+        rest = group.sends[group.sends.index(deferred) : group.run]
+        group.run -= len(rest)
+        self._end_shared_run(group, verdicts)
+        if any(send not in self.pending for send in rest):
+            group.run = len(rest)
             self._drop_run(group)
 
     def _end_shared_run(self, group: Group, verdicts: Verdicts) -> None:
@@ -263,6 +275,9 @@ class Groups:
             group.isolate_run()
             group.forget_run()
             return
+        if group.shared and group.shared.try_one_part(error):
+            group.error = None  # It needs no pause.
+            return
         first = group.sends[0]
         halts = any(send.halts for send in group.sends[: group.run]) if group.shared else first.halts
         lacks_ids = error.code == "UNSUPPORTED" and first.id and is_certain
@@ -275,7 +290,8 @@ class Groups:
         if not is_certain:
             self._renew(group)
         if group.shared:
-            self._end_shared_run(group, dict.fromkeys(group.sends[: group.run], error))
+            known = group.shared.verdicts if first.independent else {}
+            self._end_shared_run(group, {send: known.get(send, error) for send in group.sends[: group.run]})
             self._log.note(group.key[1], error)
         else:
             self._fail(group, error, keep_run=False)

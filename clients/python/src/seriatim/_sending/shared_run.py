@@ -11,6 +11,7 @@ PARTS_LEVEL = 10
 PARTS_MAX = 1024
 SHARED_RUN_BYTES_MAX = 256 << 10
 ID_REFUSED = {"ID_REUSED", "TOO_MANY_IDS"}
+_CONTENT_REFUSED = {"INVALID_MESSAGE", "INVALID_REQUEST", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE", "UNSUPPORTED"}
 
 Verdicts = dict[Send, Receipts | SeriatimError]
 
@@ -18,6 +19,7 @@ Verdicts = dict[Send, Receipts | SeriatimError]
 class SharedRun:
     def __init__(self, parts: list[Send]):
         self.open_parts = parts  # Those of the next attempt.
+        self.deferred: list[Send] = []  # They wait while the run tries one part at a time.
         self.verdicts: Verdicts = {}  # They wait here until the earlier parts have theirs.
 
     def shrink(self, verdicts: Verdicts) -> None:
@@ -28,7 +30,26 @@ class SharedRun:
             if send not in verdicts:
                 self.open_parts.append(send)
             elif isinstance(verdicts[send], SeriatimError) and not send.independent:
+                self.deferred = []
                 break
+        if self.deferred and not self.open_parts:
+            self.open_parts = [self.deferred.pop(0)]
+
+    def try_one_part(self, error: SeriatimError) -> bool:
+        """Takes the refusal of a run that might be stored. False if no part can pass alone.
+
+        The run keeps its sequence. So a stored part proves that no earlier attempt was stored.
+        """
+        if error.code not in _CONTENT_REFUSED:
+            return False
+        first, *others = self.open_parts
+        if others:
+            self.open_parts, self.deferred = [first], others
+        elif self.deferred and first.independent:
+            self.shrink({first: error})
+        else:
+            return False
+        return True
 
 
 def shared_run_of(sends: list[Send], space: int, count: int) -> SharedRun | None:

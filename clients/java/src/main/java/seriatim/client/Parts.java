@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * The sends of a shared run: several with ids, or several independent ones. The broker stores all
@@ -15,6 +16,8 @@ final class Parts {
   private static final int FEATURE_LEVEL = 10;
   private static final int PARTS_MAX = 1_024;
   private static final int BYTES_MAX = 256 << 10;
+  private static final Pattern CONTENT_CODES =
+      Pattern.compile("INVALID_(MESSAGE|REQUEST)|(MESSAGE|BATCH)_TOO_LARGE|UNSUPPORTED");
 
   /** The parts of the next attempt. */
   List<PendingSend> open;
@@ -23,6 +26,9 @@ final class Parts {
   final Map<PendingSend, SendResult> results = new HashMap<>();
 
   final Map<PendingSend, SeriatimException> refusals = new HashMap<>();
+
+  /** They wait while the run tries one part at a time. */
+  private List<PendingSend> deferred = List.of();
 
   private Parts(List<PendingSend> sends) {
     open = sends;
@@ -72,10 +78,45 @@ final class Parts {
       } else if (!refused.containsKey(send)) {
         rest.add(send);
       } else if (!send.isIndependent) {
+        deferred = List.of();
         break;
       }
     }
     open = rest;
+    if (open.isEmpty() && !deferred.isEmpty()) {
+      openFirstOf(deferred);
+    }
     return isStored;
+  }
+
+  /**
+   * Takes the refusal of a run that might be stored, and tells whether a part might pass alone. The
+   * run keeps its sequence. So a stored part proves that no earlier attempt was stored.
+   */
+  boolean tryOne(SeriatimException error) {
+    if (!CONTENT_CODES.matcher(error.code).matches()) {
+      return false;
+    }
+    if (open.size() > 1) {
+      openFirstOf(open);
+      return true;
+    }
+    if (deferred.isEmpty() || !open.get(0).isIndependent) {
+      return false;
+    }
+    refusals.put(open.get(0), error);
+    openFirstOf(deferred);
+    return true;
+  }
+
+  /** Gives the error to each part that has no verdict. */
+  void refuseRest(SeriatimException error) {
+    open.forEach(send -> refusals.put(send, error));
+    deferred.forEach(send -> refusals.put(send, error));
+  }
+
+  private void openFirstOf(List<PendingSend> sends) {
+    open = List.of(sends.get(0));
+    deferred = sends.subList(1, sends.size());
   }
 }

@@ -269,15 +269,19 @@ final class SendQueues {
   /** Takes the answer to a shared run; see {@link Parts#take}. */
   synchronized void partsAnswered(
       Run run, List<SendResult> results, Map<PendingSend, SeriatimException> refusals) {
-    if (run.parts.take(results, refusals)) {
+    boolean isStored = run.parts.take(results, refusals);
+    if (isStored) {
       run.group.nextSequence += run.messages;
     }
     if (run.parts.open.isEmpty()) {
-      settleParts(run);
+      settleParts(run, run.sends);
       endRun(run.group);
+    } else if (isStored) {
+      endBefore(run, run.parts.open.get(0));
+    } else if (!run.unknown && run.firstTimedOut() != null) {
+      dissolve(run);
     } else {
-      run.messages = run.parts.open.stream().mapToInt(send -> send.messages.size()).sum();
-      sendAgainNow(run);
+      sendOpenParts(run);
     }
   }
 
@@ -346,8 +350,22 @@ final class SendQueues {
     return run;
   }
 
-  private void settleParts(Run run) {
-    for (PendingSend send : run.sends) {
+  private void sendOpenParts(Run run) {
+    run.messages = run.parts.open.stream().mapToInt(send -> send.messages.size()).sum();
+    sendAgainNow(run);
+  }
+
+  /** Ends a run that has stored one part. Each part from the deferred one on then tries alone. */
+  private void endBefore(Run run, PendingSend deferred) {
+    List<PendingSend> answered = run.sends.subList(0, run.sends.indexOf(deferred));
+    settleParts(run, answered);
+    answered.clear();
+    run.sends.forEach(send -> send.isSuspect = true);
+    dissolve(run);
+  }
+
+  private void settleParts(Run run, List<PendingSend> sends) {
+    for (PendingSend send : sends) {
       SeriatimException refusal = run.parts.refusals.get(send);
       boolean isWaiting = send.error == null;
       if (refusal != null && !send.isIndependent) {
@@ -398,6 +416,10 @@ final class SendQueues {
             && (error.is(ErrorCode.WRITER_UNKNOWN) || error.is(ErrorCode.SEQUENCE_GAP));
     Verdict verdict = judge(run, error, forgotten, lacksIds);
     run.lastError = error;
+    if (run.parts != null && run.unknown && run.parts.tryOne(error)) {
+      sendOpenParts(run);
+      return;
+    }
 
     // After a refused id, the group keeps its sequence. So no delayed attempt follows the next run.
     boolean keepsSequence = Parts.isRefusedId(error);
@@ -416,7 +438,7 @@ final class SendQueues {
       return;
     }
     if (run.first().isIndependent) {
-      group.unansweredInRun().forEach(send -> failAlone(send, error.withUnknown(run.unknown)));
+      failIndependent(run, error);
       endRun(group);
       return;
     }
@@ -429,6 +451,15 @@ final class SendQueues {
       failFrom(run, run.first(), hasTimedOut ? earlierFailed(error) : error, run.unknown);
     }
     endRun(group);
+  }
+
+  private void failIndependent(Run run, SeriatimException error) {
+    if (run.parts == null) {
+      run.group.unansweredInRun().forEach(send -> failAlone(send, error.withUnknown(run.unknown)));
+    } else {
+      run.parts.refuseRest(error);
+      settleParts(run, run.sends);
+    }
   }
 
   private static Verdict judge(

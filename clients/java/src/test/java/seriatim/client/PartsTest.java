@@ -113,6 +113,33 @@ class PartsTest extends WithFakeNode {
   }
 
   @Test
+  void tryOneAtATimeIfTheyAreIndependentAndMightBeStored() throws Exception {
+    var sends = refuseAfterLostAnswer(true);
+    expect("a").refuse("MESSAGE_TOO_LARGE");
+    var second = expect("b");
+    assertEquals(2, second.request().getRunSequences(0));
+    second.store();
+    expect("c").store();
+    assertEquals("MESSAGE_TOO_LARGE UNKNOWN", failure(sends.get(0)));
+    assertFalse(sends.get(2).get().isDuplicate());
+  }
+
+  @Test
+  void tryOneAtATimeIfTheyAreOrderedAndMightBeStored() throws Exception {
+    var sends = refuseAfterLostAnswer(false);
+    expect("a").store();
+    expect("b").refuse("MESSAGE_TOO_LARGE");
+    assertFalse(sends.get(0).get().isDuplicate());
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(sends.get(2)));
+  }
+
+  @Test
+  void goOnWithoutATimedOutCallAfterVerdicts() throws Exception {
+    judge(timeOutCallInFlight(true), 2, 0);
+    expect("ac");
+  }
+
+  @Test
   void keepATimedOutCallWhileTheyMightBeStored() throws Exception {
     timeOutCallInFlight(false).loseAnswer();
     expect("abc").store();
@@ -138,6 +165,16 @@ class PartsTest extends WithFakeNode {
     producer = client.producer();
     producer.trySend(request("0"));
     return expect("0");
+  }
+
+  private List<CompletableFuture<SendResult>> refuseAfterLostAnswer(boolean independent)
+      throws InterruptedException {
+    var busy = startBusy(10);
+    var sends = send("abc", independent);
+    busy.store();
+    expect("abc").loseAnswer();
+    expect("abc").refuse("MESSAGE_TOO_LARGE");
+    return sends;
   }
 
   private FakeNode.Produce timeOutCallInFlight(boolean independent) throws InterruptedException {
