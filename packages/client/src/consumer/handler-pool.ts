@@ -338,9 +338,10 @@ export class HandlerPool {
         lease.watch(last.sequence, this.#intake.countStep(step.bytes));
     }
     last.handled();
-    if (step?.effects?.replies?.length && this.#isNextStepNear(group)) return;
-    if (step?.effects?.replies?.length) lease.stream?.hurry();
+    const hasReplies = Boolean(step?.effects?.replies?.length);
+    if (hasReplies && !this.#isNextStepNear(group)) lease.stream?.hurry();
     else if (step?.effects?.emits.length) lease.stream?.emitted();
+    else if (hasReplies) lease.stream?.prolong();
   }
 
   /**

@@ -27,6 +27,8 @@ export interface LeaseStream {
   hurry(): void;
   /** A step with emits is finished. The next handler waits for them. */
   emitted(): void;
+  /** Another step is about to finish, so the linger begins again. That works only for a while. */
+  prolong(): void;
 }
 
 /** The handling of a suspect. */

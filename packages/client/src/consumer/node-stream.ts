@@ -42,6 +42,8 @@ const UNPARKED_MILLISECONDS = 10_000;
 
 /** With this many collected settlements, the stream sends them without lingering. */
 const LINGER_ROWS_MAX = 1_024;
+/** Well below the work that a group gets at a time, so that its handler never runs dry. */
+const PROLONG_MILLISECONDS_MAX = 30;
 /** Pause before rows are sent again that the broker refused with OVERLOADED. */
 const OVERLOAD_PAUSE_MILLISECONDS = 50;
 /** A stream that has received nothing for this long sends pings. */
@@ -119,6 +121,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #recallsObeyed = 0;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
+  /** When the current linger was first prolonged, in monotonic milliseconds. */
+  #prolongedSince: number | null = null;
   /** When the last response came, in monotonic milliseconds. */
   #heardAt: number;
   /** When the oldest ping without a response was sent. */
@@ -164,6 +168,16 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#sendSoon();
   }
 
+  prolong(): void {
+    if (this.#cancelTimer === null || this.#soon) return;
+    const now = this.#options.clock.now();
+    this.#prolongedSince ??= now;
+    if (now - this.#prolongedSince >= PROLONG_MILLISECONDS_MAX) return;
+    this.#cancelTimer();
+    this.#cancelTimer = null;
+    this.#schedule();
+  }
+
   emitted(): void {
     if (!this.#options.config.hurriesEmits) return;
     this.#ledger.emitted();
@@ -174,6 +188,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   flush(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
+    this.#prolongedSince = null;
     this.#soon = false;
     if (this.#over || this.#leaving || this.#wait?.isPaused) return;
     while (this.#ledger.ready || this.#recallsObeyed > 0 || this.#options.account.look())

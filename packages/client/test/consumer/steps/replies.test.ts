@@ -53,6 +53,22 @@ it.each([
   expect(requests.map(({ steps }) => steps.length).filter((count) => count > 0)).toEqual(given.requests);
 });
 
+it.each([
+  { what: 'for a limited time', emits: false, steps: 11 },
+  { what: 'unless a step emits', emits: true, steps: 1 },
+])('gathers the replies of a remote handler $what', async ({ emits, steps }) => {
+  const { consumer, deliver, clock, requests } = setUp();
+  const remote = consumer({ linger: '13ms' });
+  embed(remote, 'node-');
+  void remote.run(async ({ value }, step) => {
+    await new Promise<void>((resolve) => clock.schedule(4, resolve));
+    if (emits) step.emit('t', { group: 'g', value });
+    step.reply(value);
+  });
+  await deliver(stored(), [...'abcdefghijklmnop']);
+  expect(requests.find((request) => request.steps.length > 0)?.steps).toHaveLength(steps);
+});
+
 it('refuses a reply that the node does not know, and sends none', async () => {
   const { consumer, deliver, replies, failures } = setUp(false);
   void consumer().run((_message, step) => step.reply('a'));
