@@ -31,8 +31,21 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
     {
       ...filledMessage('OrderedProduceRequest'),
       runLengths: [2],
+      runParts: [0],
+      partLengths: [],
+      partIds: [],
       timers: [{ group: 'aü', name: 'n', cancel: true }],
       messages: [message, { messageGroup: 'aü' }],
+    },
+    {
+      topic: 't',
+      producerId: 1,
+      messages: [message, message],
+      runLengths: [2],
+      runSequences: [1],
+      runParts: [2],
+      partLengths: [1, 1],
+      partIds: ['idü', ''],
     },
   ]),
   walked('plain-walker', 'ProduceRequest', (bytes) => walker.produce(bytes), [
