@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { simulateSteps } from '../../../src/steps/step-simulation.ts';
 
 test.each([
-  ['rewindKeep,rewindClear,setState,skipStep', 'rewindKeep,rewindClear,setState,skipStep', 2],
+  ['rewindKeep,rewindClear,setState,skipStep', 'rewindKeep,rewindClear,setState,skipStep', 3],
   ['move', 'moved,movedBack', 1],
   ['move,retention,idle', 'removal,carry,sleep,wake', 1],
 ])('the accounts stay right with %s', async (actions, expected, seed) => {
