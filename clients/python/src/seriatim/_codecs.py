@@ -141,7 +141,7 @@ class TypedJson(Generic[V]):
 
     @functools.cached_property
     def _converts_renamed(self) -> bool:
-        """True if a validator gets the plain value of a renamed field, or an object that has one."""
+        """True if a validator gets the plain value of a renamed field, or an object with one."""
         readers = [one for one in self._shape.reach if isinstance(one, Link) and one.has_reader]
         structs = [one for one in self._shape.reach if isinstance(one, Struct)]
         return any(
