@@ -2489,6 +2489,10 @@ type OrderedProduceRequest struct {
 	// One value per part: its id, as in `run_ids`; empty: none. A run with two equal ids is refused
 	// with INVALID_REQUEST.
 	PartIds []string `protobuf:"bytes,12,rep,name=part_ids,json=partIds,proto3" json:"part_ids,omitempty"`
+	// The node may hold a large request back for this many milliseconds, to give way to a quiet
+	// topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
+	// Send it only if the producer's `feature_level` is at least 10.
+	WaitMs uint32 `protobuf:"varint,13,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2607,6 +2611,13 @@ func (x *OrderedProduceRequest) GetPartIds() []string {
 		return x.PartIds
 	}
 	return nil
+}
+
+func (x *OrderedProduceRequest) GetWaitMs() uint32 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
 }
 
 func (x *OrderedProduceRequest) GetMessages() []*Message {
@@ -5558,7 +5569,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
 	"\x06opened\x18\a \x01(\bR\x06opened\x12#\n" +
-	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\xe9\x03\n" +
+	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\x82\x04\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -5574,7 +5585,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\trun_parts\x18\n" +
 	" \x03(\rR\brunParts\x12!\n" +
 	"\fpart_lengths\x18\v \x03(\rR\vpartLengths\x12\x19\n" +
-	"\bpart_ids\x18\f \x03(\tR\apartIds\x120\n" +
+	"\bpart_ids\x18\f \x03(\tR\apartIds\x12\x17\n" +
+	"\await_ms\x18\r \x01(\rR\x06waitMs\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +

@@ -43,6 +43,7 @@ const OPTIONAL = new Set([
   'OrderedProduceRequest.runParts',
   'OrderedProduceRequest.partLengths',
   'OrderedProduceRequest.partIds',
+  'OrderedProduceRequest.waitMs',
   'InitProducerResponse.featureLevel',
   'OpenWriterResponse.featureLevel',
   'PartitionError.retryable',

@@ -1,6 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
+import { WAIT_LEVEL } from './allowed-wait.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
 import type { Lane, LaneQueue, Part, ProducerIdentity, Run, TopicLanes } from './lane.ts';
 import { ageOf, needsAge, needsProbe } from './late-retry.ts';
@@ -273,11 +274,19 @@ export class RequestBuilder {
   }
 
   /** Ends the request, which has at least one run. */
-  build(topic: TopicLanes, link: NodeLink, queues: ReadonlySet<LaneQueue>): BuiltRequest {
+  build(
+    topic: TopicLanes,
+    link: NodeLink,
+    queues: ReadonlySet<LaneQueue>,
+    waitMilliseconds: number,
+  ): BuiltRequest {
     const runs = this.#runs;
     const { idempotent } = this.#config;
     const hasIds = this.#idBytes > 0;
-    const { producerId, epoch: producerEpoch } = (runs[0] as Run).identity;
+    const { producerId, epoch: producerEpoch, featureLevel } = (runs[0] as Run).identity;
+    // A run that fills a request alone may leave no room for the field.
+    const hasRoom = runs.length > 1 || this.bytes <= this.#bytesMax;
+    const mayWait = featureLevel >= WAIT_LEVEL && hasRoom && runs.every(({ attempts }) => attempts <= 1);
     writeOrderedProduceRequest(this.#writer, {
       topic: topic.name,
       producerId,
@@ -287,6 +296,7 @@ export class RequestBuilder {
       runExpectedSequences: runs.some((run) => expectedOf(run) > 0) ? runs.map(expectedOf) : [],
       runIds: hasIds ? runs.map(({ id = '' }) => id) : NO_IDS,
       runAgesMs: this.#hasAges ? runs.map((run) => ageOf(run, this.#now)) : NO_AGES,
+      waitMs: mayWait ? waitMilliseconds : 0,
     });
     if (this.#partBytes > 0) writeOrderedProduceRequest(this.#writer, partFields(runs));
     // Without retries, an attempt that ends at one call's deadline fails all calls in it.

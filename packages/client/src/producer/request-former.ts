@@ -6,6 +6,7 @@ import type { LaneOpener } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import { type BuiltRequest, RequestBuilder } from './request-builder.ts';
+import type { SendQueue } from './send-queue.ts';
 
 /** How often to check for a connected node while there is none. */
 const CONNECT_POLL_MILLISECONDS = 20;
@@ -35,6 +36,7 @@ export class RequestFormer {
   readonly #config: ProducerConfig;
   readonly #lanes: ProducerLanes;
   readonly #opener: LaneOpener | null;
+  readonly #calls: Pick<SendQueue, 'waitMilliseconds'>;
   /** Number of requests in flight to each node. */
   readonly #requests = new WeakMap<NodeLink, number>();
   readonly #writers: MessageWriter[] = [];
@@ -52,11 +54,13 @@ export class RequestFormer {
     config: ProducerConfig,
     lanes: ProducerLanes,
     opener: LaneOpener | null,
+    calls: Pick<SendQueue, 'waitMilliseconds'>,
   ) {
     this.#cluster = cluster;
     this.#config = config;
     this.#lanes = lanes;
     this.#opener = opener;
+    this.#calls = calls;
     this.#window = new SendWindow(config.attemptTimeoutMilliseconds);
   }
 
@@ -144,7 +148,7 @@ export class RequestFormer {
       this.#writers.push(writer);
       return null;
     }
-    const request = builder.build(topic, link, used);
+    const request = builder.build(topic, link, used, this.#calls.waitMilliseconds);
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
     const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;

@@ -102,6 +102,7 @@ export interface SendOrder {
   /** Monotonic milliseconds. */
   readonly deadline: number;
   readonly timeoutMilliseconds: number;
+  readonly hasSignal?: boolean;
   /** Approximate size, for the producer's memory limits. */
   readonly bytes: number;
   /** The group's last sequence that the caller expects; only with one group. Undefined: any. */

@@ -235,6 +235,7 @@ export class SendIntake {
       bytes,
       deadline,
       timeoutMilliseconds,
+      hasSignal: signal !== undefined,
       expectedSequence,
       id,
       neverHalts,

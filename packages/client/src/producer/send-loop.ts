@@ -58,7 +58,7 @@ export class SendLoop {
     this.#identities = new IdentitySource(cluster, config, this.lanes, events);
     this.opener =
       producerName === null ? null : new LaneOpener(cluster, this.lanes, this.#identities, producerName);
-    this.#former = new RequestFormer(cluster, config, this.lanes, this.opener);
+    this.#former = new RequestFormer(cluster, config, this.lanes, this.opener, this.calls);
     this.#settlement = new Settlement(cluster, this.lanes, config.idempotent);
     this.#sweeper = new LaneSweeper(cluster, config, this.lanes, this.#identities);
   }

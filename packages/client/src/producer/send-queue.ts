@@ -1,5 +1,6 @@
 import { SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
+import { allowedWait } from './allowed-wait.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { CallOwner, SendCall } from './send-call.ts';
@@ -59,6 +60,8 @@ export class SendQueue implements CallOwner {
   readonly #refused = new Map<SendCall, boolean>();
   readonly #reports: Report[] = [];
   #calls = 0;
+  /** Of all calls so far, because the next such call would wait behind the requests in flight. */
+  #shortestTimeout = Number.POSITIVE_INFINITY;
   #reviewDue = false;
   #onSpace: (() => void)[] = [];
   #sweepAt = Number.POSITIVE_INFINITY;
@@ -82,6 +85,20 @@ export class SendQueue implements CallOwner {
   /** Approximate bytes of all calls, including calls that wait. */
   get bytes(): number {
     return this.#active.bytes + this.#waiting.bytes;
+  }
+
+  /** See {@link allowedWait}. */
+  get waitMilliseconds(): number {
+    const [oldest] = this.#active;
+    // A producer that rejects when it is full must not fill up because it gives way.
+    if (oldest === undefined || this.#config.whenFull !== 'wait') return 0;
+    const { deadline, timeoutMilliseconds } = oldest.order;
+    return allowedWait({
+      messages: this.messages,
+      bytes: this.bytes,
+      ageMilliseconds: this.#clock.now() - (deadline - timeoutMilliseconds),
+      timeoutMilliseconds: this.#shortestTimeout,
+    });
   }
 
   /** True if the producer would be at most half full with these further messages. */
@@ -207,6 +224,9 @@ export class SendQueue implements CallOwner {
 
   #enqueue(call: SendCall): void {
     void call.result.then(() => this.#leave(call));
+    // A signal can stand for any deadline.
+    const timeout = call.order.hasSignal ? 0 : call.order.timeoutMilliseconds;
+    this.#shortestTimeout = Math.min(this.#shortestTimeout, timeout);
     this.#lanes.add(call);
     if (call.order.deadline < this.#sweepAt) this.#scheduleSweep(call.order.deadline);
   }

@@ -1583,6 +1583,12 @@ export interface OrderedProduceRequest {
    * with INVALID_REQUEST.
    */
   readonly partIds?: readonly string[];
+  /**
+   * The node may hold a large request back for this many milliseconds, to give way to a quiet
+   * topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
+   * Send it only if the producer's `feature_level` is at least 10.
+   */
+  readonly waitMs?: number;
 }
 
 export interface ListTimersRequest {

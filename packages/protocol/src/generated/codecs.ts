@@ -56,6 +56,7 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   writer.packedField(10, from.runParts ?? NONE);
   writer.packedField(11, from.partLengths ?? NONE);
   if (from.partIds?.length) for (const one of from.partIds) stringItem(writer, 12, one);
+  writer.varintField(13, from.waitMs ?? 0);
 }
 
 /** Appends the fields of OrderedProduceResponse. */

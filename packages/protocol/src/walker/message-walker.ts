@@ -55,6 +55,8 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly runIdBounds?: readonly number[] | undefined;
   /** Left out, or one value per run: for a retry, milliseconds since its first attempt; else 0. */
   readonly runAgesMs?: readonly number[] | undefined;
+  /** How long the node may hold the request back. Left out or 0: not at all. */
+  readonly waitMs?: number | undefined;
   /** Left out if the request gives no parts. */
   readonly parts?: WalkedParts | undefined;
   /** Left out if there are none. The router checks that they fit the messages. */
@@ -77,7 +79,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 15];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -119,6 +121,7 @@ export class MessageWalker {
     let runIdBounds: number[] | undefined;
     let runAgesMs: number[] | undefined;
     let parts: WalkedParts | undefined;
+    let waitMs: number | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -166,6 +169,9 @@ export class MessageWalker {
       } else if (tag === 0x62) {
         parts ??= noParts();
         this.#id(bytes, 'part_ids', parts.idBounds);
+      } else if (tag === 0x68) {
+        seen = at.once(seen, 8, 'wait_ms');
+        waitMs = at.number('wait_ms', UINT32_MAX);
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
     // Field by field: spreading objects costs more than walking a small request.
@@ -185,6 +191,7 @@ export class MessageWalker {
       runExpectedSequences,
       runIdBounds,
       runAgesMs,
+      waitMs,
       // Some encoders write a packed field that has no values.
       parts: parts?.counts.length || parts?.lengths.length || parts?.idBounds.length ? parts : undefined,
       timers,

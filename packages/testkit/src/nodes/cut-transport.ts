@@ -15,6 +15,7 @@ import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { addressOf, type ReachedNode } from './node-addresses.ts';
 import { openStream } from './response-stream.ts';
+import { withWait } from './with-wait.ts';
 
 const WAY = [0.2, 3] as const;
 const DELAY_MIN = 0.001;
@@ -115,7 +116,7 @@ export class CutTransport implements BrokerTransport {
         this.#numbered(name, (attempt) =>
           this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline, attempt)),
         ),
-      orderedProduce: produce,
+      orderedProduce: (bytes, timeout) => produce(withWait(bytes), timeout),
       produce,
       fetch: (request) =>
         openStream(this.#scheduler, broker(), ({ api, caller }, signal, bytesMax) =>

@@ -1168,12 +1168,18 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     RUN_PARTS_FIELD_NUMBER: builtins.int
     PART_LENGTHS_FIELD_NUMBER: builtins.int
     PART_IDS_FIELD_NUMBER: builtins.int
+    WAIT_MS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
     """From InitProducer or OpenWriter; 0: not idempotent, and the request has no runs."""
     producer_epoch: builtins.int
     """The epoch that came with `producer_id`, from 1."""
+    wait_ms: builtins.int
+    """The node may hold a large request back for this many milliseconds, to give way to a quiet
+    topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
+    Send it only if the producer's `feature_level` is at least 10.
+    """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Number of messages in each run, at least 1. Their sum is the number of messages. A group has at
@@ -1268,9 +1274,10 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         run_parts: collections.abc.Iterable[builtins.int] | None = ...,
         part_lengths: collections.abc.Iterable[builtins.int] | None = ...,
         part_ids: collections.abc.Iterable[builtins.str] | None = ...,
+        wait_ms: builtins.int = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic", "wait_ms", b"wait_ms"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
 

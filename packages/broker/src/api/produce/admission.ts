@@ -24,8 +24,6 @@ const TURN_MILLISECONDS_MAX = 20;
 const ADMITTING_NODES_MAX = 3;
 /** Small slices share a turn, until they have this size together. */
 const TURN_SIZE_MIN = 1 / 2;
-/** A request waits at most this long, and at most this part of the time that it has left. */
-const WAIT = { millisecondsMax: 2_000, part: 1 / 4 };
 
 /**
  * Lets the slices of large requests into the node one at a time, so that a quiet topic's send finds
@@ -54,8 +52,18 @@ export class Admission {
     return this.#topics.get(topic)?.has(producer) ?? false;
   }
 
-  /** Stores the slices in their turns, and resolves when all are done. `deadline` is monotonic. */
-  async store(topic: number, producer: number, slices: readonly Slice[], deadline: number): Promise<void> {
+  /** Starts all slices of a producer now. */
+  release(topic: number, producer: number): void {
+    while (this.hasWaiting(topic, producer)) void this.#take(topic, producer).store();
+  }
+
+  /** Starts the slices in their turns, or after `waitMilliseconds`. Resolves when all are done. */
+  async store(
+    topic: number,
+    producer: number,
+    slices: readonly Slice[],
+    waitMilliseconds: number,
+  ): Promise<void> {
     const producers = this.#topics.get(topic) ?? new Map<number, Slice[]>();
     const queue = producers.get(producer) ?? [];
     this.#topics.set(topic, producers.set(producer, queue));
@@ -66,8 +74,7 @@ export class Admission {
         ),
     );
     const last = queue.at(-1) as Slice;
-    const waitMax = Math.min(WAIT.millisecondsMax, (deadline - this.#clock.now()) * WAIT.part);
-    const cancel = this.#clock.after(Math.max(0, waitMax), () => {
+    const cancel = this.#clock.after(waitMilliseconds, () => {
       for (let left = queue.indexOf(last); left >= 0; left--) void this.#take(topic, producer).store();
     });
     this.#admit();

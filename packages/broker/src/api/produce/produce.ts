@@ -45,9 +45,12 @@ import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { type ProbeMiss, probesOf, type Retries, retriesOf, withProbes } from './late-retries.ts';
 import { ProduceAnswer, withRetryable } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
-import { type RunSlice, slicesOf } from './request-slices.ts';
+import { slicesOf } from './request-slices.ts';
 import { runOfGroup, timersOfRuns } from './request-timers.ts';
 import { firstRunWithId } from './run-ids.ts';
+
+/** A request gives way at most this long, and at most for this part of the time that it has left. */
+const WAIT = { millisecondsMax: 2_000, part: 1 / 4 };
 
 /** Counters for the metrics page. */
 export interface ProduceCounters {
@@ -151,13 +154,7 @@ export class ProduceHandler {
     }
     if (unrouted.length > 0) this.#requireDisk(unrouted.length);
     const sending = { walked, runs, retries, answer, deadline, attempt, adder };
-    const slices = this.#slicesToQueue(sending, topic)?.map(({ runs, load, size }) => ({
-      load,
-      size,
-      store: () => this.#storeSlice(sending, runs, topic),
-    }));
-    if (slices === undefined) await this.#store(sending, routed, unrouted, topic);
-    else await this.#admission.store(topic.id, walked.producerId, slices, deadline);
+    await (this.#giveWay(sending, topic) ?? this.#store(sending, routed, unrouted, topic));
     const { reason, trouble } = this.#context.fitness;
     // As in #requireDisk. With a producer id, the client can safely repeat what is stored already.
     if (trouble === 'stalled-disk' && walked.producerId !== 0 && answer.hasStaleRoute)
@@ -251,12 +248,23 @@ export class ProduceHandler {
     throw refusal;
   }
 
-  /** Null if the request need not wait for its admission. */
-  #slicesToQueue({ walked, runs }: Sending, topic: TopicView): RunSlice[] | null {
-    if (this.#admission.hasWaiting(topic.id, walked.producerId)) return slicesOf(walked, runs);
-    if (!this.#context.quietTopics.hasOther(topic.id)) return null;
-    const slices = slicesOf(walked, runs);
-    return slices.reduce((sum, { size }) => sum + size, 0) > 1 ? slices : null;
+  /** Stores the request in slices that wait for their admission. Null: store it at once. */
+  #giveWay(sending: Sending, topic: TopicView): Promise<void> | null {
+    const { clock, quietTopics } = this.#context;
+    const { walked, runs, deadline } = sending;
+    const { producerId, waitMs = 0 } = walked;
+    if (waitMs === 0 || !quietTopics.hasOther(topic.id)) {
+      this.#admission.release(topic.id, producerId);
+      return null;
+    }
+    const slices = slicesOf(walked, runs).map((slice) => ({
+      ...slice,
+      store: () => this.#storeSlice(sending, slice.runs, topic),
+    }));
+    const isSmall = slices.reduce((sum, { size }) => sum + size, 0) <= 1;
+    if (isSmall && !this.#admission.hasWaiting(topic.id, producerId)) return null;
+    const wait = Math.min(waitMs, WAIT.millisecondsMax, (deadline - clock.now()) * WAIT.part);
+    return this.#admission.store(topic.id, producerId, slices, Math.max(0, wait));
   }
 
   /** The slice has waited, so it looks at fences and routes like a request that arrives now. */

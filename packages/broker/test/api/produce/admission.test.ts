@@ -13,7 +13,7 @@ function setUp(commitMilliseconds = 4) {
   });
   const starts: string[] = [];
   /** Each letter is a slice. */
-  const send = (letters: string, { topic = 1, producer = 1, size = 1, timeout = 10_000 } = {}): void => {
+  const send = (letters: string, { topic = 1, producer = 1, size = 1, wait = 2_000 } = {}): void => {
     const slices = [...letters].map((letter) => ({
       size,
       load: 100,
@@ -22,7 +22,7 @@ function setUp(commitMilliseconds = 4) {
         return pause(clock, commitMilliseconds);
       },
     }));
-    void admission.store(topic, producer, slices, begun + timeout);
+    void admission.store(topic, producer, slices, wait);
   };
   /** Gives each slice with the time of its start. */
   const finish = async (): Promise<string> => {
@@ -30,7 +30,7 @@ function setUp(commitMilliseconds = 4) {
     expect(admission.hasWaiting(1, 1)).toBe(false);
     return starts.join(' ');
   };
-  return { admission, clock, finish, node, send };
+  return { admission, finish, node, send };
 }
 
 it('topics take turns, and so do the producers of a topic, with a rest after each slice', async () => {
@@ -66,7 +66,7 @@ it('small slices share a turn', async () => {
 it('a request that has waited too long starts behind the earlier ones of its producer', async () => {
   const { send, finish } = setUp();
   send('abc');
-  send('de', { timeout: 20 });
+  send('de', { wait: 5 });
   send('f');
   expect(await finish()).toBe('a0 b5 c5 d5 e5 f8');
 });
@@ -79,9 +79,9 @@ it('all slices start when no topic is quiet any more', async () => {
 });
 
 it('a slice that fails rejects its request, and the next one goes on', async () => {
-  const { admission, clock, send, finish } = setUp();
+  const { admission, send, finish } = setUp();
   const failing = { size: 1, load: 100, store: () => Promise.reject(new Error('broken')) };
-  await expect(admission.store(1, 1, [failing], clock.now() + 1_000)).rejects.toThrow('broken');
+  await expect(admission.store(1, 1, [failing], 1_000)).rejects.toThrow('broken');
   send('a');
   expect(await finish()).toBe('a0');
 });

@@ -63,7 +63,8 @@ async function refused(promise: Promise<unknown>): Promise<RefusalError> {
 }
 
 describe('OrderedProduce beside a quiet topic', () => {
-  const large = request([...'abcd'].map((group) => [group, 'x'.repeat(600_000)]));
+  const lines = [...'abcd'].map((group): Line => [group, 'x'.repeat(600_000)]);
+  const large = request(lines, { waitMs: 2_000 });
   function crowded(): FakeCluster {
     const cluster = new FakeCluster(2, 1);
     cluster.hasQuietTopic = true;
@@ -71,12 +72,18 @@ describe('OrderedProduce beside a quiet topic', () => {
     return cluster;
   }
 
-  test('answers once for each partition, and lets no later request overtake', async () => {
-    const cluster = crowded();
-    const [first, second] = await Promise.all([send(cluster, large), send(cluster, request([['d', '2']]))]);
-    expect(first.partitionResponses).toMatchObject([{ partition: 0, messages: 4, baseOffset: 0 }]);
-    expect([first.sequences, second.sequences]).toEqual([[1, 1, 1, 1], [2]]);
-  });
+  test.each([0, 2_000])(
+    'answers once for each partition, and a request with a wait of %i does not overtake',
+    async (waitMs) => {
+      const cluster = crowded();
+      const [first, second] = await Promise.all([
+        send(cluster, large),
+        send(cluster, request([['d', '2']], { waitMs })),
+      ]);
+      expect(first.partitionResponses).toMatchObject([{ partition: 0, messages: 4, baseOffset: 0 }]);
+      expect([first.sequences, second.sequences]).toEqual([[1, 1, 1, 1], [2]]);
+    },
+  );
 
   test.each([
     [true, [0, 1, 1, 1]],
@@ -86,6 +93,16 @@ describe('OrderedProduce beside a quiet topic', () => {
     const answer = send(cluster, large);
     for (const route of cluster.routes) route.partition = 1;
     expect((await answer).partitions).toEqual(partitions);
+  });
+
+  test.each([
+    ['alone', [request(lines)]],
+    ['behind one that waits', [large, request(lines)]],
+  ])('a request that allows no wait starts at once: %s', async (_name, requests) => {
+    const cluster = crowded();
+    const answers = Promise.all(requests.map((one) => send(cluster, one)));
+    for (const route of cluster.routes) route.partition = 1;
+    for (const { partitions } of await answers) expect(partitions).toEqual([0, 0, 0, 0]);
   });
 
   test('stores no further slice of an attempt that is fenced meanwhile', async () => {

@@ -111,3 +111,29 @@ test('a part gets no receipt of an original that is lost', async () => {
   shard.lose(shard.committed);
   expect(await done(answer)).toMatchObject({ type: 'refusal', code: 'NOT_LEADER' });
 });
+
+test('runs with parts keep their verdicts in a request that is stored in slices', async () => {
+  const { cluster, send } = await timerNodes();
+  cluster.hasQuietTopic = true;
+  const value = Buffer.alloc(300_000, 'x');
+  const sendIds = (sequence: number, ids: string) =>
+    send(
+      [...'bbaa'].map((messageGroup) => ({ messageGroup, value })),
+      [],
+      {
+        producerId: 1,
+        producerEpoch: 1,
+        runSequences: [sequence, sequence],
+        runLengths: [2, 2],
+        runParts: [2, 2],
+        partLengths: [1, 1, 1, 1],
+        partIds: [...ids],
+        waitMs: 2_000,
+      },
+    );
+  expect((await sendIds(1, 'wxyz')).sequences).toEqual([1, 2, 1, 2]);
+  expect((await sendIds(1, 'wxyz')).statuses).toEqual(Array(4).fill(DUPLICATE));
+  const { statuses, sequences } = await sendIds(3, 'uwst');
+  expect(statuses.slice(0, 2)).toEqual([NOT_APPLIED, REPEAT]);
+  expect(sequences).toEqual([0, 1, 3, 4]);
+});

@@ -1,12 +1,12 @@
 import { SIZES } from '../../../runtime/sizes.ts';
-import { timeSlices } from '../../../runtime/time-slices.ts';
+import { Walk } from '../term/walk.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 
 /** A step causes about this many times its own work later: reads, settlements and commits. */
 const LATER_WORK_FACTOR = 2;
 
 export interface BacklogRestOptions
-  extends Pick<DispatchContext, 'clock' | 'quietTopics' | 'term' | 'topic'> {
+  extends Pick<DispatchContext, 'clock' | 'quietTopics' | 'settings' | 'term' | 'topic'> {
   /** Counts the subscription's unsettled messages in this partition. */
   readonly unsettled: () => number;
   /** Makes the dispatcher work at once. */
@@ -27,7 +27,9 @@ export class BacklogRest {
 
   /** True if the dispatcher must take small steps, and rest between them. */
   get isNeeded(): boolean {
-    const { quietTopics, topic, unsettled } = this.#options;
+    const { quietTopics, settings, topic, unsettled } = this.#options;
+    // A call waits for its step, and has a deadline.
+    if (settings().steps) return false;
     // With rests, the backlog of a busy topic could grow for ever.
     return quietTopics.hasOther(topic) && !quietTopics.isBusy(topic) && unsettled() > SIZES.liveMessages;
   }
@@ -40,10 +42,10 @@ export class BacklogRest {
   /** Call it after a step that has found work. */
   begin(): void {
     const { clock, resume, term } = this.#options;
-    const slices = timeSlices(clock, 'backlogs');
+    const slices = new Walk(this.#options, 'backlogs');
     this.#isResting = true;
     term.spawn(async () => {
-      await term.wait(slices.next());
+      await slices.next();
       term.check();
       this.#isResting = false;
       const begunAt = clock.now();

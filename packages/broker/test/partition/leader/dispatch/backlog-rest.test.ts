@@ -1,7 +1,17 @@
 import { expect, it } from 'vitest';
+import {
+  BacklogRest,
+  type BacklogRestOptions,
+} from '../../../../src/partition/leader/dispatch/backlog-rest.ts';
 import { timeSlices } from '../../../../src/runtime/time-slices.ts';
 import { store } from '../append/appending.ts';
 import { consumer, pass, subscribed } from './subscribed.ts';
+
+it.each([true, false])('a backlog of steps (%s) never rests, because calls wait for it', (steps) => {
+  const quietTopics = { hasOther: () => true, isBusy: () => false };
+  const options = { quietTopics, settings: () => ({ steps }), unsettled: () => 1e6 };
+  expect(new BacklogRest(options as unknown as BacklogRestOptions).isNeeded).toBe(!steps);
+});
 
 it.each([
   ['a backlog rests beside a quiet topic', 20, true, false, true],

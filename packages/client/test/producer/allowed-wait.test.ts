@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { allowedWait } from '../../src/producer/allowed-wait.ts';
+import { setUp } from './producer-setup.ts';
+
+it.each([
+  ['bulk with time to spare gives way', {}, 2_000],
+  ['a call gives way until a tenth of its timeout', { ageMilliseconds: 2_900 }, 100],
+  ['an older call does not give way', { ageMilliseconds: 3_001 }, 0],
+  ['very many messages do not give way', { messages: 60_001 }, 0],
+  ['very many bytes do not give way', { bytes: 31e6 }, 0],
+])('%s', (_name, change, expected) => {
+  const calls = { messages: 1_000, bytes: 1e6, ageMilliseconds: 0, timeoutMilliseconds: 30_000 };
+  expect(allowedWait({ ...calls, ...change })).toBe(expected);
+});
+
+it.each([
+  ['a request allows a wait', 10, {}, 2_000],
+  ['an older cluster does not get the field', 9, {}, undefined],
+  ['a call with a short timeout stops the waits of others', 10, { timeout: 5_000 }, undefined],
+  ['a call with a signal stops them too', 10, { signal: new AbortController().signal }, undefined],
+])('%s', async (_name, featureLevel, options, expected) => {
+  const { broker, clock, producer } = setUp({ partitions: 1 });
+  broker.featureLevel = featureLevel;
+  const bulk = Array.from({ length: 200 }, (_, at) => ({ group: `g${at}`, value: 'v' }));
+  const calls = [producer.send('t', bulk), producer.send('t', bulk.slice(0, 1), options)];
+  await clock.until(Promise.all(calls));
+  expect(broker.requests[0]?.walked.waitMs).toBe(expected);
+});
