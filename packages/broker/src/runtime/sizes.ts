@@ -58,7 +58,7 @@ const DEFAULTS = {
   /** Groups with moved ids that one command, and one question to a partition, covers. */
   movedIdGroups: 512,
   /** The work of a request's slice beside a quiet topic, counted in empty runs. */
-  sliceRuns: 1_024,
+  sliceRuns: 640,
   /** A dispatcher with more unsettled messages has a backlog, and gives way to quiet topics. */
   liveMessages: 1_024,
 };

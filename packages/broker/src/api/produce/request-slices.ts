@@ -4,7 +4,7 @@ import { SIZES } from '../../runtime/sizes.ts';
 import { type RequestRuns, UNROUTED } from './request-runs.ts';
 
 /** What each of these costs a node besides the messages, in the unit of `loadOf`. */
-const WORK = { run: 500, newGroup: 1_500, timerChange: 1_000 };
+const WORK = { run: 500, newGroup: 400, timerChange: 250 };
 
 /** Some runs of a request. */
 export interface RunSlice {
