@@ -19,7 +19,7 @@ const REST_FACTOR = 1;
  * A full slice and its rest delay the next slice at most this long. So slices overlap if commits
  * are slow, and a partition without a quorum blocks nobody.
  */
-const TURN_MILLISECONDS_MAX = 20;
+const TURN_MILLISECONDS_MAX = 15;
 /** Each node keeps at least one of this many turns, whatever the others admit. */
 const ADMITTING_NODES_MAX = 3;
 /** Small slices share a turn, until they have this size together. */

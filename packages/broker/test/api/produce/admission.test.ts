@@ -44,7 +44,7 @@ it('topics take turns, and so do the producers of a topic, with a rest after eac
 it('slices overlap if their commits are slow', async () => {
   const { send, finish } = setUp(9_000);
   send('abc');
-  expect(await finish()).toBe('a0 b20 c40');
+  expect(await finish()).toBe('a0 b15 c30');
 });
 
 it.each([
