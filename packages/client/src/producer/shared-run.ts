@@ -75,8 +75,11 @@ function fittingSends(lane: Lane, bytesMax: number, messagesMax: number): number
   return lengths;
 }
 
-const mayShare = ({ alone, call }: Segment): boolean =>
-  !alone && !call.held && call.order.expectedSequence === undefined;
+function mayShare({ alone, behind, call }: Segment): boolean {
+  // Independent parts fail alone, so the rest of such a send could be stored without its start.
+  const isSplit = call.independent && behind?.call === call;
+  return !alone && !isSplit && !call.held && call.order.expectedSequence === undefined;
+}
 
 /** The fields that describe the parts of a request's runs. */
 export function partFields(

@@ -3,6 +3,7 @@ import { MessageWalker, RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import type { SeriatimError } from '../../src/contracts/error.ts';
 import type { SendOptions } from '../../src/producer/send-intake.ts';
+import { sharingSends } from '../../src/producer/shared-run.ts';
 import { setUp } from './producer-setup.ts';
 
 function sharing(featureLevel = 10) {
@@ -100,4 +101,16 @@ it('stores nothing twice if a node refuses the retry of a stored run', async () 
   const outcomes = await sendAll(['a', 'b'], { id: undefined, independent: true });
   expect(outcomes).toEqual(['SEQUENCE_GAP unknown', 'SEQUENCE_GAP unknown']);
   expect(broker.group('t', 'g')).toEqual(['a', 'b']);
+});
+
+it('does not make two parts of an independent send, whose rest must fail with its start', () => {
+  const callOf = () => ({ independent: true, order: { messages: { size: () => 1 } }, next: () => 0 });
+  const lengths = (...calls) => {
+    const first = calls.reduceRight((behind, call) => ({ call, behind, count: 2, head: 0 }), null);
+    return sharingSends({ nextQueue: { first }, identity: { featureLevel: 10 } }, 1000, 1000);
+  };
+  // A run that was put back leaves its send in two segments.
+  const split = callOf();
+  expect(lengths(callOf(), callOf())).toEqual([2, 2]);
+  expect(lengths(split, split, callOf())).toBeNull();
 });
