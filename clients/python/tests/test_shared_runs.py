@@ -155,3 +155,10 @@ def test_checks_the_subscription_of_each_call_in_a_run(node, producer):
         send_parts(producer, "a")
         call = add_call(producer, "b")
     assert (failure(call.future), sent(node)) == (("UNKNOWN_SUBSCRIPTION", "not-applied"), ["a"])
+
+
+def test_the_parts_of_a_run_that_may_not_be_shared_go_on_without_a_pause(node, producer, monkeypatch):
+    monkeypatch.setattr("seriatim._sending.groups.pause_seconds", lambda failures: 10 * WAIT)
+    node.before.append(lambda context: refuse(context, "BATCH_TOO_LARGE"))
+    assert [one.result(WAIT)[0].sequence for one in send_parts(producer, "ab")] == [1, 2]
+    assert sent(node) == ["ab", "a", "b"]

@@ -100,6 +100,12 @@ class Group:
         for send in self.sends[: self.run]:
             send.alone = True
 
+    def unshare_run(self) -> None:
+        """Lets the parts go singly, at once, and in requests with other groups."""
+        for send in self.sends[: self.run]:
+            send.unshared = True
+        self.forget_run()
+
     def forget_run(self) -> None:
         self.run = self.failures = self.timeouts = 0
         self.unknown_since = self.error = self.shared = None

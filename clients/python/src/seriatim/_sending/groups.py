@@ -257,7 +257,10 @@ class Groups:
         if self._retries_in_vain(group):
             self._drop_run(group)
         elif has_other_suspects and _ABOUT_ONE_MESSAGE.fullmatch(error.code):
-            group.isolate_run()
+            if group.shared and not refused.is_shared:
+                group.unshare_run()
+            else:
+                group.isolate_run()
         elif error.code in _IDENTITY_LOST and may_renew:
             self._renew(group)
             group.is_renewed = True

@@ -48,6 +48,7 @@ class Send:
     is_behind_call = False  # It was waiting when a call ahead of it was withdrawn.
     independent = False
     alone = False  # It might be the cause of a refusal, so it gets its own request.
+    unshared = False  # Its shared run was refused, so it is a part of no other.
     halts = True  # A refusal halts the group.
     gives: Literal["receipts", "receipt", "cancel_result"] = "receipts"
     owner: Owner | None = None  # Only `enqueue` sets it.

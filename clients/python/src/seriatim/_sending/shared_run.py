@@ -61,7 +61,7 @@ def shared_run_of(sends: list[Send], space: int, count: int) -> SharedRun | None
         space -= send.size
         count -= len(send.messages)
         may_share = send.expected is None and not send.timers and send.independent == sends[0].independent
-        if not may_share or send.id in ids or space < 0 or count < 0:
+        if not may_share or send.unshared or send.id in ids or space < 0 or count < 0:
             break
         parts.append(send)
         if send.id:
