@@ -1,3 +1,5 @@
+import type { ProducerConfig } from './producer-config.ts';
+
 /** From this feature level on, a request can have `wait_ms`. */
 export const WAIT_LEVEL = 10;
 
@@ -10,6 +12,11 @@ const WAIT_MILLISECONDS_MAX = 2_000;
 const SLOW_RATE = { messages: 4, bytes: 2_000 };
 /** A node lets less than this pass at once. */
 const BULK_MIN = { messages: 100, bytes: 256 * 1024 };
+/** Space for the calls that arrive during a wait. These are the producer's defaults. */
+const WAITING_MIN = { messages: 1_000_000, bytes: 64 * 1024 * 1024 };
+
+export const hasAmpleSpace = ({ whenFull, waitingMessagesMax, waitingBytesMax }: ProducerConfig): boolean =>
+  whenFull === 'wait' && waitingMessagesMax >= WAITING_MIN.messages && waitingBytesMax >= WAITING_MIN.bytes;
 
 /** All calls that a producer holds. */
 export interface PendingCalls {

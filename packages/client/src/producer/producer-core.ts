@@ -150,6 +150,7 @@ export class ProducerCore {
     this.#closed = true;
     let cancel = (): void => {};
     if (timeoutMilliseconds !== undefined) {
+      this.loop.calls.stopGivingWay();
       cancel = this.#cluster.clock.schedule(Math.max(0, timeoutMilliseconds), () => this.abort());
     }
     this.loop.gatherer.flushAll();

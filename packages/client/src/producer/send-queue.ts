@@ -1,6 +1,6 @@
 import { SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { allowedWait } from './allowed-wait.ts';
+import { allowedWait, hasAmpleSpace } from './allowed-wait.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { CallOwner, SendCall } from './send-call.ts';
@@ -90,8 +90,8 @@ export class SendQueue implements CallOwner {
   /** See {@link allowedWait}. */
   get waitMilliseconds(): number {
     const [oldest] = this.#active;
-    // A producer that rejects when it is full must not fill up because it gives way.
-    if (oldest === undefined || this.#config.whenFull !== 'wait') return 0;
+    // A producer must not fill up and refuse calls because it gives way.
+    if (oldest === undefined || this.#waiting.size > 0 || !hasAmpleSpace(this.#config)) return 0;
     const { deadline, timeoutMilliseconds } = oldest.order;
     return allowedWait({
       messages: this.messages,
@@ -99,6 +99,11 @@ export class SendQueue implements CallOwner {
       ageMilliseconds: this.#clock.now() - (deadline - timeoutMilliseconds),
       timeoutMilliseconds: this.#shortestTimeout,
     });
+  }
+
+  /** No further request allows a wait. */
+  stopGivingWay(): void {
+    this.#shortestTimeout = 0;
   }
 
   /** True if the producer would be at most half full with these further messages. */

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { allowedWait } from '../../src/producer/allowed-wait.ts';
-import { setUp } from './producer-setup.ts';
+import { messagesOf, setUp } from './producer-setup.ts';
 
 it.each([
   ['bulk with time to spare gives way', {}, 2_000],
@@ -25,4 +25,17 @@ it.each([
   const calls = [producer.send('t', bulk), producer.send('t', bulk.slice(0, 1), options)];
   await clock.until(Promise.all(calls));
   expect(broker.requests[0]?.walked.waitMs).toBe(expected);
+});
+
+it.each([
+  ['with a low limit for waiting messages', { waitingMessagesMax: 1_000 }, undefined],
+  ['with a low limit for waiting bytes', { waitingBytesMax: 1e6 }, undefined],
+  ['whose calls wait for space', { pendingMessagesMax: 300 }, undefined],
+  ['that closes with a timeout', {}, { timeout: 1_000 }],
+])('a producer %s does not give way', async (_name, options, closing) => {
+  const { broker, clock, producer } = setUp({ partitions: 1, ...options });
+  broker.featureLevel = 10;
+  const calls = [1, 2].map(() => producer.send('t', messagesOf(200, 200)));
+  await clock.until(Promise.all([...calls, producer.close(closing)]));
+  expect(broker.requests[0].walked.waitMs).toBeUndefined();
 });
