@@ -40,6 +40,7 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
     {
       topic: 't',
       producerId: 1,
+      producerEpoch: 1,
       messages: [message, message],
       runLengths: [2],
       runSequences: [1],
