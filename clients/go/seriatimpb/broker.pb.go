@@ -2493,6 +2493,10 @@ type OrderedProduceRequest struct {
 	// topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
 	// Send it only if the producer's `feature_level` is at least 10.
 	WaitMs uint32 `protobuf:"varint,13,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	// Withdraws the `wait_ms` of the producer's requests to this topic, on all nodes, and also of
+	// those that are still on their way. Such a request has a `producer_id` and its epoch, and no
+	// messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
+	StopWaiting bool `protobuf:"varint,14,opt,name=stop_waiting,json=stopWaiting,proto3" json:"stop_waiting,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2618,6 +2622,13 @@ func (x *OrderedProduceRequest) GetWaitMs() uint32 {
 		return x.WaitMs
 	}
 	return 0
+}
+
+func (x *OrderedProduceRequest) GetStopWaiting() bool {
+	if x != nil {
+		return x.StopWaiting
+	}
+	return false
 }
 
 func (x *OrderedProduceRequest) GetMessages() []*Message {
@@ -5569,7 +5580,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
 	"\x06opened\x18\a \x01(\bR\x06opened\x12#\n" +
-	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\x82\x04\n" +
+	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\xa5\x04\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -5586,7 +5597,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	" \x03(\rR\brunParts\x12!\n" +
 	"\fpart_lengths\x18\v \x03(\rR\vpartLengths\x12\x19\n" +
 	"\bpart_ids\x18\f \x03(\tR\apartIds\x12\x17\n" +
-	"\await_ms\x18\r \x01(\rR\x06waitMs\x120\n" +
+	"\await_ms\x18\r \x01(\rR\x06waitMs\x12!\n" +
+	"\fstop_waiting\x18\x0e \x01(\bR\vstopWaiting\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +

@@ -44,6 +44,7 @@ const OPTIONAL = new Set([
   'OrderedProduceRequest.partLengths',
   'OrderedProduceRequest.partIds',
   'OrderedProduceRequest.waitMs',
+  'OrderedProduceRequest.stopWaiting',
   'InitProducerResponse.featureLevel',
   'OpenWriterResponse.featureLevel',
   'PartitionError.retryable',

@@ -117,6 +117,12 @@ export async function forwardProduce(
   }
 }
 
+/** Passes a request that stores nothing to all other nodes, and ignores their answers. */
+export function forwardToAll(context: ApiContext, request: ForwardedProduce, deadline: number): void {
+  const others = context.state.nodes().filter(({ id }) => id !== context.node);
+  void Promise.allSettled(others.map(({ id }) => forward(context, id, FORWARDED_PRODUCE, request, deadline)));
+}
+
 /** The caller of a forwarded call. Rejects with UNAUTHENTICATED if its identity is revoked. */
 export async function callerOf(context: ApiContext, origin: Origin, deadline: number): Promise<Caller> {
   const find = (): Caller | null => {

@@ -18,6 +18,10 @@ const WAITING_MIN = { messages: 1_000_000, bytes: 64 * 1024 * 1024 };
 export const hasAmpleSpace = ({ whenFull, waitingMessagesMax, waitingBytesMax }: ProducerConfig): boolean =>
   whenFull === 'wait' && waitingMessagesMax >= WAITING_MIN.messages && waitingBytesMax >= WAITING_MIN.bytes;
 
+/** True if a call with this timeout must not wait behind requests that give way. */
+export const isUrgent = (timeoutMilliseconds: number): boolean =>
+  timeoutMilliseconds < TIMEOUT_MILLISECONDS_MIN;
+
 /** All calls that a producer holds. */
 export interface PendingCalls {
   readonly messages: number;
@@ -35,7 +39,7 @@ export interface PendingCalls {
 export function allowedWait({ messages, bytes, ageMilliseconds, timeoutMilliseconds }: PendingCalls): number {
   if (messages < BULK_MIN.messages && bytes < BULK_MIN.bytes) return 0;
   const needed = Math.max(messages / SLOW_RATE.messages, bytes / SLOW_RATE.bytes);
-  if (timeoutMilliseconds < Math.max(TIMEOUT_MILLISECONDS_MIN, 2 * needed)) return 0;
+  if (isUrgent(timeoutMilliseconds) || timeoutMilliseconds < 2 * needed) return 0;
   const left = Math.floor(timeoutMilliseconds * WAIT_PART - ageMilliseconds);
   return left > 0 ? Math.min(left, WAIT_MILLISECONDS_MAX) : 0;
 }

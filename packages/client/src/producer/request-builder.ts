@@ -24,6 +24,8 @@ export interface BuiltRequest {
   readonly deadline: number;
   /** Time for this attempt, unless the deadline comes first. */
   readonly attemptMilliseconds: number;
+  /** True if it has `wait_ms`. */
+  readonly allowsWait: boolean;
   /** Owns the memory of `bytes`, and can be reused after the request has ended. */
   readonly writer: MessageWriter;
 }
@@ -310,6 +312,7 @@ export class RequestBuilder {
       bytes: this.#writer.take(),
       deadline: mayEndEarly ? this.#deadline : Number.POSITIVE_INFINITY,
       attemptMilliseconds: this.#attemptMilliseconds,
+      allowsWait: mayWait && waitMilliseconds > 0,
       writer: this.#writer,
     };
   }

@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { Gatherer } from './gatherer.ts';
+import { HeldRequests } from './held-requests.ts';
 import { IdentitySource } from './identity-source.ts';
 import type { ProducerIdentity } from './lane.ts';
 import { LaneOpener } from './lane-opener.ts';
@@ -37,6 +38,7 @@ export class SendLoop {
   readonly #cluster: ClusterConnection;
   readonly #identities: IdentitySource;
   readonly #former: RequestFormer;
+  readonly #held: HeldRequests;
   readonly #settlement: Settlement;
   readonly #sweeper: LaneSweeper;
   #unwatch: (() => void) | null = null;
@@ -53,7 +55,8 @@ export class SendLoop {
       () => this.#wake(),
       () => this.gatherer.flushAll(),
     );
-    this.calls = new SendQueue(config, cluster.clock, this.lanes);
+    this.#held = new HeldRequests(cluster.clock);
+    this.calls = new SendQueue(config, cluster.clock, this.lanes, this.#held);
     this.gatherer = new Gatherer(config, cluster.clock, this.calls);
     this.#identities = new IdentitySource(cluster, config, this.lanes, events);
     this.opener =
@@ -123,7 +126,9 @@ export class SendLoop {
   async #perform(request: BuiltRequest): Promise<void> {
     const { clock } = this.#cluster;
     const began = clock.now();
+    this.#held.began(request);
     const answer = await exchange(request, clock);
+    this.#held.ended(request);
     const settings = needsLifetime(request, answer) ? await topicSettings(request) : null;
     if (answer instanceof Error && isAbandoned(request)) await countFutileAttempt(request, answer);
     this.#settlement.settle(request, answer, settings);

@@ -1,6 +1,7 @@
 import { SeriatimError } from '../contracts/error.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { allowedWait, hasAmpleSpace } from './allowed-wait.ts';
+import { allowedWait, hasAmpleSpace, isUrgent } from './allowed-wait.ts';
+import type { HeldRequests } from './held-requests.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { CallOwner, SendCall } from './send-call.ts';
@@ -54,6 +55,7 @@ export class SendQueue implements CallOwner {
   readonly #config: ProducerConfig;
   readonly #clock: ClientClock;
   readonly #lanes: ProducerLanes;
+  readonly #held: HeldRequests;
   readonly #active = new CallSet();
   readonly #waiting = new CallSet();
   /** Refused calls whose callers do not know it yet. True: it does not wait for earlier calls. */
@@ -67,10 +69,11 @@ export class SendQueue implements CallOwner {
   #sweepAt = Number.POSITIVE_INFINITY;
   #cancelSweep: () => void = () => {};
 
-  constructor(config: ProducerConfig, clock: ClientClock, lanes: ProducerLanes) {
+  constructor(config: ProducerConfig, clock: ClientClock, lanes: ProducerLanes, held: HeldRequests) {
     this.#config = config;
     this.#clock = clock;
     this.#lanes = lanes;
+    this.#held = held;
   }
 
   get empty(): boolean {
@@ -101,9 +104,11 @@ export class SendQueue implements CallOwner {
     });
   }
 
-  /** No further request allows a wait. */
+  /** No further request allows a wait, and those in flight stop waiting. */
   stopGivingWay(): void {
+    if (this.#shortestTimeout === 0) return;
     this.#shortestTimeout = 0;
+    this.#held.release();
   }
 
   /** True if the producer would be at most half full with these further messages. */
@@ -229,9 +234,10 @@ export class SendQueue implements CallOwner {
 
   #enqueue(call: SendCall): void {
     void call.result.then(() => this.#leave(call));
+    const { hasSignal, timeoutMilliseconds } = call.order;
     // A signal can stand for any deadline.
-    const timeout = call.order.hasSignal ? 0 : call.order.timeoutMilliseconds;
-    this.#shortestTimeout = Math.min(this.#shortestTimeout, timeout);
+    if (hasSignal || isUrgent(timeoutMilliseconds)) this.stopGivingWay();
+    else this.#shortestTimeout = Math.min(this.#shortestTimeout, timeoutMilliseconds);
     this.#lanes.add(call);
     if (call.order.deadline < this.#sweepAt) this.#scheduleSweep(call.order.deadline);
   }

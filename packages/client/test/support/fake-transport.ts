@@ -55,6 +55,8 @@ export class FakeTransport implements BrokerTransport {
   latency: () => number = () => 2;
   /** Called before the broker handles a request: throw to refuse the whole of it. */
   beforeProduce: (address: string, bytes: Buffer) => void = () => {};
+  /** Null, or a wait of the request at its node. */
+  hold: (bytes: Buffer) => Promise<unknown> | null = () => null;
   /** Fetch streams say nothing. */
   silent = false;
   /** Silent streams say that they have not been opened. */
@@ -163,6 +165,8 @@ export class FakeTransport implements BrokerTransport {
         await this.#clock.sleep(timeout);
         throw new UnreachableError('DEADLINE', 'no answer', { outcome: 'unknown' });
       }
+      const held = this.hold(bytes);
+      if (held !== null) await held;
       this.beforeProduce(address, bytes);
       const answer = this.#broker.orderedProduce(node, bytes);
       await this.#clock.sleep(this.latency() / 2);

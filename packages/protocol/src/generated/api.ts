@@ -1589,6 +1589,12 @@ export interface OrderedProduceRequest {
    * Send it only if the producer's `feature_level` is at least 10.
    */
   readonly waitMs?: number;
+  /**
+   * Withdraws the `wait_ms` of the producer's requests to this topic, on all nodes, and also of
+   * those that are still on their way. Such a request has a `producer_id` and its epoch, and no
+   * messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
+   */
+  readonly stopWaiting?: boolean;
 }
 
 export interface ListTimersRequest {

@@ -57,6 +57,7 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   writer.packedField(11, from.partLengths ?? NONE);
   if (from.partIds?.length) for (const one of from.partIds) stringItem(writer, 12, one);
   writer.varintField(13, from.waitMs ?? 0);
+  writer.varintField(14, from.stopWaiting ? 1 : 0);
 }
 
 /** Appends the fields of OrderedProduceResponse. */

@@ -57,6 +57,8 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly runAgesMs?: readonly number[] | undefined;
   /** How long the node may hold the request back. Left out or 0: not at all. */
   readonly waitMs?: number | undefined;
+  /** True: the request has no messages, and only ends the waits of its producer. */
+  readonly stopWaiting?: boolean | undefined;
   /** Left out if the request gives no parts. */
   readonly parts?: WalkedParts | undefined;
   /** Left out if there are none. The router checks that they fit the messages. */
@@ -79,7 +81,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -122,6 +124,7 @@ export class MessageWalker {
     let runAgesMs: number[] | undefined;
     let parts: WalkedParts | undefined;
     let waitMs: number | undefined;
+    let stopWaiting: boolean | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -172,10 +175,15 @@ export class MessageWalker {
       } else if (tag === 0x68) {
         seen = at.once(seen, 8, 'wait_ms');
         waitMs = at.number('wait_ms', UINT32_MAX);
+      } else if (tag === 0x70) {
+        seen = at.once(seen, 16, 'stop_waiting');
+        stopWaiting = at.number('stop_waiting', 1) === 1;
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
+    if (stopWaiting && (producerId === 0 || this.#count > 0 || timers !== undefined))
+      throw at.fail('stop_waiting needs a producer_id, and allows no messages and no timers');
     // Field by field: spreading objects costs more than walking a small request.
-    const { count, starts, ends, groupStarts, groupEnds } = this.#finish(bytes);
+    const { count, starts, ends, groupStarts, groupEnds } = this.#finish(bytes, stopWaiting);
     const walked = {
       buffer: bytes,
       count,
@@ -192,6 +200,7 @@ export class MessageWalker {
       runIdBounds,
       runAgesMs,
       waitMs,
+      stopWaiting,
       // Some encoders write a packed field that has no values.
       parts: parts?.counts.length || parts?.lengths.length || parts?.idBounds.length ? parts : undefined,
       timers,
@@ -264,9 +273,9 @@ export class MessageWalker {
   }
 
   /** Copies the columns, because the caller keeps them while the walker checks the next request. */
-  #finish(bytes: Buffer): WalkedMessages {
+  #finish(bytes: Buffer, mayBeEmpty = false): WalkedMessages {
     const count = this.#count;
-    if (count === 0) throw this.#at.fail('no messages; at least 1 is needed');
+    if (count === 0 && !mayBeEmpty) throw this.#at.fail('no messages; at least 1 is needed');
     const starts = new Uint32Array(count);
     const ends = new Uint32Array(count);
     const groupStarts = new Uint32Array(count);

@@ -153,6 +153,7 @@ function walked(
       }
       if ('runAgesMs' in fields) fields.runAgesMs ??= [];
       if ('waitMs' in fields) fields.waitMs ??= 0;
+      if ('stopWaiting' in fields) fields.stopWaiting ??= false;
       if ('runIdBounds' in fields) {
         const bounds = (fields.runIdBounds ?? []) as readonly number[];
         const runIds = Array.from({ length: bounds.length / 2 }, (_, run) =>

@@ -1169,6 +1169,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     PART_LENGTHS_FIELD_NUMBER: builtins.int
     PART_IDS_FIELD_NUMBER: builtins.int
     WAIT_MS_FIELD_NUMBER: builtins.int
+    STOP_WAITING_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
@@ -1179,6 +1180,11 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     """The node may hold a large request back for this many milliseconds, to give way to a quiet
     topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
     Send it only if the producer's `feature_level` is at least 10.
+    """
+    stop_waiting: builtins.bool
+    """Withdraws the `wait_ms` of the producer's requests to this topic, on all nodes, and also of
+    those that are still on their way. Such a request has a `producer_id` and its epoch, and no
+    messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
     """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -1275,9 +1281,10 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         part_lengths: collections.abc.Iterable[builtins.int] | None = ...,
         part_ids: collections.abc.Iterable[builtins.str] | None = ...,
         wait_ms: builtins.int = ...,
+        stop_waiting: builtins.bool = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic", "wait_ms", b"wait_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "stop_waiting", b"stop_waiting", "timers", b"timers", "topic", b"topic", "wait_ms", b"wait_ms"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
 

@@ -27,7 +27,7 @@ import { SIZES } from '../../runtime/sizes.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
-import { forwardingTarget, forwardProduce } from '../forwarding.ts';
+import { forwardingTarget, forwardProduce, forwardToAll } from '../forwarding.ts';
 import {
   leaderAddress,
   readyTopic,
@@ -48,6 +48,7 @@ import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-ru
 import { slicesOf } from './request-slices.ts';
 import { runOfGroup, timersOfRuns } from './request-timers.ts';
 import { firstRunWithId } from './run-ids.ts';
+import { UrgentProducers } from './urgent-producers.ts';
 
 /** A request gives way at most this long, and at most for this part of the time that it has left. */
 const WAIT = { millisecondsMax: 2_000, part: 1 / 4 };
@@ -83,6 +84,7 @@ export class ProduceHandler {
   readonly #walker: MessageWalker;
   readonly #runs: RunBuilder;
   readonly #admission: Admission;
+  readonly #urgent = new UrgentProducers();
 
   constructor(context: ApiContext) {
     this.#context = context;
@@ -108,6 +110,7 @@ export class ProduceHandler {
   ): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
+    if (walked.stopWaiting) return this.#stopWaiting(walked, deadline, origin);
     // Check this before forwarding, because the other node may be of an earlier release.
     if (walked.runAgesMs !== undefined) requireRunAges(this.#context.state, walked.runAgesMs);
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
@@ -248,12 +251,22 @@ export class ProduceHandler {
     throw refusal;
   }
 
+  /** Starts what the producer has waiting. Returns an OrderedProduceResponse without fields. */
+  #stopWaiting(walked: WalkedOrderedProduce, deadline: number, origin: Origin | undefined): Buffer {
+    // A proxy, or this node, may have passed the producer's requests to any other node.
+    if (origin !== undefined) forwardToAll(this.#context, { origin, request: walked.buffer }, deadline);
+    const topic = readyTopic(this.#context.state, walked.topic);
+    this.#urgent.add(topic.id, walked);
+    this.#admission.release(topic.id, walked.producerId);
+    return Buffer.alloc(0);
+  }
+
   /** Stores the request in slices that wait for their admission. Null: store it at once. */
   #giveWay(sending: Sending, topic: TopicView): Promise<void> | null {
     const { clock, quietTopics } = this.#context;
     const { walked, runs, deadline } = sending;
     const { producerId, waitMs = 0 } = walked;
-    if (waitMs === 0 || !quietTopics.hasOther(topic.id)) {
+    if (waitMs === 0 || !quietTopics.hasOther(topic.id) || this.#urgent.has(topic.id, walked)) {
       this.#admission.release(topic.id, producerId);
       return null;
     }

@@ -105,6 +105,43 @@ describe('OrderedProduce beside a quiet topic', () => {
     for (const { partitions } of await answers) expect(partitions).toEqual([0, 0, 0, 0]);
   });
 
+  describe('stop_waiting', () => {
+    const producer = { producerId: 7, producerEpoch: 1 };
+    const ones = [1, 1, 1, 1];
+    const bulk = request(lines, { ...producer, runLengths: ones, runSequences: ones, waitMs: 2_000 });
+    const stop = (head = {}): Buffer => request([], { ...producer, stopWaiting: true, ...head });
+
+    test.each([
+      ['starts the slices that wait', [bulk, stop()], [0, 0, 0, 0]],
+      ['starts a request that it has overtaken', [stop(), bulk], [0, 0, 0, 0]],
+      ['leaves another producer waiting', [bulk, stop({ producerId: 8 })], [0, 1, 1, 1]],
+      ['does not hold for another epoch', [stop({ producerEpoch: 2 }), bulk], [0, 1, 1, 1]],
+    ])('%s', async (_name, requests, partitions) => {
+      const cluster = crowded();
+      const answers = Promise.all(requests.map((one) => send(cluster, one)));
+      for (const route of cluster.routes) route.partition = 1;
+      expect((await answers).flatMap((answer) => answer.partitions)).toEqual(partitions);
+    });
+
+    test('reaches the other nodes', async () => {
+      const cluster = new FakeCluster(2, 2);
+      const context = cluster.context(1 as NodeId);
+      const call = vi.spyOn(context.calls, 'call');
+      const origin = { name: '', createdMs: 0, address: '' };
+      const handler = new ProduceHandler(context);
+      await handler.orderedProduce(stop(), 0, cluster.deadline(), () => {}, 'producer', origin);
+      const sent = call.mock.calls.map(([to, , parts]) => [to, Buffer.concat(parts).includes(stop())]);
+      expect(sent).toEqual([[2, true]]);
+    });
+
+    test.each([
+      ['without a producer', stop({ producerId: 0 })],
+      ['with a message', request([['a', '1']], { ...producer, stopWaiting: true })],
+    ])('is refused %s', async (_name, bytes) => {
+      expect((await refused(send(crowded(), bytes))).message).toContain('stop_waiting needs');
+    });
+  });
+
   test('stores no further slice of an attempt that is fenced meanwhile', async () => {
     const cluster = crowded();
     const context = cluster.context(1 as NodeId);
