@@ -8,18 +8,19 @@ const RETRY_MILLISECONDS = 50;
 /** The requests in flight that a node may hold back for a quiet topic. See decision 071. */
 export class HeldRequests {
   readonly #clock: ClientClock;
-  readonly #requests = new Set<BuiltRequest>();
+  /** Not a Set: its discarded tables would keep ended requests alive until a full collection. */
+  readonly #requests: BuiltRequest[] = [];
 
   constructor(clock: ClientClock) {
     this.#clock = clock;
   }
 
   began(request: BuiltRequest): void {
-    if (request.allowsWait) this.#requests.add(request);
+    if (request.allowsWait) this.#requests.push(request);
   }
 
   ended(request: BuiltRequest): void {
-    this.#requests.delete(request);
+    if (request.allowsWait) this.#requests.splice(this.#requests.indexOf(request), 1);
   }
 
   /** Tells the nodes to start them all. It ignores the producer's limits, which they may fill. */
@@ -28,7 +29,7 @@ export class HeldRequests {
   }
 
   async #release(request: BuiltRequest): Promise<void> {
-    if (!this.#requests.has(request)) return;
+    if (!this.#requests.includes(request)) return;
     const { topic, link, runs, attemptMilliseconds } = request;
     const { producerId, epoch: producerEpoch } = (runs[0] as Run).identity;
     const writer = new WireWriter(64);

@@ -1,11 +1,11 @@
 import type { WalkedOrderedProduce } from '@seriatim/protocol';
 
-/** The node forgets the oldest ones. An entry matters only while earlier requests are in transit. */
+/** The node forgets the oldest ones. An entry matters only for requests in transit. */
 const PRODUCERS_MAX = 4_096;
 
 type Sender = Pick<WalkedOrderedProduce, 'producerId' | 'producerEpoch'>;
 
-/** The producers that have sent `stop_waiting`. That small request can overtake their large ones. */
+/** The producers that have sent `stop_waiting`. That small request can overtake large ones. */
 export class UrgentProducers {
   readonly #keys = new Set<string>();
 
