@@ -2,9 +2,6 @@ import { SIZES } from '../../../runtime/sizes.ts';
 import { Walk } from '../term/walk.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 
-/** A step causes about this many times its own work later: reads, settlements and commits. */
-const LATER_WORK_FACTOR = 2;
-
 export interface BacklogRestOptions
   extends Pick<DispatchContext, 'clock' | 'quietTopics' | 'settings' | 'term' | 'topic'> {
   /** Counts the subscription's unsettled messages in this partition. */
@@ -41,16 +38,15 @@ export class BacklogRest {
 
   /** Call it after a step that has found work. */
   begin(): void {
-    const { clock, resume, term } = this.#options;
+    const { resume, term } = this.#options;
     const slices = new Walk(this.#options, 'backlogs');
     this.#isResting = true;
     term.spawn(async () => {
       await slices.next();
       term.check();
       this.#isResting = false;
-      const begunAt = clock.now();
       resume();
-      slices.charge(LATER_WORK_FACTOR * (clock.now() - begunAt));
+      slices.endStep();
     });
   }
 }

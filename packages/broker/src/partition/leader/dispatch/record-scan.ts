@@ -7,6 +7,7 @@ import { type GroupKey, type GroupNumber, groupOfKey, UNGROUPED_KEY } from '../.
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
 import { orElse, succeeds } from '../term/refusals.ts';
+import { Walk } from '../term/walk.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
@@ -244,8 +245,14 @@ export class RecordScan {
     // If retention has removed these records meanwhile, their groups might have ended, and new
     // groups might have the same keys. So ignore the records: the next step counts them as lost.
     const isStored = (): boolean => offset >= this.#options.state.lowWatermark;
-    while (canGoOn && left[0] !== undefined && isStored()) {
-      if (this.#scanEntry(left[0])) left.shift();
+    // Unpacking and scanning is most of a backlog's work, so it shares the turns of BacklogRest.
+    const turns = readLimits.givesWay ? new Walk(this.#options, 'backlogs') : null;
+    while (canGoOn && left[0] !== undefined) {
+      if (turns?.over) await turns.next();
+      if (!isStored()) break;
+      const isScanned = this.#scanEntry(left[0]);
+      turns?.endStep();
+      if (isScanned) left.shift();
       else canGoOn = await this.#wake(left);
     }
     if (!canGoOn) await this.#pause();

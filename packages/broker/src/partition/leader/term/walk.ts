@@ -24,6 +24,11 @@ export class Walk {
     this.#slices.charge(milliseconds);
   }
 
+  /** Counts the time until now as work, also if the walk does not ask for {@link over} again. */
+  endStep(): void {
+    this.#slices.charge(0);
+  }
+
   next(): Promise<void> {
     return this.#term.wait(this.#slices.next());
   }

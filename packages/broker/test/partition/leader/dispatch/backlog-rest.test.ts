@@ -48,3 +48,25 @@ it.each([
   const offsets = one.all.map(({ offset }) => offset).sort((a, b) => a - b);
   expect(offsets).toEqual([...Array(groups * values.length).keys()]);
 });
+
+it.each([true, false])('entries from disk wait for a turn only beside a quiet topic (%s)', async (waits) => {
+  const quietTopics = { note: () => {}, recentLoad: () => 0, hasOther: () => waits, isBusy: () => false };
+  const setup = await subscribed({}, {}, { tailBytesMax: 1 }, { quietTopics });
+  const resting: (() => void)[] = [];
+  timeSlices(setup.clock, 'backlogs').interruptions = {
+    isOver: () => true,
+    rest: (resume) => resting.push(resume),
+  };
+  const values = Array.from({ length: 100 }, () => ':x');
+  for (let at = 0; at < 20; at++) await store(setup, [{ group: `g${at}`, values }], { id: 0, epoch: 0 });
+  const one = await consumer(setup, 'one', 0);
+  one.grant(10_000, 10_000_000);
+  await pass(setup, 10);
+  expect(one.all.length === 0).toBe(waits);
+  for (let round = 0; round < 60; round++) {
+    resting.shift()?.();
+    one.ackAll();
+    await pass(setup, 10);
+  }
+  expect(one.all.map(({ offset }) => offset).sort((a, b) => a - b)).toEqual([...Array(2_000).keys()]);
+});
