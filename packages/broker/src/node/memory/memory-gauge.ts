@@ -18,6 +18,8 @@ const RECHECK_MILLISECONDS = { short: 2_000, tight: 15_000 } as const;
 const RECHECK_TIME_PART = 1 / 20;
 /** A calm node checks this often whether a load has left memory behind. */
 const TIDY_MILLISECONDS = 5_000;
+/** A load with pauses takes the memory again at each burst, and pays for that with page faults. */
+const TIDY_AGAIN_MILLISECONDS = 60_000;
 const TIDY_BYTES_MIN = 96 * MIB;
 /** The collection of a larger heap could cause an election. It waits until memory is short. */
 const QUICK_HEAP_BYTES_MAX = 128 * MIB;
@@ -48,6 +50,8 @@ export class MemoryGauge {
   #liveBytes: number;
   #collection = { at: 0, milliseconds: 0 };
   #tidied = { at: 0, busyMilliseconds: 0 };
+  /** Until then, a calm node gives memory back only if its tables have shrunk. */
+  #keepsUntil = 0;
   #freedBytes = 0;
   #cancel: () => void = () => {};
 
@@ -102,7 +106,10 @@ export class MemoryGauge {
     if (now - before.at < TIDY_MILLISECONDS) return false;
     this.#tidied = { at: now, busyMilliseconds: this.#options.busyMilliseconds() };
     const busyPart = (this.#tidied.busyMilliseconds - before.busyMilliseconds) / (now - before.at);
-    return busyPart <= IDLE_BUSY_PART_MAX && resident - this.#liveBytes + this.#freedBytes >= TIDY_BYTES_MIN;
+    const grownBytes = now < this.#keepsUntil ? 0 : resident - this.#liveBytes;
+    if (busyPart > IDLE_BUSY_PART_MAX || grownBytes + this.#freedBytes < TIDY_BYTES_MIN) return false;
+    this.#keepsUntil = now + TIDY_AGAIN_MILLISECONDS;
+    return true;
   }
 
   #collect(resident: number): number {

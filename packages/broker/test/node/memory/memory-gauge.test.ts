@@ -98,6 +98,19 @@ test('a calm node gives memory back once it is idle, and again when its tables h
   expect(process).toMatchObject({ collections: 2, garbage: 0 });
 });
 
+test('a calm node gives the garbage of bursts back once a minute, and shrunk tables at once', () => {
+  const { gauge, pass, process } = setUp(4096);
+  process.busyPart = 0;
+  for (let burst = 0; burst < 8; burst++) {
+    process.garbage = 300;
+    pass(10_000);
+  }
+  expect(process).toMatchObject({ collections: 2, garbage: 300 });
+  gauge.noteFreed(100 * MIB);
+  pass(10_000);
+  expect(process).toMatchObject({ collections: 3, garbage: 0 });
+});
+
 test('a large heap is collected only when memory is short', () => {
   const { pass, process } = setUp(2048);
   Object.assign(process, { live: 1_800, heap: 600 });
