@@ -64,10 +64,11 @@ async function openCalls(setting: Setting, way: Way, load: CallLoad, warmUpSecon
   const caller = await startSeriatimCounters(deployment, load.keys);
   await caller('check', way);
   await caller('call', way, { ...load, seconds: warmUpSeconds * setting.warmUpFactor });
+  const turnLoad = { ...load, seconds: setting.callSeconds ?? load.seconds };
   let leadership = await leadershipOf(deployment, 'calls');
   return {
     async turn() {
-      const calls = await deployment.profiled(`${way}-${load.callers}`, () => caller('call', way, load));
+      const calls = await deployment.profiled(`${way}-${load.callers}`, () => caller('call', way, turnLoad));
       // Leaders that move while the other build has its turn count too.
       const before = leadership;
       leadership = await leadershipOf(deployment, 'calls');

@@ -26,6 +26,7 @@ import { hotIds, json, sixNodes } from './send-rows.ts';
 const ROWS = [hotCalls, hotIds, manyCalls, httpCalls, manyStates, ...NEIGHBOUR_ROWS, json, sixNodes];
 
 const USAGE = `Usage: npm run bench -- cliffs [OPTIONS]${sharedUsage(ROWS)}${JSON_USAGE}
+  --seconds N      the time of a round of hot-key, callers and http
   --profile DIR    write a CPU profile of each process in the last round; all rounds get slower`;
 
 await runCommand(USAGE, parseOptions, async (options) => {
@@ -48,13 +49,21 @@ await runCommand(USAGE, parseOptions, async (options) => {
 function parseOptions(args: readonly string[]) {
   const { values } = parseArgs({
     args: [...args],
-    options: { ...SHARED_OPTIONS, json: { type: 'string' }, profile: { type: 'string' } },
+    options: {
+      ...SHARED_OPTIONS,
+      json: { type: 'string' },
+      profile: { type: 'string' },
+      seconds: { type: 'string' },
+    },
   });
   const profile = values.profile === undefined ? undefined : callersPath(values.profile);
+  const callSeconds = values.seconds === undefined ? undefined : Number(values.seconds);
+  if (callSeconds !== undefined && !(callSeconds > 0)) throw new Error('--seconds needs a number above 0.');
   return {
     ...sharedOptions(values),
     rows: rowsNamed(ROWS, values.rows),
     json: jsonOption(values.json),
     profile,
+    callSeconds,
   };
 }

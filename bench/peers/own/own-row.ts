@@ -12,6 +12,8 @@ export interface Run extends SharedOptions {
   readonly keep?: string | undefined;
   /** The file of `--json`. */
   readonly json?: string | undefined;
+  /** The time of a turn of calls, in place of the load's own. */
+  readonly callSeconds?: number | undefined;
   /** Where CPU profiles go. */
   readonly profile?: string | undefined;
 }
