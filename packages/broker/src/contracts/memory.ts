@@ -39,6 +39,8 @@ export type Adder = 'producer' | 'step';
 
 /** The memory of a topic, on the node with the least to spare. */
 export interface TopicMemory {
+  /** True if a node is under pressure, whatever the cause. */
+  isTight(): boolean;
   /** True if this use, or without it any use, is heavy on a node with at least this pressure. */
   isHeavy(pressure: Pressure, use?: TableUse): boolean;
   /** Why nothing may be added to a use now; null: it may. */

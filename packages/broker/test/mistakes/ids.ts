@@ -113,7 +113,7 @@ export const idMistakes: readonly Mistake<Library>[] = [
   {
     title: 'a full group or partition refuses new ids, and forgets none',
     check: async ({ idTopic }) => {
-      const { begin, done, send } = await idTopic({ config: { groupIdsMax: 2, idsMax: 3 } });
+      const { begin, done, send } = await idTopic({ config: { groupIdsMax: 2, idsMax: 3, sharedIdsMax: 0 } });
       await send(X);
       const together = Promise.all([begin([{ id: 'y' }]), begin([{ id: 'z' }])]);
       expect(await done(together)).toEqual(['stored 1/2', 'TOO_MANY_IDS']);

@@ -81,12 +81,13 @@ it('stores each send once if answers get lost', async () => {
 
 it('goes on one by one when the group has many ids, also after a lost answer', async () => {
   const { broker, producer, requests, send } = await setUp();
+  await broker.cluster.admin.topics.alter('t', { idWindow: '7d' });
   const fill = (id: string) => producer.send('t', { group, value: '' }, { id });
-  for (let round = 0; round < 12; round++)
+  for (let round = 0; round < 40; round++)
     await Promise.all(Array.from({ length: 10_000 }, (_, at) => fill(`${round}-${at}`)));
-  expect([await send('a b c'), requests]).toEqual(['120001 120002 120003', [3, 1, 1, 1]]);
+  expect([await send('a b c'), requests]).toEqual(['400001 400002 400003', [3, 1, 1, 1]]);
   broker.loseAnswer();
-  expect((await send('d a e')).replaceAll('*', '')).toBe('120004 120001 120005');
+  expect((await send('d a e')).replaceAll('*', '')).toBe('400004 400001 400005');
 });
 
 it('knows the parts of an entry that is worth compressing after a restart', async () => {

@@ -49,6 +49,7 @@ export class Shortages implements MemoryAdmission {
 
   of(topic: TopicId, shard?: ShardId): TopicMemory {
     return {
+      isTight: () => this.#reports.size > 0 && this.#isTight(shard),
       isHeavy: (pressure, use) => this.#reports.size > 0 && this.#isHeavy(topic, shard, pressure, use),
       complaint: (use, adder) => (this.#reports.size > 0 ? this.#complaint(topic, shard, use, adder) : null),
     };
@@ -71,6 +72,10 @@ export class Shortages implements MemoryAdmission {
     if (heldBytes <= SMALL_REQUEST_BYTES_MAX || heldBytes + bytes <= space + extra) return;
     const message = `this node handles ${size(heldBytes)} of requests, and its ${size(bytesMax)} of memory allow no more; send less at once, or ${MORE_MEMORY}`;
     throw new RefusalError('OVERLOADED', message);
+  }
+
+  #isTight(shard: ShardId | undefined): boolean {
+    return [...this.#reports.keys()].some((node) => this.#keeps(node, shard, undefined));
   }
 
   #isHeavy(topic: TopicId, shard: ShardId | undefined, least: Pressure, use: TableUse | undefined): boolean {

@@ -315,7 +315,7 @@ function idMetrics(sources: MetricSources): PulledMetric[] {
     gauge('seriatim_remembered_id_bytes', 'Memory of the ids that a partition remembers.', of('bytes')),
     gauge(
       'seriatim_held_ids_ratio',
-      'Ids that stay beyond their window because a `subscription` has not run their steps, as an estimated share of the limit of the partition or of 360,000 in one group. Only the leader reports it, and only above 0.',
+      'Ids that stay beyond their window because a `subscription` has not run their steps, as an estimated share of 2,000,000 in the partition or of 360,000 in one group. Only the leader reports it, and only above 0.',
       byEach(['topic', 'partition', 'subscription'], () => sources.partitions.all(), heldIn),
     ),
     gauge(

@@ -39,6 +39,7 @@ export const defaultPartitionConfig = {
   /**
    * Replies that a partition keeps for all subscriptions. Above this limit, the oldest replies
    * expire early until a sixteenth of it is free. The other 15/16 must be more than `idsMax`.
+   * Each id beyond `idsMax` raises the limit by one.
    */
   repliesMax: 2_500_000,
   /**
@@ -57,6 +58,8 @@ export const defaultPartitionConfig = {
    */
   idsMax: 2_000_000,
   groupIdsMax: 360_000,
+  /** The allowance for shared runs, on top of both limits. IdSharing has the rules. */
+  sharedIdsMax: 2_000_000,
   /** Ids that a seal takes, unless its first group has more. That bounds the time to apply it. */
   sealIdsMax: 20_000,
   /** Copies of the ids of groups that have moved away. Beyond, further groups with ids wait. */

@@ -5,7 +5,7 @@ import {
   MESSAGE_STATUS_REPEAT as REPEAT,
 } from '@seriatim/protocol';
 import { describe, expect, test } from 'vitest';
-import { batchWithIds, idTopic } from '../../partition/leader/ids/sending.ts';
+import { batchWithIds, idTopic, WINDOW } from '../../partition/leader/ids/sending.ts';
 import { timerNodes } from '../timer-nodes.ts';
 
 /** Sends a run in which each letter of `ids` is a part with one message. */
@@ -88,43 +88,49 @@ function batchWithParts(letters: string, producer: number) {
 }
 
 /** Each word is a run of a new producer. The runs of one call are in flight together. */
-async function limited(config: { groupIdsMax: number } | { idsMax: number }) {
-  const { at, counts, done } = await idTopic({ config });
-  const { clock, partition } = at();
+async function limited(config: { groupIdsMax?: number; idsMax?: number; sharedIdsMax?: number }) {
+  const topic = await idTopic({ config });
+  const { clock, partition } = topic.at();
   let producers = 0;
   const append = (word: string) => partition.append(batchWithParts(word, ++producers), clock.time + 1_000);
-  return { counts, send: (words: string) => done(Promise.all(words.split(' ').map(append))) };
+  return { ...topic, append, send: (words: string) => topic.done(Promise.all(words.split(' ').map(append))) };
 }
 
-test.each([
-  [{ groupIdsMax: 6 }, 'xy a b c d e f', 8],
-  [{ idsMax: 3 }, 'xy a', 3],
-])('each part counts for %j, also in flight', async (config, filling, count) => {
-  const { counts, send } = await limited(config);
-  expect((await send(`${filling} xw`)).at(-1)).toMatchObject({
+const [SHARED, ONE_BY_ONE] = [{ errors: [] }, { errors: [{ code: 'BATCH_TOO_LARGE' }] }];
+
+test.each([{ groupIdsMax: 2 }, { idsMax: 2 }])('each part counts for %j, also in flight', async (config) => {
+  const { counts, send } = await limited({ ...config, sharedIdsMax: 10 });
+  expect((await send('xy a b c d e f g h i j xw')).at(-1)).toMatchObject({
     verdicts: [
       { first: 0, refusal: null, offset: 0, sequence: 1 },
-      { first: 1, refusal: { code: 'TOO_MANY_IDS' }, sequence: 0 },
+      {
+        first: 1,
+        refusal: { code: 'TOO_MANY_IDS', message: expect.stringContaining('remembers 12 ids') },
+        sequence: 0,
+      },
     ],
   });
-  expect(counts()).toEqual([count]);
-});
-
-test.each([{ groupIdsMax: 9 }, { idsMax: 6 }])('ids must come one by one well before %j', async (config) => {
-  const { counts, send } = await limited(config);
-  const [stored, refused] = [{ errors: [] }, { errors: [{ code: 'BATCH_TOO_LARGE' }] }];
-  expect(await send('abcd ab cd')).toMatchObject([refused, stored, refused]);
-  expect(await send('cd c d')).toMatchObject([refused, stored, stored]);
-  expect(counts()).toEqual([4]);
-});
-
-test('shared runs leave the whole limit of a group to single sends', async () => {
-  const { counts, send } = await limited({ groupIdsMax: 9 });
-  await send('xyz');
-  await send('a b c d e f g h i');
   expect(counts()).toEqual([12]);
-  const refusal = { code: 'TOO_MANY_IDS', message: expect.stringContaining('remembers 12 ids') };
-  expect(await send('j')).toMatchObject([{ verdicts: [{ refusal }] }]);
+});
+
+test('ids come one by one after a burst, and share again before any has expired', async () => {
+  const { counts, pass, send } = await limited({ sharedIdsMax: 40 });
+  expect(await send('abcdefghi abcdefg hi')).toMatchObject([ONE_BY_ONE, SHARED, ONE_BY_ONE]);
+  expect(await send('hi h i')).toMatchObject([ONE_BY_ONE, SHARED, SHARED]);
+  await pass(WINDOW / 4);
+  expect(await send('jk lm')).toMatchObject([SHARED, ONE_BY_ONE]);
+  expect(counts()).toEqual([11]);
+});
+
+test('a group with too many ids to move, also in flight, stops sharing while a move asks', async () => {
+  const { append, at, pass, seal, send } = await limited({ groupIdsMax: 3 });
+  await send('ab');
+  void append('cd');
+  at().clock.turn();
+  await expect(seal('a')).rejects.toThrow("more than 3 ids can't move");
+  expect(await send('ef e')).toMatchObject([ONE_BY_ONE, SHARED]);
+  await pass(61_000);
+  expect(await send('fg')).toMatchObject([SHARED]);
 });
 
 test('a part gets no receipt of an original that is lost', async () => {

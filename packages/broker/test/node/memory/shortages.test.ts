@@ -35,6 +35,11 @@ test.each([
   expect(found).toEqual(refused);
 });
 
+test('memory is tight for each topic with a replica on a node under pressure', () => {
+  expect([3, 2].map((shard) => setUp('tight').of(LIGHT, shard).isTight())).toEqual([true, false]);
+  expect(setUp('calm').of(HEAVY, 3).isTight()).toBe(false);
+});
+
 test('a refusal names no other topic', () => {
   const complaint = setUp('critical').of(LIGHT, 3).complaint('ids', 'producer');
   expect(complaint).toContain('for the timers of another topic, and takes no further ids');

@@ -97,6 +97,11 @@ export class Appender {
     options.term.onEnd(() => this.#refuseFront(this.#queue.length));
   }
 
+  /** What a move needs to know and to tell about ids. */
+  get ids(): Pick<EntryPlanner, 'pendingIdsOf' | 'sharing'> {
+    return this.#planner;
+  }
+
   /** Call it when the term is confirmed. Batches wait in the queue until then. */
   start(): void {
     this.#term.listen({ freed: (from) => this.#planner.freed(from) });

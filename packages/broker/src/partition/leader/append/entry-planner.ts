@@ -14,6 +14,7 @@ import { WriterFences } from '../../state/writer-fences.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { AppendBuilder } from './append-builder.ts';
 import { IdLimits } from './id-limits.ts';
+import { IdSharing, type IdSharingOptions } from './id-sharing.ts';
 import type { PendingBatch } from './pending-batch.ts';
 import { PendingIds } from './pending-ids.ts';
 import { PendingRuns } from './pending-runs.ts';
@@ -62,6 +63,7 @@ export interface GroupChange {
  * the entry, {@link EntryPlanner.rollBack} undoes all of it.
  */
 export class EntryPlanner {
+  readonly sharing: IdSharing;
   readonly #state: PartitionState;
   readonly #pending = new PendingRuns();
   readonly #ids = new PendingIds();
@@ -89,18 +91,21 @@ export class EntryPlanner {
   constructor(
     state: PartitionState,
     timers: PendingTimers,
-    options: Pick<LeaderContext, 'canExceedGroupIds' | 'config' | 'definitions' | 'knowsIds' | 'memory'>,
+    options: Omit<IdSharingOptions, 'state'> &
+      Pick<LeaderContext, 'canExceedGroupIds' | 'definitions' | 'knowsIds'>,
   ) {
     this.#timers = timers;
     this.#memory = options.memory;
     this.#state = state;
     this.#knowsIds = options.knowsIds;
+    this.sharing = new IdSharing({ ...options, state }, this.#ids);
     this.#checker = new RunChecker(
       state,
       this.#pending,
       this.#fences,
       this.#ids,
       new IdLimits({ ...options, state }),
+      this.sharing,
     );
   }
 
@@ -125,6 +130,12 @@ export class EntryPlanner {
   /** See Appender.isQuiet. */
   isQuiet(group: GroupNumber): boolean {
     return this.#checker.closing.get(group) === 1 && this.#pending.newest(group) < 0;
+  }
+
+  /** The ids in flight of the group with this name. */
+  pendingIdsOf(name: Uint8Array): number {
+    const [group] = this.leaving([name]).closing;
+    return group === undefined ? 0 : this.#ids.countOf(group);
   }
 
   /** The change that these names' groups leave, as far as they are known here. */

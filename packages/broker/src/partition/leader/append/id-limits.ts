@@ -6,10 +6,6 @@ import type { LeaderContext } from '../term/leader-context.ts';
 
 /** With the ids that no subscription holds any more, a count may reach this many times its limit. */
 const RELEASED_FACTOR = 2;
-/** A seal checks only the applied ids of its group. It has space for this many further ones. */
-const PENDING_EXCESS_MAX = 4_096;
-/** Runs with several new ids can fill these parts of the limits. */
-const SHARED_PART = { group: 1 / 3, partition: 1 / 2 };
 
 type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>;
 
@@ -20,12 +16,10 @@ type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>
  * one of their steps may have run just now. They don't count for the limits meanwhile, so sends
  * work again at once. A group above its limit can't move, because its ids must fit into a seal.
  *
- * Shared runs would fill a group in seconds, so they stop early. Their ids come on top of the
- * group's limit, and take nothing from sends that come one by one. See decision 067.
+ * Both limits grow by the allowance for shared runs, see IdSharing.
  */
 export class IdLimits {
   readonly groupIdsMax: number;
-  readonly #sharedIdsMax: number;
   readonly #options: IdLimitsOptions;
   /** A full partition asks for each run, so an estimate serves until the state changes. */
   #estimate: { readonly index: number; readonly steps: number; readonly held: HeldIds } | null = null;
@@ -33,12 +27,6 @@ export class IdLimits {
   constructor(options: IdLimitsOptions) {
     this.#options = options;
     this.groupIdsMax = options.config.groupIdsMax;
-    this.#sharedIdsMax = Math.floor(this.groupIdsMax * SHARED_PART.group);
-  }
-
-  /** True if a run can bring one more id after its first. The counts include the pending ids. */
-  mayShare(inGroup: number, inPartition: number): boolean {
-    return inGroup < this.#sharedIdsMax && inPartition < this.#options.config.idsMax * SHARED_PART.partition;
   }
 
   /** The message for a partition that is full with `size` ids. Null: a further one fits. */
@@ -46,19 +34,21 @@ export class IdLimits {
     const { config, state } = this.#options;
     const { idsMax } = config;
     if (size < idsMax) return null;
+    const counted = size - this.#allowance();
+    if (counted < idsMax) return null;
     const { count, holders } = this.#held();
     const released = state.ids.prolongedSize - count;
-    if (size - released < idsMax && size < RELEASED_FACTOR * idsMax) return null;
-    return this.#message('partition', idsMax, 'add partitions', holders[0]?.subscription);
+    if (counted - released < idsMax && counted < RELEASED_FACTOR * idsMax) return null;
+    return this.#message('partition', idsMax + this.#allowance(), 'add partitions', holders[0]?.subscription);
   }
 
   /** True if a group with at least `groupIdsMax` ids takes a further one. */
   mayExceed(group: GroupNumber, pending: number): boolean {
     const { canExceedGroupIds, state } = this.#options;
     // A leader of an earlier release would seal the group, however many ids it has.
-    if (!canExceedGroupIds() || pending >= PENDING_EXCESS_MAX) return false;
-    const count = state.ids.countOf(group) + pending;
-    if (count < this.groupIdsMax + this.#sharedIdsMax) return true;
+    if (!canExceedGroupIds()) return false;
+    const count = state.ids.countOf(group) + pending - this.#allowance();
+    if (count < this.groupIdsMax) return true;
     if (count >= RELEASED_FACTOR * this.groupIdsMax) return false;
     return count - state.ids.prolongedOf(group) < this.groupIdsMax && this.#held().releasedGroups.has(group);
   }
@@ -70,8 +60,13 @@ export class IdLimits {
       .map((progress) => ({ id: progress.id, next: firstUnsettled(progress, keyOfGroup(group)) }))
       .filter(({ next }) => ids.prolongedOf(group) > 0 && next <= records.lastOffset(group))
       .sort((a, b) => a.next - b.next);
-    const limit = this.groupIdsMax + (this.#options.canExceedGroupIds() ? this.#sharedIdsMax : 0);
+    const limit = this.groupIdsMax + this.#allowance();
     return this.#message('group', limit, 'use more groups', slowest?.id);
+  }
+
+  /** No run is shared before the upgrade is finished. */
+  #allowance(): number {
+    return this.#options.canExceedGroupIds() ? this.#options.config.sharedIdsMax : 0;
   }
 
   #held(): HeldIds {

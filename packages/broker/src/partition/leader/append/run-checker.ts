@@ -17,6 +17,7 @@ import {
   WRITER_TIMESTAMP,
 } from '../../state/writer-rows.ts';
 import type { IdLimits } from './id-limits.ts';
+import type { IdSharing } from './id-sharing.ts';
 import type { PendingIds } from './pending-ids.ts';
 import type { PendingRuns } from './pending-runs.ts';
 
@@ -83,6 +84,7 @@ export class RunChecker {
   readonly #fences: WriterFences;
   readonly #pendingIds: PendingIds;
   readonly #limits: IdLimits;
+  readonly #sharing: IdSharing;
 
   /** `fences`: those proposed and not applied yet. */
   constructor(
@@ -91,12 +93,14 @@ export class RunChecker {
     fences: WriterFences,
     ids: PendingIds,
     limits: IdLimits,
+    sharing: IdSharing,
   ) {
     this.#state = state;
     this.#pending = pending;
     this.#fences = fences;
     this.#pendingIds = ids;
     this.#limits = limits;
+    this.#sharing = sharing;
   }
 
   /** Returns one of the VERDICT_ values. `nextGroup` is the number that a new group would get. */
@@ -173,12 +177,13 @@ export class RunChecker {
       return this.refuse('INVALID_REQUEST', 'two parts of a run have the same id; send them in two runs');
     const ofRun = this.#checkExpectation(batch, run);
     this.verdicts = [];
+    const newIdsMax = this.#sharing.newIdsMax(this.group);
     let newIds = 0;
     for (let part = 0, first = 0; part < count.length; first += count[part++] as number) {
       if (!hasId(ids, part)) continue;
       const original = routeEpoch === null ? null : this.#findId(ids, part, routeEpoch);
       if (original === null && ofRun !== VERDICT_TAKE) continue;
-      if (original === null && newIds > 0 && !this.#mayShare(newIds))
+      if (original === null && newIds === newIdsMax)
         return this.refuse(
           'BATCH_TOO_LARGE',
           'space for ids is short; send the parts of this run one by one',
@@ -188,14 +193,6 @@ export class RunChecker {
       else this.#noteVerdict(verdict, run, first, count[part] as number);
     }
     return this.verdicts.length > 0 ? VERDICT_PARTS : ofRun;
-  }
-
-  /** `earlier`: the new ids in the earlier parts of the run. */
-  #mayShare(earlier: number): boolean {
-    const { ids } = this.#state;
-    const inGroup = this.#pendingIds.countOf(this.group) + ids.countOf(this.group);
-    const inPartition = this.#pendingIds.size + ids.size - ids.movedSize;
-    return this.#limits.mayShare(inGroup + earlier, inPartition + earlier);
   }
 
   #noteVerdict(verdict: number, run: number, first: number, count: number): void {

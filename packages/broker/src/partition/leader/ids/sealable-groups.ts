@@ -2,12 +2,14 @@ import { RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../../contracts/move.ts';
 import { groupAt, groupNumbers } from '../../state/former-groups.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
+import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /**
  * The first groups of a move whose ids fit one seal. It leaves out the groups that must wait until
  * ids have expired: those of earlier moves, or their own above the limit (see IdLimits).
- * Throws OVERLOADED if all groups must wait.
+ * A group above the limit stops sharing runs. Throws OVERLOADED if all groups must wait.
+ * Propose the seal at once, before further ids come.
  *
  * A partition keeps a copy of each id that moves away, for as long as the new partition has it. So
  * the limit for these copies also bounds the ids that arrive anywhere. It holds before the seal,
@@ -15,6 +17,7 @@ import type { LeaderContext } from '../term/leader-context.ts';
  */
 export function sealableGroups(
   { config, state }: Pick<LeaderContext, 'config' | 'state'>,
+  appends: Appender['ids'],
   routes: readonly GroupRoute[],
 ): readonly GroupRoute[] {
   const { formerIdsMax, groupIdsMax, sealIdsMax } = config;
@@ -22,9 +25,12 @@ export function sealableGroups(
   const sealable: GroupRoute[] = [];
   let total = 0;
   for (const { group, routeEpoch } of routes) {
-    const isSealed = state.former.has(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
+    const name = Buffer.from(group, 'utf8');
+    const isSealed = state.former.has(groupAt(state, name, routeEpoch));
     const stays = groupNumbers(state, group).filter((stay) => state.former.has(stay) === isSealed);
-    const count = stays.reduce((sum, stay) => sum + state.ids.countOf(stay), 0);
+    const pending = isSealed ? 0 : appends.pendingIdsOf(name);
+    const count = stays.reduce((sum, stay) => sum + state.ids.countOf(stay), pending);
+    if (!isSealed && count > groupIdsMax) for (const stay of stays) appends.sharing.pauseForMove(stay);
     if (!isSealed && count > (isFull ? 0 : groupIdsMax)) continue;
     total += count;
     if (sealable.length > 0 && total > sealIdsMax) break;

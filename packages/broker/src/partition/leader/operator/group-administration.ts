@@ -123,7 +123,7 @@ export interface GroupAdministrationOptions
   readonly source: StatePageOptions['source'] & StepPageOptions['source'];
   readonly sleeping: TermSleepers;
   readonly subscriptions: PartitionSubscriptions;
-  readonly appender: Pick<Appender, 'changeGroups' | 'timers'> & GroupDeletionOptions['appender'];
+  readonly appender: Pick<Appender, 'changeGroups' | 'ids' | 'timers'> & GroupDeletionOptions['appender'];
 }
 
 /**
@@ -359,7 +359,7 @@ export class GroupAdministration implements PartitionAdministration {
 
   async #seal(routes: readonly GroupRoute[]): Promise<SealedGroups> {
     const { appender, partition, state } = this.#options;
-    const groups = sealableGroups(this.#options, routes);
+    const groups = sealableGroups(this.#options, appender.ids, routes);
     const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
     await committed((settle) =>
       appender.changeGroups(

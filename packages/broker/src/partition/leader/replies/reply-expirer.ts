@@ -166,7 +166,9 @@ export class ReplyExpirer {
     const { config, memory, state } = this.#options;
     if (memory?.isHeavy('critical', 'replies')) this.#ceiling ??= Math.max(state.replies.count, CEILING_MIN);
     else this.#ceiling = null;
-    return Math.min(config.repliesMax, this.#ceiling ?? config.repliesMax);
+    const furtherIds = Math.max(0, state.ids.size - state.ids.movedSize - config.idsMax);
+    const repliesMax = config.repliesMax + furtherIds;
+    return Math.min(repliesMax, this.#ceiling ?? repliesMax);
   }
 
   /** The time for the replies that have none; 0: it is too early, or the clocks disagree. */

@@ -11,7 +11,11 @@ import { batch } from '../../batches.ts';
 function emptyPlanner(): EntryPlanner {
   const state = new PartitionState({ tailBytesMax: 1_000 });
   const timers = new PendingTimers({ state, clock: new ManualClock(), config: defaultPartitionConfig });
-  return new EntryPlanner(state, timers, { config: defaultPartitionConfig, knowsIds: () => true });
+  return new EntryPlanner(state, timers, {
+    clock: { now: () => 0 },
+    config: defaultPartitionConfig,
+    knowsIds: () => true,
+  });
 }
 
 it('gives a number once, although two commands in flight have closed its last group', () => {

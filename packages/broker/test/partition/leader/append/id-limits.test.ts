@@ -3,7 +3,7 @@ import { batchWithIds, idTopic, WINDOW } from '../ids/sending.ts';
 
 /** A partition with two ids of group `a`, whose steps don't run. */
 async function holding(config: { idsMax: number } | { groupIdsMax: number }, level = 10) {
-  const topic = await idTopic({ config, featureLevel: () => level });
+  const topic = await idTopic({ config: { ...config, sharedIdsMax: 0 }, featureLevel: () => level });
   const { clock, definitions, partition } = topic.at();
   definitions.change(1, { name: 'statistics' });
   for (const id of 'xy') await topic.send({ id });

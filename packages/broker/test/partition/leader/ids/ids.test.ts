@@ -126,7 +126,10 @@ it('seals only the first groups whose ids fit, and at least one', async () => {
 });
 
 it("counts moved ids for their group, and for neither partition's limit", async () => {
-  const { move, send } = await idTopic({ partitions: 2, config: { groupIdsMax: 2, idsMax: 2 } });
+  const { move, send } = await idTopic({
+    partitions: 2,
+    config: { groupIdsMax: 2, idsMax: 2, sharedIdsMax: 0 },
+  });
   await send({ group: 'b' });
   await move('b', 1);
   for (const id of 'xy') await send({ id });

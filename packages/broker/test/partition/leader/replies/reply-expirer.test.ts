@@ -58,3 +58,13 @@ it('finds the replies without an id behind more rows than one slice has', async 
   await passRounds(setup, 20_000);
   expect(offsets(setup)).toEqual(range(0, 15_000));
 });
+
+it('keeps a further reply for each id beyond idsMax', async () => {
+  const { setup, one } = await withCalls({ idsMax: 3, repliesMax: 4 });
+  for (let id = 1; id <= 8; id++) {
+    await send(setup, 'a', id);
+    reply(one, 'x');
+    await review(setup);
+  }
+  expect(offsets(setup)).toEqual(range(0, 8));
+});

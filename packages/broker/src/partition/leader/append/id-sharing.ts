@@ -1,0 +1,81 @@
+import { idWindowOf } from '@seriatim/protocol';
+import type { GroupNumber } from '../../state/group-key.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import type { PendingIds } from './pending-ids.ts';
+
+/** Parts of the allowance: free at any rate, earned in one window, and the most to save up. */
+const PARTS = { free: 0.2, earned: 0.75, saved: 0.05 } as const;
+/** The replies to a full allowance may take this part of `replyBytesMax`. */
+const REPLY_BYTES_PART = 1 / 2;
+/** A move that waits asks again well within this time. */
+const MOVE_MILLISECONDS = 60_000;
+
+export type IdSharingOptions = Pick<LeaderContext, 'clock' | 'config' | 'memory' | 'settings' | 'state'>;
+
+/**
+ * Decides how many new ids a shared run may bring. See decision 067.
+ *
+ * Runs share only while the partition has fewer ids than the allowance, which IdLimits adds to its
+ * limits. So they take nothing from sends that come one by one. A token bucket spreads the
+ * allowance over the window.
+ */
+export class IdSharing {
+  readonly #options: IdSharingOptions;
+  readonly #pending: PendingIds;
+  /** Groups that have too many ids to move, and when a move last asked for them. */
+  readonly #leaving = new Map<GroupNumber, number>();
+  /** Each id takes a token, also that of a single send. Only shared runs need them. */
+  #tokens = 0;
+  /** The time and the number of the next pending id when the tokens were counted. */
+  #countedAt: number;
+  #countedIds = 0;
+
+  constructor(options: IdSharingOptions, pending: PendingIds) {
+    this.#options = options;
+    this.#pending = pending;
+    this.#countedAt = options.clock.now();
+  }
+
+  /** The most new ids that the group's next run may have. At least 1. */
+  newIdsMax(group: GroupNumber): number {
+    const { memory, state } = this.#options;
+    if (memory?.isTight() || this.#isLeaving(group)) return 1;
+    const { ids } = state;
+    // Ids that came with a move count only for their group.
+    const size = Math.max(ids.size - ids.movedSize, ids.countOf(group)) + this.#pending.size;
+    const allowance = this.#allowance();
+    this.#countTokens(allowance);
+    const paced = Math.max(PARTS.free * allowance - size, this.#tokens);
+    return Math.max(1, Math.floor(Math.min(paced, allowance - size)));
+  }
+
+  /** Stops the group's sharing for a while, so that its ids come to fit into a seal. */
+  pauseForMove(group: GroupNumber): void {
+    this.#leaving.set(group, this.#options.clock.now());
+  }
+
+  #isLeaving(group: GroupNumber): boolean {
+    for (const [one, askedAt] of this.#leaving)
+      if (this.#options.clock.now() - askedAt > MOVE_MILLISECONDS) this.#leaving.delete(one);
+    return this.#leaving.has(group);
+  }
+
+  /** Large replies make it smaller, because they would expire before their ids. */
+  #allowance(): number {
+    const { config, state } = this.#options;
+    const { ids, replies } = state;
+    if (replies.bytes === 0) return config.sharedIdsMax;
+    const bytesPerId = replies.bytes / Math.max(ids.size, replies.count);
+    return Math.min(config.sharedIdsMax, (REPLY_BYTES_PART * config.replyBytesMax) / bytesPerId);
+  }
+
+  #countTokens(allowance: number): void {
+    const { clock, settings } = this.#options;
+    const now = clock.now();
+    const earned = (PARTS.earned * allowance * (now - this.#countedAt)) / idWindowOf(settings());
+    const taken = this.#pending.next - this.#countedIds;
+    this.#tokens = Math.min(Math.max(0, this.#tokens + earned - taken), PARTS.saved * allowance);
+    this.#countedAt = now;
+    this.#countedIds = this.#pending.next;
+  }
+}
