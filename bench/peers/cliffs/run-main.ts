@@ -26,7 +26,7 @@ import { hotIds, json, sixNodes } from './send-rows.ts';
 const ROWS = [hotCalls, hotIds, manyCalls, httpCalls, manyStates, ...NEIGHBOUR_ROWS, json, sixNodes];
 
 const USAGE = `Usage: npm run bench -- cliffs [OPTIONS]${sharedUsage(ROWS)}${JSON_USAGE}
-  --seconds N      the time of a round of hot-key, callers and http
+  --seconds N      the time of a round of hot-key, callers and http; below 120
   --profile DIR    write a CPU profile of each process in the last round; all rounds get slower`;
 
 await runCommand(USAGE, parseOptions, async (options) => {
