@@ -180,6 +180,24 @@ export class IdQueue {
     this.#trim();
   }
 
+  /**
+   * The queue to use from now on, without the group's rows. If the group has most rows, it copies
+   * the others: removing millions one by one would take as long as an election timeout.
+   */
+  without(group: GroupNumber): IdQueue {
+    if (2 * this.countOf(group) <= this.size) {
+      this.take(new Set([group]));
+      return this;
+    }
+    const rest = new IdQueue(this.#bucketsMin);
+    for (let place = this.#head; place < this.#tail; place++) {
+      if (this.#isRemoved(place) || groupIn(this.#rowAt(place)) === group) continue;
+      rest.push(this.#rowAt(place));
+      if (place < this.#unchecked) rest.check(false);
+    }
+    return rest;
+  }
+
   /** Returns a function that writes the rows as they are now: v rows, then their words. */
   image(): (writer: ByteWriter) => Generator<void> {
     const { size } = this;

@@ -210,7 +210,8 @@ export class IdTable {
   /** Removes all ids of a group. */
   drop(group: GroupNumber): void {
     if (!this.has(group)) return;
-    for (const queue of [this.#fresh, this.#prolonged]) queue.take(new Set([group]));
+    this.#fresh = this.#fresh.without(group);
+    this.#prolonged = this.#prolonged.without(group);
     this.setMoved(group, NO_STAYS);
     this.#freeEmptyQueues();
   }

@@ -84,3 +84,19 @@ it('takes at most 64 bytes for an id, even if each one has a group of its own', 
   expect(most).toBeLessThanOrEqual(64);
   expect(queue.memoryBytes).toBeLessThan(64 * 1_024);
 });
+
+it.each([1, 2])('without group %i, the other rows keep their order, marks and checks', (group) => {
+  const [taken, other] = [new IdQueue(), new IdQueue()];
+  for (const queue of [taken, other]) {
+    for (const [at, owner] of [1, 2, 3, 1, 2, 1, 2, 1, 1].entries())
+      queue.push({ rows: Int32Array.of(at + 1, 0, 0, 0, 0, at, at, 0, owner, 7), at: 0 });
+    for (let at = 0; at < 6; at++) queue.check(at < 2);
+    queue.take(new Set([3]));
+  }
+  taken.take(new Set([group]));
+  const content = (queue: IdQueue) => [
+    queue.checkedCount,
+    queue.sample(9, ({ rows, at }) => rows.slice(at, at + 10)),
+  ];
+  expect(content(other.without(group))).toEqual(content(taken));
+});
