@@ -13,6 +13,7 @@ import { answerTasks, openWork } from '../test/support/plain-worker.ts';
 import { ProcessCluster } from '../test/support/process-cluster.ts';
 import { SteadyLoad } from '../test/support/steady-load.ts';
 import { median } from './support/statistics.ts';
+import { randomValues } from './support/values.ts';
 
 const ROUNDS = 5;
 const CONCURRENCY = 256;
@@ -39,9 +40,12 @@ type Drain = (nodes: ProcessCluster, backlog: Backlog) => Promise<void>;
 async function fill(nodes: ProcessCluster, { topic, messages, groups, bytes }: Backlog): Promise<void> {
   await nodes.admin.topics.create({ name: topic, partitions: 8 });
   const producer = nodes.cluster.producer();
-  const value = Buffer.alloc(bytes);
+  const value = randomValues(bytes);
   for (let sent = 0; sent < messages; sent += 1_000) {
-    const batch = Array.from({ length: 1_000 }, (_, at) => ({ group: `g-${(sent + at) % groups}`, value }));
+    const batch = Array.from({ length: 1_000 }, (_, at) => ({
+      group: `g-${(sent + at) % groups}`,
+      value: value(),
+    }));
     await producer.send(topic, batch);
   }
   await producer.close();

@@ -1,6 +1,7 @@
 /** Takes the turns of the SDK of the clone that is its first argument; see turn.ts. */
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { randomValues } from '../../support/values.ts';
 import { type Turn, turnOf } from './turn.ts';
 
 const [clone = '', endpoints = ''] = process.argv.slice(2);
@@ -40,7 +41,7 @@ async function produce({
   groups,
   bytes,
 }: Turn): Promise<number> {
-  const value = Buffer.alloc(bytes);
+  const value = randomValues(bytes);
   const pending: Promise<unknown>[] = [];
   const end = performance.now() + seconds * 1000;
   let sent = 0;
@@ -48,7 +49,7 @@ async function produce({
     const slot = sent % concurrency;
     if (sent >= concurrency) await pending[slot];
     const options = action === 'produce-ids' ? { id: `id-${ids++}` } : undefined;
-    pending[slot] = producer.send(topic, { group: `g${sent % groups}`, value }, options);
+    pending[slot] = producer.send(topic, { group: `g${sent % groups}`, value: value() }, options);
   }
   await Promise.all(pending);
   return sent;

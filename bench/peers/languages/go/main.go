@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log"
 	"os"
@@ -77,8 +78,19 @@ func call(ctx context.Context, steps *seriatim.Steps[int, int, int], t turn) int
 
 var ids int
 
+// pool has bytes that no codec can shrink; see bench/support/values.ts.
+var pool = func() []byte {
+	bytes := make([]byte, 16<<20)
+	must(rand.Read(bytes))
+	return bytes
+}()
+
+func randomValue(number, bytes int) []byte {
+	start := number % (len(pool) / bytes) * bytes
+	return pool[start : start+bytes]
+}
+
 func produce(ctx context.Context, producer *seriatim.Producer, t turn) int {
-	value := make([]byte, t.bytes)
 	pending := make(chan *seriatim.Future, t.concurrency)
 	awaitOldest := func() { must((<-pending).Wait(context.Background())) }
 	sent := 0
@@ -86,7 +98,7 @@ func produce(ctx context.Context, producer *seriatim.Producer, t turn) int {
 		if len(pending) == t.concurrency {
 			awaitOldest()
 		}
-		message := seriatim.Message{Group: "g" + strconv.Itoa(sent%t.groups), Value: value}
+		message := seriatim.Message{Group: "g" + strconv.Itoa(sent%t.groups), Value: randomValue(sent, t.bytes)}
 		var options []seriatim.SendOption
 		if t.action == "produce-ids" {
 			ids++

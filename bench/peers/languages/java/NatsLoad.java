@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Scanner;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Takes the turns of jnats; see turn.ts. */
 public final class NatsLoad {
+  private static final int POOL_BYTES = 16 * 1024 * 1024;
+  private static final Map<Integer, byte[][]> POOLS = new HashMap<>();
   private static final ConsumeOptions PULL = ConsumeOptions.builder().batchSize(2000).build();
   private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(30);
 
@@ -58,7 +63,7 @@ public final class NatsLoad {
 
   private static int produce(Connection server, Turn turn) throws IOException {
     var stream = server.jetStream();
-    var value = new byte[turn.bytes()];
+    byte[][] values = POOLS.computeIfAbsent(turn.bytes(), NatsLoad::randomValues);
     var pending = new ArrayDeque<CompletableFuture<?>>();
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(turn.seconds());
     int sent = 0;
@@ -66,10 +71,21 @@ public final class NatsLoad {
       if (pending.size() == turn.concurrency()) {
         pending.remove().join();
       }
+      byte[] value = values[sent % values.length];
       pending.add(stream.publishAsync(turn.topic() + ".g" + sent % turn.groups(), value));
     }
     pending.forEach(CompletableFuture::join);
     return sent;
+  }
+
+  /** Makes values that no codec can shrink; see bench/support/values.ts. */
+  private static byte[][] randomValues(int bytes) {
+    var values = new byte[POOL_BYTES / bytes][bytes];
+    var random = new SplittableRandom();
+    for (byte[] value : values) {
+      random.nextBytes(value);
+    }
+    return values;
   }
 
   private record Turn(String action, String topic, String subscription, int leader, int messages,

@@ -1,6 +1,9 @@
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Scanner;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +16,8 @@ import seriatim.client.serde.Serde;
 
 /** Takes the turns of Seriatim's Java client; see turn.ts. */
 public final class SeriatimLoad {
+  private static final int POOL_BYTES = 16 * 1024 * 1024;
+  private static final Map<Integer, byte[][]> POOLS = new HashMap<>();
   private static final Serde<String> TEXT = Serde.string();
   private static int ids;
 
@@ -73,7 +78,7 @@ public final class SeriatimLoad {
   }
 
   private static int produce(Producer producer, Turn turn) {
-    var value = new byte[turn.bytes()];
+    byte[][] values = POOLS.computeIfAbsent(turn.bytes(), SeriatimLoad::randomValues);
     var pending = new ArrayDeque<CompletableFuture<?>>();
     long end = System.nanoTime() + turn.nanos();
     int sent = 0;
@@ -81,6 +86,7 @@ public final class SeriatimLoad {
       if (pending.size() == turn.concurrency()) {
         pending.remove().join();
       }
+      byte[] value = values[sent % values.length];
       String group = "g" + sent % turn.groups();
       pending.add(turn.action().equals("produce-ids")
           ? producer.send(SendRequest.of(turn.topic(), group, Message.of(value)).withId("id-" + ids++))
@@ -88,6 +94,16 @@ public final class SeriatimLoad {
     }
     pending.forEach(CompletableFuture::join);
     return sent;
+  }
+
+  /** Makes values that no codec can shrink; see bench/support/values.ts. */
+  private static byte[][] randomValues(int bytes) {
+    var values = new byte[POOL_BYTES / bytes][bytes];
+    var random = new SplittableRandom();
+    for (byte[] value : values) {
+      random.nextBytes(value);
+    }
+    return values;
   }
 
   private record Turn(String action, String topic, String subscription, int leader, int messages,

@@ -4,6 +4,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"log"
 	"os"
@@ -49,8 +50,19 @@ func consume(ctx context.Context, server jetstream.JetStream, t turn) int {
 	return int(handled.Load())
 }
 
+// pool has bytes that no codec can shrink; see bench/support/values.ts.
+var pool = func() []byte {
+	bytes := make([]byte, 16<<20)
+	must(rand.Read(bytes))
+	return bytes
+}()
+
+func randomValue(number, bytes int) []byte {
+	start := number % (len(pool) / bytes) * bytes
+	return pool[start : start+bytes]
+}
+
 func produce(ctx context.Context, server jetstream.JetStream, t turn) int {
-	value := make([]byte, t.bytes)
 	pending := make(chan jetstream.PubAckFuture, t.concurrency)
 	awaitOldest := func() {
 		oldest := <-pending
@@ -65,7 +77,7 @@ func produce(ctx context.Context, server jetstream.JetStream, t turn) int {
 		if len(pending) == t.concurrency {
 			awaitOldest()
 		}
-		pending <- must(server.PublishAsync(t.topic+".g"+strconv.Itoa(sent%t.groups), value))
+		pending <- must(server.PublishAsync(t.topic+".g"+strconv.Itoa(sent%t.groups), randomValue(sent, t.bytes)))
 	}
 	for len(pending) > 0 {
 		awaitOldest()

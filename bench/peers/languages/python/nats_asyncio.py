@@ -26,9 +26,9 @@ async def consume(server: NATS, turn: Turn) -> int:
 
 
 async def produce(server: NATS, turn: Turn) -> int:
-    stream, value, sent = server.jetstream(), bytes(turn.value_bytes), 0
+    stream, sent = server.jetstream(), 0
     pending: deque[Awaitable[object]] = deque()
-    for group in turn.groups_to_send():
+    for group, value in zip(turn.groups_to_send(), turn.random_values()):
         if len(pending) == turn.concurrency:
             await pending.popleft()
         pending.append(await stream.publish_async(f"{turn.topic}.{group}", value))

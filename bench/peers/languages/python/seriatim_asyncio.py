@@ -28,9 +28,9 @@ async def consume(client: Client, turn: Turn) -> int:
 
 
 async def produce(producer: Producer, turn: Turn) -> int:
-    value, sent = bytes(turn.value_bytes), 0
+    sent = 0
     pending: deque[Awaitable[object]] = deque()
-    for group in turn.groups_to_send():
+    for group, value in zip(turn.groups_to_send(), turn.random_values()):
         if len(pending) == turn.concurrency:
             await pending.popleft()
         if turn.action == "produce-ids":

@@ -30,9 +30,9 @@ def consume(client: Client, turn: Turn) -> int:
 
 
 def produce(producer: Producer, turn: Turn) -> int:
-    value, sent = bytes(turn.value_bytes), 0
+    sent = 0
     pending: deque[Future[Any]] = deque()
-    for group in turn.groups_to_send():
+    for group, value in zip(turn.groups_to_send(), turn.random_values()):
         if len(pending) == turn.concurrency:
             pending.popleft().result()
         if turn.action == "produce-ids":

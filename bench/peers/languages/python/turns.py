@@ -2,12 +2,14 @@
 
 import asyncio
 import itertools
+import os
 import sys
 import time
 from collections.abc import AsyncIterator, Iterator
 from typing import NamedTuple
 
 IDS = (f"id-{number}" for number in itertools.count())
+POOL = os.urandom(16 * 1024 * 1024)
 
 
 class Turn(NamedTuple):
@@ -28,6 +30,13 @@ class Turn(NamedTuple):
 
     def of_one_caller(self) -> "Turn":
         return self._replace(messages=self.messages // self.concurrency)
+
+    def random_values(self) -> Iterator[bytes]:
+        """Gives values that no codec can shrink; see bench/support/values.ts."""
+        size = self.value_bytes
+        while True:
+            for end in range(size, len(POOL) + 1, size):
+                yield POOL[end - size : end]
 
     def groups_to_send(self) -> Iterator[str]:
         """Gives the group of each message, until the time is up."""
