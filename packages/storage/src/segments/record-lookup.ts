@@ -131,6 +131,9 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
   const [segment] = shard.segmentsReaching(offset, 1);
   if (segment === undefined) return found([]);
   if (segment.index.firstOffset > offset) return { type: 'damaged', segment };
+  const { longRecords } = shard.options.indexCache;
+  const continued = longRecords.continuedAt(segment, offset);
+  if (continued !== null && plainBytesOf(continued) > bytesMax) return found([continued]);
   const records: SegmentRecord[] = [];
   let bytes = 0;
   const start = (await seekPointsOf(shard, segment)).positionOfOffset(offset);
@@ -144,7 +147,9 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
     // Stop if another record of this size would not fit: it would be read and checked in vain.
     return bytes + plainBytesOf(record) <= bytesMax;
   });
-  return records.length > 0 ? found(records) : notRead(shard, segment, firstOffset(shard));
+  if (records[0] === undefined) return notRead(shard, segment, firstOffset(shard));
+  longRecords.note(segment, records[0], bytesMax);
+  return found(records);
 }
 
 async function readGroup(
