@@ -6,13 +6,34 @@ export type IdContent = Pick<DecodedMessage, 'headers' | 'value'>;
 type IdSource = Parameters<typeof messageIdOf>[0];
 
 const NO_CONTENT: IdContent = { headers: [], value: Buffer.alloc(0) };
-const SOURCE = Symbol('source of messageId');
+
+/** Lets a subclass add its private fields to an existing object, which keeps its prototype. */
+class Existing {
+  constructor(object: object) {
+    // biome-ignore lint/correctness/noConstructorReturn: the result becomes the subclass's `this`
+    return object;
+  }
+}
+
+/** A private field costs almost nothing. A hidden property takes as long as decoding a message. */
+class WithSource extends Existing {
+  readonly #source: IdSource;
+
+  constructor(message: object, source: IdSource) {
+    super(message);
+    this.#source = source;
+  }
+
+  static sourceOf(message: IdSource): IdSource {
+    return #source in message ? message.#source : message;
+  }
+}
 
 /** All messages share these functions, so that they also share one shape in V8. */
 const LAZY_ID: PropertyDescriptor = {
   configurable: true,
-  get(this: { readonly [SOURCE]: IdSource }): string {
-    return messageIdOf(this[SOURCE]);
+  get(this: IdSource): string {
+    return messageIdOf(idSourceOf(this));
   },
   set(this: object, value: unknown): void {
     setOwnId(this, value);
@@ -33,13 +54,19 @@ export function withLazyId<Message extends object>(
   message: Message,
   source: IdSource,
 ): Message & { readonly messageId: string } {
-  Object.defineProperty(message, SOURCE, { value: source, configurable: true });
-  return Object.defineProperty(message, 'messageId', LAZY_ID) as Message & { readonly messageId: string };
+  // The id of a timer depends on the bytes of its value, which a typed message's proxy lacks.
+  const id = source.headers.length === 0 ? LAZY_ID : idBoundTo(source);
+  Object.defineProperty(new WithSource(message, source), 'messageId', id);
+  return message as Message & { readonly messageId: string };
 }
 
-/** The source that {@link withLazyId} got for this message. */
-export function idSourceOf(message: object): IdSource {
-  return Reflect.get(message, SOURCE) as IdSource;
+function idBoundTo(source: IdSource): PropertyDescriptor {
+  return { ...LAZY_ID, get: () => messageIdOf(source) };
+}
+
+/** The source that {@link withLazyId} got for this message. A proxy has only its own fields. */
+export function idSourceOf(message: IdSource): IdSource {
+  return WithSource.sourceOf(message);
 }
 
 /** A JavaScript program may put a `messageId` of its own on a message. */

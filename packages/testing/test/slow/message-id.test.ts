@@ -184,6 +184,15 @@ it("leaves a reader's message equal to a plain object", async () => {
   expect(idsOf(copies)).toEqual([undefined]);
 });
 
+it("is the same through a proxy of a reader's message", async () => {
+  const { broker, send, stored } = await setUp();
+  await send('x', { timers: { later: { after: '1s', value: 'y' } } });
+  await broker.advance('2s');
+  const parsed = (await broker.messages('t')).map((one) => Object.assign(one, { value: 'parsed' }));
+  expect(parsed).toHaveLength(2);
+  expect(idsOf(parsed.map((one) => new Proxy(one, {})))).toEqual(await stored());
+});
+
 it('stays if a program changes the message first, unless it sets an id of its own', async () => {
   const { broker, send, stored, work } = await setUp();
   await send('x', { timers: { later: { after: '1s', value: 'y' } } });
