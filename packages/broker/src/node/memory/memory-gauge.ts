@@ -19,6 +19,12 @@ const RECHECK_TIME_PART = 1 / 20;
 /** A calm node checks this often whether a load has left memory behind. */
 const TIDY_MILLISECONDS = 5_000;
 const TIDY_BYTES_MIN = 96 * MIB;
+/**
+ * A collection without a load makes V8 drop the load's optimized code. So garbage below this part
+ * of the budget stays during a pause of less than {@link PAUSE_MILLISECONDS_MAX}.
+ */
+const HARMLESS_GARBAGE_PART = 1 / 32;
+const PAUSE_MILLISECONDS_MAX = 30_000;
 /** The collection of a larger heap could cause an election. It waits until memory is short. */
 const QUICK_HEAP_BYTES_MAX = 128 * MIB;
 const IDLE_BUSY_PART_MAX = 0.1;
@@ -48,6 +54,7 @@ export class MemoryGauge {
   #liveBytes: number;
   #collection = { at: 0, milliseconds: 0 };
   #tidied = { at: 0, busyMilliseconds: 0 };
+  #busyAt = 0;
   #freedBytes = 0;
   #cancel: () => void = () => {};
 
@@ -102,7 +109,13 @@ export class MemoryGauge {
     if (now - before.at < TIDY_MILLISECONDS) return false;
     this.#tidied = { at: now, busyMilliseconds: this.#options.busyMilliseconds() };
     const busyPart = (this.#tidied.busyMilliseconds - before.busyMilliseconds) / (now - before.at);
-    return busyPart <= IDLE_BUSY_PART_MAX && resident - this.#liveBytes + this.#freedBytes >= TIDY_BYTES_MIN;
+    if (busyPart > IDLE_BUSY_PART_MAX) {
+      this.#busyAt = now;
+      return false;
+    }
+    const garbage = resident - this.#liveBytes + this.#freedBytes;
+    const isPause = now - this.#busyAt < PAUSE_MILLISECONDS_MAX;
+    return garbage >= Math.max(TIDY_BYTES_MIN, isPause ? HARMLESS_GARBAGE_PART * this.bytesMax : 0);
   }
 
   #collect(resident: number): number {

@@ -98,6 +98,21 @@ test('a calm node gives memory back once it is idle, and again when its tables h
   expect(process).toMatchObject({ collections: 2, garbage: 0 });
 });
 
+test.each([
+  [16_384, 300, 0],
+  [16_384, 600, 1],
+  [2_048, 100, 1],
+])('with %i MiB, a short pause collects %i MiB of garbage %i times', (budget, garbage, collections) => {
+  const { pass, process } = setUp(budget);
+  process.garbage = garbage;
+  pass(60_000);
+  process.busyPart = 0;
+  pass(25_000);
+  expect(process.collections).toBe(collections);
+  pass(10_000);
+  expect(process).toMatchObject({ collections: 1, garbage: 0 });
+});
+
 test('a large heap is collected only when memory is short', () => {
   const { pass, process } = setUp(2048);
   Object.assign(process, { live: 1_800, heap: 600 });
