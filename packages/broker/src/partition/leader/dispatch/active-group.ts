@@ -1,6 +1,6 @@
 import type { TimerEvent } from '../../read/timer-events.ts';
 import type { GroupKey } from '../../state/group-key.ts';
-import { NO_RUN, type RunList } from './collections/run-pool.ts';
+import { RunList } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
 
 /**
@@ -48,10 +48,10 @@ export class ActiveGroup {
   /** Rises when reading restarts, so that the result of an older read can be ignored. */
   readRestarts = 0;
   /** Messages that have been read but not delivered. */
-  readonly readAhead: RunList = { first: NO_RUN, last: NO_RUN };
+  readonly readAhead: RunList = new RunList();
   readAheadMessages = 0;
   /** Messages that have been delivered but not settled. These runs keep no bytes. */
-  readonly inFlight: RunList = { first: NO_RUN, last: NO_RUN };
+  readonly inFlight: RunList = new RunList();
   inFlightMessages = 0;
   lastInFlight = 0;
   lease: Lease | null = null;

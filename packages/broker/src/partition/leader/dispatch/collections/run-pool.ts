@@ -5,10 +5,13 @@ import { skipMessages } from '../../../state/field-walk.ts';
 /** Marks the end of a list of runs. */
 export const NO_RUN = -1;
 
-/** Runs of one group in the order of their offsets. */
-export interface RunList {
-  first: number;
-  last: number;
+/**
+ * Runs of one group in the order of their offsets. It is a class to have its own shape in V8:
+ * literals share theirs with unrelated ones.
+ */
+export class RunList {
+  first: number = NO_RUN;
+  last: number = NO_RUN;
 }
 
 const SLOTS_AT_FIRST = 8;

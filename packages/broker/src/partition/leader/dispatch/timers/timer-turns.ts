@@ -2,7 +2,7 @@ import type { GroupKey } from '../../../state/group-key.ts';
 import { FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
 import { firedMessage } from '../../../state/timers/fired-message.ts';
 import type { ActiveGroup } from '../active-group.ts';
-import { NO_RUN } from '../collections/run-pool.ts';
+import { RunList } from '../collections/run-pool.ts';
 import type { DeliveryBuilder } from '../delivery-builder.ts';
 import type { GroupPositions } from '../group-positions.ts';
 import type { Lease } from '../lease.ts';
@@ -94,7 +94,7 @@ export class TimerTurns {
     };
     const message = progress.rows.replacements.get(group.key) ?? stored.message;
     const data = encodeStandIn({ message, routeEpoch: group.routeEpoch }, stored, ahead.fired.sequence);
-    const list = { first: NO_RUN, last: NO_RUN };
+    const list = new RunList();
     pool.push(list, ahead.fired.offset, ahead.fired.sequence, 1, ahead.due, data, 0, data.length);
     builder.add(pool, list.first, lease, attempts);
     pool.releaseAll(list);
