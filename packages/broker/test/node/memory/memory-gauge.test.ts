@@ -98,17 +98,19 @@ test('a calm node gives memory back once it is idle, and again when its tables h
   expect(process).toMatchObject({ collections: 2, garbage: 0 });
 });
 
-test('a calm node gives the garbage of bursts back once a minute, and shrunk tables at once', () => {
-  const { gauge, pass, process } = setUp(4096);
+test.each([
+  [16_384, 300, 0],
+  [16_384, 600, 1],
+  [2_048, 100, 1],
+])('with %i MiB, a short pause collects %i MiB of garbage %i times', (budget, garbage, collections) => {
+  const { pass, process } = setUp(budget);
+  process.garbage = garbage;
+  pass(60_000);
   process.busyPart = 0;
-  for (let burst = 0; burst < 8; burst++) {
-    process.garbage = 300;
-    pass(10_000);
-  }
-  expect(process).toMatchObject({ collections: 2, garbage: 300 });
-  gauge.noteFreed(100 * MIB);
+  pass(25_000);
+  expect(process.collections).toBe(collections);
   pass(10_000);
-  expect(process).toMatchObject({ collections: 3, garbage: 0 });
+  expect(process).toMatchObject({ collections: 1, garbage: 0 });
 });
 
 test('a large heap is collected only when memory is short', () => {
