@@ -29,7 +29,7 @@ func hasEffects(e *pb.Effects) bool {
 // and the node checks the rest.
 func (j *job) attachEffects(ctx context.Context, in *invocation, tracer Tracer) error {
 	effects := in.effects
-	if in.to-in.from < len(j.task.Messages) { // Only a subscription without steps sends ahead.
+	if in.to-in.from < len(j.task.Messages) && !j.task.CanPark { // The node would not see them.
 		return errors.New("the handler has effects, but the subscription has no steps")
 	}
 	if !j.task.CanReply && len(effects.Replies) > 0 {

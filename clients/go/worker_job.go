@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -30,6 +31,14 @@ type taskKey struct {
 	partition uint32
 }
 
+// answer is the result of a task, or of one of its steps.
+type answer struct {
+	result       pb.TaskResult
+	effectsBytes int
+}
+
+func (a *answer) bytes() int { return len(a.result.Reason) + a.effectsBytes }
+
 // job is a task in a worker.
 type job struct {
 	task         *pb.Task
@@ -40,8 +49,7 @@ type job struct {
 	laterContext atomic.Pointer[handlerContext] // Of the present call, if that is not the first.
 	cancelled    atomic.Bool
 	doneMessages atomic.Uint32 // Before the handler's present call.
-	result       pb.TaskResult
-	effectsBytes int
+	answer
 
 	// Guarded by the pool's lock.
 	waiting   bool
@@ -85,14 +93,21 @@ func (j *job) endWait() {
 	}
 }
 
-func (j *job) resultBytes() int { return len(j.result.Reason) + j.effectsBytes }
+// takeStep moves out the result of a step that is done, so that the next step begins without one.
+func (j *job) takeStep() *answer {
+	step := &answer{pb.TaskResult{Task: j.task.Id, Outcome: j.result.Outcome}, j.effectsBytes}
+	step.result.ProtoReflect().SetUnknown(j.result.ProtoReflect().GetUnknown())
+	j.answer = answer{result: pb.TaskResult{Task: j.task.Id}}
+	return step
+}
 
 // runJob calls the handler for the task's messages, at most MessagesPerTask at a time.
 func (w *Worker) runJob(j *job) {
 	count, perCall := len(j.task.Messages), int(max(w.config.MessagesPerTask, 1))
 	var began time.Time
+	var chain stepChain
 	if count > perCall {
-		began = time.Now()
+		began, chain.state = time.Now(), slices.Clone(j.task.State)
 	}
 	j.in = invocation{task: j.task, to: min(perCall, count)}
 	w.callHandler(j, &j.firstContext)
@@ -100,10 +115,15 @@ func (w *Worker) runJob(j *job) {
 		if j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
 			return
 		}
+		mayFollow := true
+		if j.task.CanPark { // Only a step can.
+			mayFollow = chain.follow(j.task, j.in.effects, j.effectsBytes)
+			w.pool.answerStep(j.stream, j.takeStep())
+		}
 		j.doneMessages.Store(uint32(from))
 		ctx := &handlerContext{parent: w.values}
 		j.laterContext.Store(ctx) // Before the check, so that no cancel misses it.
-		if j.cancelled.Load() || w.isStopping() || time.Since(began) >= aheadTimeMax {
+		if !mayFollow || j.cancelled.Load() || w.isStopping() || time.Since(began) >= aheadTimeMax {
 			j.result.Outcome, j.result.DoneMessages = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, uint32(from)
 			return
 		}

@@ -86,6 +86,7 @@ func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.hasStatus = s.hasStatus || response.Status != nil
+	s.hasSteps = s.hasSteps || response.Status.GetGivesStepsAhead()
 	if len(response.Tasks)+len(response.LostTasks) == 0 {
 		s.mustReply = true
 		s.notify()
@@ -100,6 +101,15 @@ func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*
 	}
 	p.wakeRunner()
 	return lost
+}
+
+// answerStep sends the result of a step whose task goes on.
+func (p *handlerPool) answerStep(s *taskStream, step *answer) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s == p.stream {
+		s.queue(step)
+	}
 }
 
 // add queues a job. The caller has the lock, as for all methods below except work.
@@ -175,12 +185,8 @@ func (p *handlerPool) freeGroup(key taskKey) {
 }
 
 func (p *handlerPool) answer(j *job) {
-	s := j.stream
-	delete(s.jobs, j.task.Id)
-	s.results = append(s.results, j)
-	if len(s.results) == 1 {
-		s.notify()
-	}
+	delete(j.stream.jobs, j.task.Id)
+	j.stream.queue(&j.answer)
 }
 
 func (p *handlerPool) canStart() bool { return len(p.ready) > 0 && p.running < p.concurrency }

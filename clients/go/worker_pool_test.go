@@ -114,7 +114,7 @@ func TestALossStartsNoFurtherMessageAhead(t *testing.T) {
 func TestResultsShareARequestUpToItsSizeLimit(t *testing.T) {
 	s := newTaskStream(&Worker{}, "")
 	for _, bytes := range []int{0, 0, resultBytesTarget, 1, 2 * resultBytesTarget} {
-		s.results = append(s.results, &job{effectsBytes: bytes})
+		s.results = append(s.results, &answer{effectsBytes: bytes})
 	}
 	equal(t, []int{len(s.takeResults()), len(s.takeResults()), len(s.takeResults())}, []int{3, 1, 1})
 }

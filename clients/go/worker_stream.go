@@ -14,6 +14,8 @@ import (
 // A node takes 8 MiB and about a million fields in one request. This many bytes have fewer fields.
 const resultBytesTarget = 2 << 20
 
+const requestResultsMax = 1024
+
 // taskStream is one Work stream of a worker. One goroutine reads it, and another one writes it.
 type taskStream struct {
 	worker      *Worker
@@ -25,8 +27,9 @@ type taskStream struct {
 
 	// Guarded by the pool's lock.
 	jobs      map[uint64]*job // Tasks without a result, by their id.
-	results   []*job          // Tasks whose result is not sent yet.
+	results   []*answer       // Not sent yet.
 	hasStatus bool            // The node knows slots, progress, and tasks that have not started.
+	hasSteps  bool            // The node can give steps ahead.
 	mustReply bool            // A heartbeat has no answer yet.
 	sentSlots int
 	sentAhead bool
@@ -129,6 +132,14 @@ func (s *taskStream) receive(response *pb.WorkResponse, now tick) {
 	}
 }
 
+// queue needs the pool's lock.
+func (s *taskStream) queue(a *answer) {
+	s.results = append(s.results, a)
+	if len(s.results) == 1 {
+		s.notify()
+	}
+}
+
 func (s *taskStream) notify() {
 	select {
 	case s.wake <- struct{}{}:
@@ -158,6 +169,7 @@ func (s *taskStream) nextRequest() *pb.WorkRequest {
 	}
 	if s.hasStatus {
 		request.TakesAhead = !s.sentAhead
+		request.TakesStepsAhead = request.TakesAhead && s.hasSteps
 		s.sentAhead = true
 		if slots := pool.slots(); slots != s.sentSlots {
 			request.Slots, s.sentSlots = &pb.WorkSlots{Slots: uint32(slots)}, slots
@@ -177,13 +189,13 @@ func (s *taskStream) nextRequest() *pb.WorkRequest {
 func (s *taskStream) takeResults() []*pb.TaskResult {
 	results := make([]*pb.TaskResult, 0, len(s.results))
 	bytes := 0
-	for _, j := range s.results {
-		bytes += j.resultBytes()
-		if bytes > resultBytesTarget && len(results) > 0 {
+	for _, a := range s.results {
+		bytes += a.bytes()
+		if bytes > resultBytesTarget && len(results) > 0 || len(results) == requestResultsMax {
 			s.notify()
 			break
 		}
-		results = append(results, &j.result)
+		results = append(results, &a.result)
 	}
 	left := copy(s.results, s.results[len(results):])
 	clear(s.results[left:])

@@ -100,9 +100,10 @@ func (TaskOutcome) EnumDescriptor() ([]byte, []int) {
 // empty. A request ends the stream if it has more than 8 MiB, or more than 1,052,672 protobuf
 // fields in its `effects`.
 type WorkRequest struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Open    *WorkOpen              `protobuf:"bytes,1,opt,name=open,proto3" json:"open,omitempty"`
-	Results []*TaskResult          `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Open  *WorkOpen              `protobuf:"bytes,1,opt,name=open,proto3" json:"open,omitempty"`
+	// At most 1,024.
+	Results []*TaskResult `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
 	// The worker wants to stop. The node sends no more tasks, but some might be on their way. When
 	// all tasks have results and these are durable, the node ends the stream with the status OK.
 	Stop bool `protobuf:"varint,3,opt,name=stop,proto3" json:"stop,omitempty"`
@@ -119,9 +120,19 @@ type WorkRequest struct {
 	//   - Put the task into `progress` when you answer a heartbeat.
 	TakesAhead bool `protobuf:"varint,5,opt,name=takes_ahead,json=takesAhead,proto3" json:"takes_ahead,omitempty"`
 	// After a status. The node applies it before `results`.
-	Progress      []*TaskProgress `protobuf:"bytes,6,rep,name=progress,proto3" json:"progress,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Progress []*TaskProgress `protobuf:"bytes,6,rep,name=progress,proto3" json:"progress,omitempty"`
+	// After a status with `gives_steps_ahead`. Like `takes_ahead`, but for a subscription with
+	// `steps`. Each call is a step of its own, and has its own `task_timeout_ms`. Further rules:
+	//   - Send a result for each call, in order, without waiting for the next call. The task ends with
+	//     the result of its last call, or with the first one that is not DONE. It needs no `progress`.
+	//   - Give each call the state that the call before it has left.
+	//   - Start no further call after a timer within `Task.timer_horizon_ms`, after a state above
+	//     64 KiB, or after 1 MiB of effects in the task. Answer that call with NOT_STARTED.
+	//
+	// If a step does not take effect, the task is lost, and its later results settle nothing.
+	TakesStepsAhead bool `protobuf:"varint,7,opt,name=takes_steps_ahead,json=takesStepsAhead,proto3" json:"takes_steps_ahead,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *WorkRequest) Reset() {
@@ -194,6 +205,13 @@ func (x *WorkRequest) GetProgress() []*TaskProgress {
 		return x.Progress
 	}
 	return nil
+}
+
+func (x *WorkRequest) GetTakesStepsAhead() bool {
+	if x != nil {
+		return x.TakesStepsAhead
+	}
+	return false
 }
 
 type WorkSlots struct {
@@ -477,8 +495,10 @@ type WorkStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The partitions from which no task can come at the moment, ascending.
 	MissingPartitions []uint32 `protobuf:"varint,1,rep,packed,name=missing_partitions,json=missingPartitions,proto3" json:"missing_partitions,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The subscription has `steps`, and the node knows `WorkRequest.takes_steps_ahead`.
+	GivesStepsAhead bool `protobuf:"varint,2,opt,name=gives_steps_ahead,json=givesStepsAhead,proto3" json:"gives_steps_ahead,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *WorkStatus) Reset() {
@@ -518,6 +538,13 @@ func (x *WorkStatus) GetMissingPartitions() []uint32 {
 	return nil
 }
 
+func (x *WorkStatus) GetGivesStepsAhead() bool {
+	if x != nil {
+		return x.GivesStepsAhead
+	}
+	return false
+}
+
 // The next messages of one group. The group's next task comes only after the result of this one.
 type Task struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -552,6 +579,9 @@ type Task struct {
 	// with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
 	// shares every timer, so leave the field out.
 	CanShareTimers bool `protobuf:"varint,15,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
+	// Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
+	// handled before the task's next message.
+	TimerHorizonMs uint64 `protobuf:"varint,16,opt,name=timer_horizon_ms,json=timerHorizonMs,proto3" json:"timer_horizon_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -691,6 +721,13 @@ func (x *Task) GetCanShareTimers() bool {
 	return false
 }
 
+func (x *Task) GetTimerHorizonMs() uint64 {
+	if x != nil {
+		return x.TimerHorizonMs
+	}
+	return 0
+}
+
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
 // system should refuse a write if it has seen a higher token for the group. Do this check in the
 // same transaction as the write.
@@ -777,7 +814,7 @@ type TaskResult struct {
 	DoneMessages uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
 	// POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds.
 	PostponeMs uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
-	// Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
+	// Only for a subscription with `steps`. They take effect only with DONE. A result is for one step,
 	// so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
 	// `steps`. ExplainGroup gives the reason.
 	Effects *Effects `protobuf:"bytes,6,opt,name=effects,proto3" json:"effects,omitempty"`
@@ -881,7 +918,7 @@ var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\n" +
-	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x85\x02\n" +
+	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xb1\x02\n" +
 	"\vWorkRequest\x12)\n" +
 	"\x04open\x18\x01 \x01(\v2\x15.seriatim.v1.WorkOpenR\x04open\x121\n" +
 	"\aresults\x18\x02 \x03(\v2\x17.seriatim.v1.TaskResultR\aresults\x12\x12\n" +
@@ -889,7 +926,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05slots\x18\x04 \x01(\v2\x16.seriatim.v1.WorkSlotsR\x05slots\x12\x1f\n" +
 	"\vtakes_ahead\x18\x05 \x01(\bR\n" +
 	"takesAhead\x125\n" +
-	"\bprogress\x18\x06 \x03(\v2\x19.seriatim.v1.TaskProgressR\bprogress\"!\n" +
+	"\bprogress\x18\x06 \x03(\v2\x19.seriatim.v1.TaskProgressR\bprogress\x12*\n" +
+	"\x11takes_steps_ahead\x18\a \x01(\bR\x0ftakesStepsAhead\"!\n" +
 	"\tWorkSlots\x12\x14\n" +
 	"\x05slots\x18\x01 \x01(\rR\x05slots\"G\n" +
 	"\fTaskProgress\x12\x12\n" +
@@ -908,10 +946,11 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\n" +
 	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
 	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\x12/\n" +
-	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\";\n" +
+	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\"g\n" +
 	"\n" +
 	"WorkStatus\x12-\n" +
-	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\"\xf6\x03\n" +
+	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\x12*\n" +
+	"\x11gives_steps_ahead\x18\x02 \x01(\bR\x0fgivesStepsAhead\"\xa0\x04\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -928,7 +967,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\tcan_reply\x18\f \x01(\bR\bcanReply\x12*\n" +
 	"\x11can_keep_failures\x18\r \x01(\bR\x0fcanKeepFailures\x12,\n" +
 	"\x12can_postpone_whole\x18\x0e \x01(\bR\x10canPostponeWhole\x12(\n" +
-	"\x10can_share_timers\x18\x0f \x01(\bR\x0ecanShareTimers\"\x7f\n" +
+	"\x10can_share_timers\x18\x0f \x01(\bR\x0ecanShareTimers\x12(\n" +
+	"\x10timer_horizon_ms\x18\x10 \x01(\x04R\x0etimerHorizonMs\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +

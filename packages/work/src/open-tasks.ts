@@ -1,4 +1,4 @@
-import type { ClientClock, DeliveredMessage, OpenStep } from '@seriatim/client/internal';
+import { type ClientClock, type DeliveredMessage, type OpenStep, StepChain } from '@seriatim/client/internal';
 import {
   encodeWorkResponse,
   lengthTag,
@@ -29,10 +29,13 @@ interface OpenTask {
   readonly messages: readonly DeliveredMessage[];
   readonly first: DeliveredMessage;
   readonly last: DeliveredMessage;
-  readonly step: OpenStep | null;
+  /** The step whose result comes next. */
+  step: OpenStep | null;
+  /** Null unless the task has several steps. */
+  readonly chain: StepChain | null;
   /** Ends the consumer's handler, which frees its place. */
   readonly resolve: () => void;
-  /** Monotonic milliseconds. */
+  /** Monotonic milliseconds. A later step counts as sent with the result before it. */
   sentAt: number;
   /** So many messages at its start are acknowledged. */
   doneMessages: number;
@@ -77,7 +80,9 @@ export class OpenTasks {
   }
 
   /** Sends a task in the next turn. Resolves when its result has come. */
-  add(messages: readonly DeliveredMessage[], step: OpenStep | null): Promise<void> {
+  add(messages: readonly DeliveredMessage[], steps: OpenStep | StepChain | null): Promise<void> {
+    const chain = steps instanceof StepChain ? steps : null;
+    const step = steps instanceof StepChain ? steps.step : steps;
     let bytes = step?.sharedState.length ?? 0;
     for (const message of messages) bytes += message.bytes;
     if (this.#response.length + bytes > RESPONSE_BYTES_MAX) this.#send();
@@ -87,7 +92,18 @@ export class OpenTasks {
     const last = messages.at(-1) ?? first;
     const id = ++this.#lastId;
     return new Promise((resolve) => {
-      const task = { id, messages, first, last, step, resolve, sentAt: 0, doneMessages: 0, toldLost: false };
+      const task = {
+        id,
+        messages,
+        first,
+        last,
+        step,
+        chain,
+        resolve,
+        sentAt: 0,
+        doneMessages: 0,
+        toldLost: false,
+      };
       this.#unsent.push(task);
       // The task is encoded now, while its objects are in the processor's cache.
       messageField(this.#response, TASKS_FIELD, task, writeOpenTask);
@@ -109,14 +125,15 @@ export class OpenTasks {
       const problem = applyEffects(result.effects, task.step);
       if (problem !== null) this.#fail(task, `the task's effects are invalid: ${problem}`);
     }
-    this.#close(task);
+    if (result.outcome === TASK_OUTCOME_DONE && task.chain?.hasNext) this.#nextStep(task, task.chain);
+    else this.#close(task);
   }
 
   /** Fails the tasks that were sent `timeoutMilliseconds` ago. */
   expire(timeoutMilliseconds: number): void {
     const now = this.#clock.now();
     for (const task of this.#sent.values()) {
-      if (now - task.sentAt < timeoutMilliseconds) return;
+      if (now - task.sentAt < timeoutMilliseconds) continue;
       this.#fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
     }
   }
@@ -162,6 +179,13 @@ export class OpenTasks {
     const task = this.#sent.get(id);
     if (task === undefined) throw invalidResult(`task ${id} was not sent, or has a result already`);
     return task;
+  }
+
+  #nextStep(task: OpenTask, chain: StepChain): void {
+    chain.next();
+    task.step = chain.step;
+    task.doneMessages += this.callMessages;
+    task.sentAt = this.#clock.now();
   }
 
   /** Applies an outcome other than DONE to the task's first message that is not done. */
@@ -245,7 +269,7 @@ function acknowledge(task: OpenTask, doneMessages: number): void {
   messages[doneMessages - 1]?.ack();
 }
 
-function writeOpenTask(writer: WireWriter, { id, messages, first, step }: OpenTask): void {
+function writeOpenTask(writer: WireWriter, { id, messages, first, step, chain }: OpenTask): void {
   const { group, partition, attempt, token } = first;
   const sequences = [first.sequence];
   const offsets = [first.offset];
@@ -271,6 +295,7 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, step }: OpenTa
     canKeepFailures: first.canKeepFailures,
     canPostponeWhole: step !== null,
     canShareTimers: step?.canShareTimers,
+    timerHorizonMs: chain?.timerHorizon,
   });
   for (const message of messages) {
     writer.varint(lengthTag(MESSAGES_FIELD));

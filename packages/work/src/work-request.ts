@@ -15,7 +15,7 @@ import {
 
 const CONCURRENCY_MAX = 1_024;
 /** A result and a report of progress for each task, and the single fields. */
-const REQUEST_FIELDS_MAX: number = 2 * CONCURRENCY_MAX + 4;
+const REQUEST_FIELDS_MAX: number = 2 * CONCURRENCY_MAX + 5;
 const EFFECT_FIELDS_MAX: number = CONCURRENCY_MAX * (STEP_SENDS_MAX + 4);
 /** The tags of `WorkRequest.results` and `TaskResult.effects`. */
 const EFFECTS_PATH = [0x12, 0x32];

@@ -6,6 +6,7 @@ import {
   type Embedded,
   embed,
   type OpenStep,
+  type StepChain,
 } from '@seriatim/client/internal';
 import {
   encodeWorkResponse,
@@ -31,10 +32,7 @@ const SLOW_BYTES_PER_MILLISECOND = 50;
 const UNANNOUNCED_MILLISECONDS = 4_000;
 /** The consumer's credit is this part of the bytes that open tasks may have. */
 const CREDIT_PART = 4;
-/**
- * Results of several round trips to the worker share a request. Emits go earlier, and so do replies
- * unless their group has further messages.
- */
+/** Results of several round trips to the worker share a request. Replies and emits go earlier. */
 const LINGER_MILLISECONDS = 10;
 /** After a crash, messages that were on their way get this long to arrive and be given back. */
 const ARRIVAL_MILLISECONDS = 100;
@@ -61,8 +59,7 @@ interface Accepted extends Pick<Admission, 'isCutOffFrom'> {
   readonly embedded: Embedded;
   /** True if the worker reads the status in heartbeats. */
   readonly readsStatus: boolean;
-  /** False if a task must be one call: a step is one commit, and a time limit is for one call. */
-  readonly canGiveAhead: boolean;
+  readonly hasSteps: boolean;
   readonly leaseMilliseconds: () => number;
 }
 
@@ -167,12 +164,13 @@ export class WorkSession {
     return this.#stream?.worker === later.worker && this.#stream.number < later.number;
   }
 
-  #steer({ slots, takesAhead }: WorkRequest): void {
-    if (!slots && !takesAhead) return;
+  #steer({ slots, takesAhead, takesStepsAhead }: WorkRequest): void {
+    if (!slots && !takesAhead && !takesStepsAhead) return;
     if (this.#accepted === null)
       throw new RefusalError('INVALID_REQUEST', 'WorkRequest: send slots and takes_ahead after a status');
-    const { embedded, canGiveAhead } = this.#accepted;
-    if (takesAhead && canGiveAhead) embedded.giveAhead();
+    const { embedded, hasSteps, open } = this.#accepted;
+    // A time limit is for one call, and only steps have a result for each call.
+    if (hasSteps ? takesStepsAhead : takesAhead && open.taskTimeoutMs === 0) embedded.giveAhead();
     if (slots) embedded.setSlots(slots.slots);
   }
 
@@ -216,14 +214,17 @@ export class WorkSession {
       leaders,
       embedded,
       readsStatus: slots !== null,
-      canGiveAhead: !steps && open.taskTimeoutMs === 0,
+      hasSteps: steps,
       leaseMilliseconds,
       isCutOffFrom,
     };
     this.#look(this.#accepted);
     const limits = { concurrency: open.concurrency || 1, messagesPerTask: open.messagesPerTask || 1 };
     this.#tasks.callMessages = limits.messagesPerTask;
-    const handle = (messages: readonly unknown[], step: OpenStep | null = null): Promise<void> => {
+    const handle = (
+      messages: readonly unknown[],
+      step: OpenStep | StepChain | null = null,
+    ): Promise<void> => {
       const answered = this.#tasks.add(messages as readonly DeliveredMessage[], step);
       this.#regulate();
       return answered;
@@ -266,9 +267,9 @@ export class WorkSession {
   }
 
   /** Sends a heartbeat when it is due or has news, and ends the stream of a silent worker. */
-  #beat({ open, leaders, readsStatus, leaseMilliseconds }: Accepted): void {
+  #beat({ open, leaders, readsStatus, hasSteps, leaseMilliseconds }: Accepted): void {
     const heartbeat = readsStatus
-      ? encodeWorkResponse({ status: { missingPartitions: leaders.missing } })
+      ? encodeWorkResponse({ status: { missingPartitions: leaders.missing, givesStepsAhead: hasSteps } })
       : HEARTBEAT;
     const hasNews = !heartbeat.equals(this.#heartbeat);
     const now = this.#options.clock.now();

@@ -13,8 +13,11 @@ import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
+import type { Lease } from './lease.ts';
 import { ReturnedSignals } from './returned-signals.ts';
+import type { FinishedStep } from './steps/lease-steps.ts';
 import { OpenStep } from './steps/open-step.ts';
+import { StepChain } from './steps/step-chain.ts';
 import type { SuspectGate } from './suspect-gate.ts';
 import { fillTask, type Task } from './task.ts';
 import { signalIn, unwrapped } from './wrapped-signals.ts';
@@ -49,8 +52,6 @@ const CAREFUL_WAVES = 10;
  */
 const TRIP_MILLISECONDS = 1;
 const TRIP_MILLISECONDS_PER_TASK = 0.1;
-/** A reply does not linger for the next step of a slower handler. */
-const NEAR_STEP_MILLISECONDS_MAX = 10;
 /** Smaller steps are limited only by the number of unsettled messages. */
 const COUNTED_STEP_BYTES_MIN = 2_048;
 
@@ -77,7 +78,7 @@ interface PooledGroup {
   /** True while a handler works on it. */
   busy: boolean;
   /** The step of its current handler. It is null if the subscription has no steps. */
-  step: OpenStep | null;
+  step: OpenStep | StepChain | null;
 }
 
 export interface HandlerPoolOptions {
@@ -85,7 +86,7 @@ export interface HandlerPoolOptions {
   readonly clock: ClientClock;
   readonly watch: HandlerWatch;
   readonly suspects: SuspectGate;
-  readonly handler: (task: Task, step: OpenStep | null) => void | Promise<void>;
+  readonly handler: (task: Task, step: OpenStep | StepChain | null) => void | Promise<void>;
   readonly messagesPerTask: number;
   readonly concurrency: number;
   /** Called with each error that a handler throws. */
@@ -277,15 +278,20 @@ export class HandlerPool {
 
   /** Returns null if the handler has already ended. */
   #start(group: PooledGroup, task: Task): Promise<void> | null {
-    const { steps } = (group.run as DeliveredRun).lease;
-    if (steps !== null) {
+    const { lease } = group.run as DeliveredRun;
+    const { steps } = lease;
+    const { taskMessages } = this.#pace;
+    lease.isAhead = task.length > taskMessages;
+    if (steps !== null && lease.isAhead) {
+      group.step = new StepChain(task, taskMessages, steps, this.#clock, this.#acknowledge.bind(this, lease));
+    } else if (steps !== null) {
       group.step = new OpenStep(steps, task[0], lastOf(task).sequence, this.#clock);
       if (group.step.isStale) return null;
     }
     return processChannel.hasSubscribers ? this.#tracedCall(task, group.step) : this.#call(task, group.step);
   }
 
-  #call(task: Task, step: OpenStep | null): Promise<void> | null {
+  #call(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
     const result = step === null ? this.#handler(task, step) : runStep(this.#handler, task, step);
     if (isPromise(result)) return Promise.resolve(result);
     this.#returned.check(result);
@@ -293,7 +299,7 @@ export class HandlerPool {
   }
 
   /** As `#call`, but it tells tracing tools, and runs in the context that one chose. */
-  #tracedCall(task: Task, step: OpenStep | null): Promise<void> | null {
+  #tracedCall(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
     const handle = (): Promise<void> | null => this.#call(task, step);
     let inContext = handle;
     const start: ProcessStart = {
@@ -326,30 +332,29 @@ export class HandlerPool {
 
   #handled(group: PooledGroup, task: Task): void {
     this.#measure(group, task);
-    const last = lastOf(task);
-    const step = group.step?.finish();
+    if (group.step === null) {
+      lastOf(task).handled();
+      return;
+    }
     const { lease } = group.run as DeliveredRun;
+    const chain = group.step instanceof StepChain ? group.step : null;
+    const step = group.step.finish();
+    this.#acknowledge(lease, step, chain?.first ?? task[0], lastOf(task));
+    group.calls = this.#ahead.afterStep(group.calls, step.bytes);
+    // The replies of a chain linger until here, so that they share a commit.
+    if (step.effects?.replies?.length || chain?.hasReplies) lease.stream?.hurry();
+  }
+
+  #acknowledge(lease: Lease, step: FinishedStep, first: DeliveredMessage, last: DeliveredMessage): void {
     // A timer of this step belongs between its messages, so they come again one by one.
-    if (step !== undefined && lease.steps?.isTimerBefore(last.timestamp, step.firstDue))
-      task[0].splitTask(last);
-    if (step !== undefined && !last.settled) {
+    if (lease.steps?.isTimerBefore(last.timestamp, step.firstDue)) first.splitTask(last);
+    if (!last.settled) {
       lease.steps?.add(step);
       if (step.bytes >= COUNTED_STEP_BYTES_MIN)
         lease.watch(last.sequence, this.#intake.countStep(step.bytes));
     }
     last.handled();
-    const hasReplies = Boolean(step?.effects?.replies?.length);
-    if (hasReplies && !this.#isNextStepNear(group)) lease.stream?.hurry();
-    else if (step?.effects?.emits.length) lease.stream?.emitted();
-    else if (hasReplies) lease.stream?.prolong();
-  }
-
-  /**
-   * True if a reply should linger, to share a commit with the group's next steps. Each step of a
-   * remote handler ends in another turn of the event loop, and would get a commit of its own.
-   */
-  #isNextStepNear({ runs, milliseconds }: PooledGroup): boolean {
-    return this.#intake.isRemote && runs.length > 0 && milliseconds < NEAR_STEP_MILLISECONDS_MAX;
+    if (step.effects?.emits.length) lease.stream?.emitted();
   }
 
   #failed(group: PooledGroup, task: Task, thrown: unknown): void {
@@ -385,7 +390,9 @@ export class HandlerPool {
     const calls = Math.ceil(ran / this.#pace.taskMessages);
     const milliseconds = Math.max(0, elapsed - trip) / calls;
     if (this.#intake.givesAhead)
-      group.calls = lease.ended ? 1 : this.#ahead.next(group.calls, calls, elapsed, trip);
+      group.calls = lease.ended
+        ? 1
+        : this.#ahead.next(group.calls, calls, elapsed, trip, lease.steps !== null);
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.
     if (group.begunAt > this.#pace.pausedAt || lease.shed) {

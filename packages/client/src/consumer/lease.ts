@@ -27,8 +27,6 @@ export interface LeaseStream {
   hurry(): void;
   /** A step with emits is finished. The next handler waits for them. */
   emitted(): void;
-  /** Another step is about to finish, so the linger begins again. That works only for a while. */
-  prolong(): void;
 }
 
 /** The handling of a suspect. */
@@ -126,6 +124,8 @@ export class Lease {
   groupMessages = 0;
   /** True if its waiting messages were dropped. It is given back when its handler ends. */
   shed = false;
+  /** True if its last task has messages for several calls of a remote handler. */
+  isAhead = false;
   /** True if its leader supports {@link split}. Nodes of earlier releases don't. */
   canSplit = false;
   /** True if the leader of its last delivery can postpone a message and keep its failures. */

@@ -42,8 +42,8 @@ const UNPARKED_MILLISECONDS = 10_000;
 
 /** With this many collected settlements, the stream sends them without lingering. */
 const LINGER_ROWS_MAX = 1_024;
-/** Well below the work that a group gets at a time, so that its handler never runs dry. */
-const PROLONG_MILLISECONDS_MAX = 30;
+/** A remote worker starts the calls of a task within 100 ms. The rest is for the way there. */
+const AHEAD_MILLISECONDS = 200;
 /** Pause before rows are sent again that the broker refused with OVERLOADED. */
 const OVERLOAD_PAUSE_MILLISECONDS = 50;
 /** A stream that has received nothing for this long sends pings. */
@@ -119,10 +119,10 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #postponesWhole = false;
   /** The events RECALLED that the next request confirms. */
   #recallsObeyed = 0;
+  /** Until then, a worker may start calls of a recalled lease; monotonic milliseconds. */
+  #aheadUntil = 0;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
-  /** When the current linger was first prolonged, in monotonic milliseconds. */
-  #prolongedSince: number | null = null;
   /** When the last response came, in monotonic milliseconds. */
   #heardAt: number;
   /** When the oldest ping without a response was sent. */
@@ -168,16 +168,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#sendSoon();
   }
 
-  prolong(): void {
-    if (this.#cancelTimer === null || this.#soon) return;
-    const now = this.#options.clock.now();
-    this.#prolongedSince ??= now;
-    if (now - this.#prolongedSince >= PROLONG_MILLISECONDS_MAX) return;
-    this.#cancelTimer();
-    this.#cancelTimer = null;
-    this.#schedule();
-  }
-
   emitted(): void {
     if (!this.#options.config.hurriesEmits) return;
     this.#ledger.emitted();
@@ -188,7 +178,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   flush(): void {
     this.#cancelTimer?.();
     this.#cancelTimer = null;
-    this.#prolongedSince = null;
     this.#soon = false;
     if (this.#over || this.#leaving || this.#wait?.isPaused) return;
     while (this.#ledger.ready || this.#recallsObeyed > 0 || this.#options.account.look())
@@ -315,9 +304,19 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
   }
 
-  /** Confirms without lingering, because an operator's pause waits for it. */
   #recall({ partition, tokenEpoch, tokenCounter }: ConsumeEvent): void {
-    this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.recall();
+    const { leases, clock } = this.#options;
+    const lease = leases.find(partition, tokenEpoch, tokenCounter);
+    const now = clock.now();
+    lease?.recall();
+    if (lease?.isAhead && lease.inHand) this.#aheadUntil = now + AHEAD_MILLISECONDS;
+    // The node only counts confirmations, so none may pass an earlier one.
+    if (now < this.#aheadUntil) clock.schedule(this.#aheadUntil - now, () => this.#confirmRecall(), 'pause');
+    else this.#confirmRecall();
+  }
+
+  /** Sends without lingering, because an operator's pause waits for it. */
+  #confirmRecall(): void {
     this.#recallsObeyed++;
     this.#sendSoon();
   }

@@ -3916,6 +3916,7 @@ export interface ReadShardImageResponse {
  */
 export interface WorkRequest {
   readonly open: WorkOpen | null;
+  /** At most 1,024. */
   readonly results: readonly TaskResult[];
   /**
    * The worker wants to stop. The node sends no more tasks, but some might be on their way. When
@@ -3938,6 +3939,17 @@ export interface WorkRequest {
   readonly takesAhead?: boolean;
   /** After a status. The node applies it before `results`. */
   readonly progress?: readonly TaskProgress[];
+  /**
+   * After a status with `gives_steps_ahead`. Like `takes_ahead`, but for a subscription with
+   * `steps`. Each call is a step of its own, and has its own `task_timeout_ms`. Further rules:
+   * - Send a result for each call, in order, without waiting for the next call. The task ends with
+   *   the result of its last call, or with the first one that is not DONE. It needs no `progress`.
+   * - Give each call the state that the call before it has left.
+   * - Start no further call after a timer within `Task.timer_horizon_ms`, after a state above 64
+   *   KiB, or after 1 MiB of effects in the task. Answer that call with NOT_STARTED. If a step does
+   *   not take effect, the task is lost, and its later results settle nothing.
+   */
+  readonly takesStepsAhead?: boolean;
 }
 
 export interface WorkSlots {
@@ -4002,6 +4014,8 @@ export interface WorkResponse {
 export interface WorkStatus {
   /** The partitions from which no task can come at the moment, ascending. */
   readonly missingPartitions: readonly number[];
+  /** The subscription has `steps`, and the node knows `WorkRequest.takes_steps_ahead`. */
+  readonly givesStepsAhead?: boolean;
 }
 
 /**
@@ -4044,6 +4058,11 @@ export interface Task {
    * shares every timer, so leave the field out.
    */
   readonly canShareTimers: boolean;
+  /**
+   * Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
+   * handled before the task's next message.
+   */
+  readonly timerHorizonMs?: number;
 }
 
 /**
@@ -4075,8 +4094,8 @@ export interface TaskResult {
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */
   readonly postponeMs: number;
   /**
-   * Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
-   * so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
+   * Only for a subscription with `steps`. They take effect only with DONE. A result is for one
+   * step, so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
    * `steps`. ExplainGroup gives the reason.
    */
   readonly effects: Effects | null;

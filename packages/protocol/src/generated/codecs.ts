@@ -914,6 +914,7 @@ export function writeWorkRequest(writer: WireWriter, from: Fields<WorkRequest>):
   if (from.slots) messageField(writer, 4, from.slots, writeWorkSlots);
   writer.varintField(5, from.takesAhead ? 1 : 0);
   if (from.progress?.length) for (const one of from.progress) messageField(writer, 6, one, writeTaskProgress);
+  writer.varintField(7, from.takesStepsAhead ? 1 : 0);
 }
 
 /** Reads WorkRequest. Throws a RangeError where the bytes are none. */
@@ -924,6 +925,7 @@ export function readWorkRequest(reader: WireReader): WorkRequest {
   let slots: WorkSlots | null = null;
   let takesAhead: boolean = false;
   const progress: TaskProgress[] = [];
+  let takesStepsAhead: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -933,10 +935,11 @@ export function readWorkRequest(reader: WireReader): WorkRequest {
       case 34: slots = readWorkSlots(innerReader(reader)); break;
       case 40: takesAhead = reader.varint() !== 0; break;
       case 50: progress.push(readTaskProgress(innerReader(reader))); break;
+      case 56: takesStepsAhead = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, results, stop, slots, takesAhead, progress };
+  return { open, results, stop, slots, takesAhead, progress, takesStepsAhead };
 }
 
 /** Appends the fields of WorkSlots. */
@@ -1050,19 +1053,22 @@ export const decodeWorkResponse = (bytes: Buffer): WorkResponse => readWorkRespo
 /** Appends the fields of WorkStatus. */
 function writeWorkStatus(writer: WireWriter, from: Fields<WorkStatus>): void {
   writer.packedField(1, from.missingPartitions ?? NONE);
+  writer.varintField(2, from.givesStepsAhead ? 1 : 0);
 }
 
 /** Reads WorkStatus. Throws a RangeError where the bytes are none. */
 function readWorkStatus(reader: WireReader): WorkStatus {
   const missingPartitions: number[] = [];
+  let givesStepsAhead: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 10: case 8: reader.repeated(tag & 7, missingPartitions); break;
+      case 16: givesStepsAhead = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { missingPartitions };
+  return { missingPartitions, givesStepsAhead };
 }
 
 /** Appends the fields of Task, except its messages. */
@@ -1081,6 +1087,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   writer.varintField(13, from.canKeepFailures ? 1 : 0);
   writer.varintField(14, from.canPostponeWhole ? 1 : 0);
   writer.varintField(15, from.canShareTimers ? 1 : 0);
+  writer.varintField(16, from.timerHorizonMs ?? 0);
 }
 
 /** {@link Task} as read. */
@@ -1102,6 +1109,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let canKeepFailures: boolean = false;
   let canPostponeWhole: boolean = false;
   let canShareTimers: boolean = false;
+  let timerHorizonMs: number = 0;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -1128,10 +1136,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 104: canKeepFailures = reader.varint() !== 0; break;
       case 112: canPostponeWhole = reader.varint() !== 0; break;
       case 120: canShareTimers = reader.varint() !== 0; break;
+      case 128: timerHorizonMs = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, canPostponeWhole, canShareTimers, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, canPostponeWhole, canShareTimers, timerHorizonMs, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */

@@ -109,6 +109,12 @@ class Dispatcher:
         elif self._setup.is_stopping and not self.running:
             self._on_end(None)
 
+    def answer_step(self, job: Job, answer: Answer) -> None:
+        """Sends the result of a step whose job goes on."""
+        with self._lock:
+            if self._stream and job not in self._orphans:
+                self._stream.put(answer)
+
     def abort(self, job: Job, error: BaseException) -> None:
         """Ends the worker, and gives the job's task no result."""
         job.claim()
@@ -137,6 +143,7 @@ class Dispatcher:
         request = api.WorkRequest()
         if response.HasField("status") and not stream.has_status:
             stream.has_status = request.takes_ahead = True
+            request.takes_steps_ahead = response.status.gives_steps_ahead
         for job in stream.jobs.values():
             if done := job.done:
                 request.progress.add(task=job.id, done_messages=done)

@@ -18,6 +18,7 @@ from .._wire import headers_of
 from ..v1 import work_pb2 as api
 from ..v1.message_pb2 import Effects
 from .outcomes import describe_failure, result_with
+from .step_chain import StepChain
 
 # A task with messages ahead starts no further call after this time.
 AHEAD_SECONDS_MAX = 0.1
@@ -67,6 +68,7 @@ class Job:
     _future: asyncio.Future[None] | None = None
     _end_span: Callable[[BaseException | None], None] | None = None
     _is_ahead = False  # The task has more messages than one call gets.
+    _chain: StepChain | None = None  # Those calls are steps.
     # The first call sets these.
     _began_at: float
     _token: tuple[int, ...]
@@ -145,6 +147,7 @@ class Job:
             self._length = len(self._columns[0])
             if self._may_be_ahead and self._length > self._setup.messages_per_task:
                 self._is_ahead, self._began_at = True, time.monotonic()
+                self._chain = StepChain(source) if source.can_park else None
         stored, sequences, offsets, timestamps = self._columns
         self._call_end = min(start + self._setup.messages_per_task, self._length) if self._is_ahead else self._length
         group, partition = source.group, source.partition
@@ -169,7 +172,7 @@ class Job:
         task.attempt = source.attempt
         task.token = self._token
         task.partition = partition
-        task.state = source.state
+        task.state = (self._chain or source).state
         task._source = source
         return task
 
@@ -245,16 +248,24 @@ class Job:
         elif self._call_end < self._length:
             self.done = self._call_end
             is_late = time.monotonic() > self._began_at + AHEAD_SECONDS_MAX
-            if not (is_late or self.is_cancelled or self._setup.is_stopping):
+            if self._pass_on(answer) and not (is_late or self.is_cancelled or self._setup.is_stopping):
                 return True
             answer = api.TaskResult(task=self.id, outcome=api.TASK_OUTCOME_NOT_STARTED, done_messages=self.done)
         self._owner.end(self, answer)
         return False
 
+    def _pass_on(self, answer: Answer) -> bool:
+        """Sends the result of a call if that is a step. True if the next call may start."""
+        if self._chain is None:
+            return True
+        may_follow = isinstance(answer, int) or self._chain.follow(answer.effects)
+        self._owner.answer_step(self, answer)
+        return may_follow
+
     def _with_effects(self, task: Task) -> Answer:
         if not task.effects.ByteSize():
             return self.id
-        if self._is_ahead:  # A node sends nothing ahead to a step.
+        if self._is_ahead and self._chain is None:  # The node would not see them.
             raise SeriatimError("INVALID_ARGUMENT", "effects need a subscription with steps")
         return result_with(self.id, task.effects, self._source.can_reply)
 
@@ -309,6 +320,8 @@ class Owner(Protocol):
     """What a job needs of its dispatcher."""
 
     def end(self, job: Job, answer: Answer | None) -> None: ...
+
+    def answer_step(self, job: Job, answer: Answer) -> None: ...
 
     def abort(self, job: Job, error: BaseException) -> None: ...
 

@@ -10,6 +10,7 @@ from .job import Answer, Job
 
 # Below this size, a request keeps a node's limits for bytes and fields. One result may be larger.
 GATHERED_BYTES_MAX = 1 << 20
+REQUEST_RESULTS_MAX = 1024
 
 
 class Stream:
@@ -40,7 +41,7 @@ class Stream:
         outbox = self._outbox
         while True:
             gathered = [outbox.get()]
-            gathered += [outbox.get() for _ in range(outbox.qsize())]
+            gathered += [outbox.get() for _ in range(min(outbox.qsize(), REQUEST_RESULTS_MAX - 1))]
             items = [item for item in gathered if item is not None]
             if len(items) < len(gathered):
                 return

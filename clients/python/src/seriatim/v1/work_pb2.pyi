@@ -98,6 +98,7 @@ class WorkRequest(google.protobuf.message.Message):
     SLOTS_FIELD_NUMBER: builtins.int
     TAKES_AHEAD_FIELD_NUMBER: builtins.int
     PROGRESS_FIELD_NUMBER: builtins.int
+    TAKES_STEPS_AHEAD_FIELD_NUMBER: builtins.int
     stop: builtins.bool
     """The worker wants to stop. The node sends no more tasks, but some might be on their way. When
     all tasks have results and these are durable, the node ends the stream with the status OK.
@@ -113,10 +114,22 @@ class WorkRequest(google.protobuf.message.Message):
       with NOT_STARTED and `done_messages` then.
     - Put the task into `progress` when you answer a heartbeat.
     """
+    takes_steps_ahead: builtins.bool
+    """After a status with `gives_steps_ahead`. Like `takes_ahead`, but for a subscription with
+    `steps`. Each call is a step of its own, and has its own `task_timeout_ms`. Further rules:
+    - Send a result for each call, in order, without waiting for the next call. The task ends with
+      the result of its last call, or with the first one that is not DONE. It needs no `progress`.
+    - Give each call the state that the call before it has left.
+    - Start no further call after a timer within `Task.timer_horizon_ms`, after a state above
+      64 KiB, or after 1 MiB of effects in the task. Answer that call with NOT_STARTED.
+    If a step does not take effect, the task is lost, and its later results settle nothing.
+    """
     @property
     def open(self) -> global___WorkOpen: ...
     @property
-    def results(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TaskResult]: ...
+    def results(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TaskResult]:
+        """At most 1,024."""
+
     @property
     def slots(self) -> global___WorkSlots:
         """After a status. Send it when the number changes."""
@@ -134,9 +147,10 @@ class WorkRequest(google.protobuf.message.Message):
         slots: global___WorkSlots | None = ...,
         takes_ahead: builtins.bool = ...,
         progress: collections.abc.Iterable[global___TaskProgress] | None = ...,
+        takes_steps_ahead: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open", "slots", b"slots"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["open", b"open", "progress", b"progress", "results", b"results", "slots", b"slots", "stop", b"stop", "takes_ahead", b"takes_ahead"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["open", b"open", "progress", b"progress", "results", b"results", "slots", b"slots", "stop", b"stop", "takes_ahead", b"takes_ahead", "takes_steps_ahead", b"takes_steps_ahead"]) -> None: ...
 
 global___WorkRequest = WorkRequest
 
@@ -270,6 +284,9 @@ class WorkStatus(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
     MISSING_PARTITIONS_FIELD_NUMBER: builtins.int
+    GIVES_STEPS_AHEAD_FIELD_NUMBER: builtins.int
+    gives_steps_ahead: builtins.bool
+    """The subscription has `steps`, and the node knows `WorkRequest.takes_steps_ahead`."""
     @property
     def missing_partitions(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """The partitions from which no task can come at the moment, ascending."""
@@ -278,8 +295,9 @@ class WorkStatus(google.protobuf.message.Message):
         self,
         *,
         missing_partitions: collections.abc.Iterable[builtins.int] | None = ...,
+        gives_steps_ahead: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["missing_partitions", b"missing_partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["gives_steps_ahead", b"gives_steps_ahead", "missing_partitions", b"missing_partitions"]) -> None: ...
 
 global___WorkStatus = WorkStatus
 
@@ -304,6 +322,7 @@ class Task(google.protobuf.message.Message):
     CAN_KEEP_FAILURES_FIELD_NUMBER: builtins.int
     CAN_POSTPONE_WHOLE_FIELD_NUMBER: builtins.int
     CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
+    TIMER_HORIZON_MS_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -327,6 +346,10 @@ class Task(google.protobuf.message.Message):
     """Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
     with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
     shares every timer, so leave the field out.
+    """
+    timer_horizon_ms: builtins.int
+    """Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
+    handled before the task's next message.
     """
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
@@ -364,9 +387,10 @@ class Task(google.protobuf.message.Message):
         can_keep_failures: builtins.bool = ...,
         can_postpone_whole: builtins.bool = ...,
         can_share_timers: builtins.bool = ...,
+        timer_horizon_ms: builtins.int = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_postpone_whole", b"can_postpone_whole", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_postpone_whole", b"can_postpone_whole", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timer_horizon_ms", b"timer_horizon_ms", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
@@ -435,7 +459,7 @@ class TaskResult(google.protobuf.message.Message):
     """
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
-        """Only for a subscription with `steps`. They take effect only with DONE. Such a task is one step,
+        """Only for a subscription with `steps`. They take effect only with DONE. A result is for one step,
         so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
         `steps`. ExplainGroup gives the reason.
         """

@@ -46,7 +46,7 @@ const FRAMING_BYTES = 160;
 const NO_FIELD = new Uint8Array(0);
 const NO_REPLIES: readonly Reply[] = [];
 
-type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'> &
+export type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'> &
   Partial<Pick<LeaseSteps, 'canShareTimers'>>;
 
 /** Collects the effects of a handler that runs. */

@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { REPLY_BYTES_MAX } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import { embed } from '../../../src/consumer/consumer.ts';
 import type { ReplyingStep, SeriatimError } from '../../../src/index.ts';
 import { setUpSteps, stored } from './step-setup.ts';
 
@@ -35,38 +34,6 @@ it('sends a step with a reply at once, also behind a step that lingers', async (
   expect(rows()).toEqual([]);
   await deliver(null, ['a', '']);
   expect(replies()).toEqual(['2=a', '3=']);
-});
-
-it.each([
-  { handler: 'fast remote', isRemote: true, milliseconds: 1, requests: [3] },
-  { handler: 'slow remote', isRemote: true, milliseconds: 20, requests: [1, 1, 1] },
-  { handler: 'local', isRemote: false, milliseconds: 1, requests: [1, 1, 1] },
-])("sends a busy group's replies of a $handler handler as $requests", async (given) => {
-  const { consumer, deliver, clock, requests } = setUp();
-  const lingering = consumer({ linger: '10s' });
-  if (given.isRemote) embed(lingering, 'node-');
-  void lingering.run(async ({ value }, step) => {
-    await new Promise<void>((resolve) => clock.schedule(given.milliseconds, resolve));
-    step.reply(value);
-  });
-  await deliver(stored(), ['a', 'b', 'c']);
-  expect(requests.map(({ steps }) => steps.length).filter((count) => count > 0)).toEqual(given.requests);
-});
-
-it.each([
-  { what: 'for a limited time', emits: false, steps: 11 },
-  { what: 'unless a step emits', emits: true, steps: 1 },
-])('gathers the replies of a remote handler $what', async ({ emits, steps }) => {
-  const { consumer, deliver, clock, requests } = setUp();
-  const remote = consumer({ linger: '13ms' });
-  embed(remote, 'node-');
-  void remote.run(async ({ value }, step) => {
-    await new Promise<void>((resolve) => clock.schedule(4, resolve));
-    if (emits) step.emit('t', { group: 'g', value });
-    step.reply(value);
-  });
-  await deliver(stored(), [...'abcdefghijklmnop']);
-  expect(requests.find((request) => request.steps.length > 0)?.steps).toHaveLength(steps);
 });
 
 it('refuses a reply that the node does not know, and sends none', async () => {

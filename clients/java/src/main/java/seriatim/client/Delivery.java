@@ -3,9 +3,9 @@ package seriatim.client;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import seriatim.proto.v1.Effects;
 import seriatim.proto.v1.TaskOutcome;
 import seriatim.proto.v1.TaskProgress;
@@ -96,10 +96,13 @@ final class Delivery {
         .build();
   }
 
-  /** Calls the handler until all messages are done, or one is not. It never throws. */
-  TaskResult run(BooleanSupplier isStopping) {
+  /**
+   * Calls the handler until all messages are done, or one is not. It never throws. It returns the
+   * last result, and gives those of earlier steps to {@code answerStep}.
+   */
+  TaskResult run(BooleanSupplier isStopping, Consumer<TaskResult> answerStep) {
     try {
-      return callUntilDone(isStopping);
+      return callUntilDone(isStopping, answerStep);
     } catch (Throwable thrown) {
       // Memory has run out, or the handler's exception can't describe itself.
       return result(TaskOutcome.TASK_OUTCOME_FAILED, doneMessages)
@@ -108,18 +111,24 @@ final class Delivery {
     }
   }
 
-  private TaskResult callUntilDone(BooleanSupplier isStopping) {
+  private TaskResult callUntilDone(BooleanSupplier isStopping, Consumer<TaskResult> answerStep) {
     int count = wire.getMessagesCount();
     int perCall = isAhead() ? settings.messagesPerTask() : count;
     long startNanos = perCall < count ? System.nanoTime() : 0;
+    var chain = new StepChain(wire);
     while (!cancelled) {
       int size = Math.min(perCall, count - doneMessages);
-      Optional<TaskResult> result =
-          call(new Task(this, settings, doneMessages, size), doneMessages + size == count);
-      if (result.isPresent()) {
-        return result.get();
+      TaskResult result = call(new Task(this, settings, doneMessages, size, chain.state()));
+      if (result.getOutcome() != TaskOutcome.TASK_OUTCOME_DONE || doneMessages + size == count) {
+        return result;
       }
       doneMessages += size;
+      if (wire.getCanPark()) {
+        answerStep.accept(result);
+        if (!chain.follow(result.getEffects())) {
+          break;
+        }
+      }
       // An interrupt must not reach the next call.
       if (Thread.currentThread().isInterrupted()
           || isStopping.getAsBoolean()
@@ -130,8 +139,7 @@ final class Delivery {
     return notStarted();
   }
 
-  /** Returns no result if the next call may follow. */
-  private Optional<TaskResult> call(Task task, boolean isLast) {
+  private TaskResult call(Task task) {
     try {
       settings.telemetry().process(task, this::handle);
       if (returnedFrom != task) {
@@ -139,21 +147,18 @@ final class Delivery {
             "the telemetry has skipped the handler, or hidden its error");
       }
       if (task.postponement != null) {
-        return Optional.of(postponed(task, task.postponement));
+        return postponed(task, task.postponement);
       }
       Effects effects = task.checkedEffects();
-      // The node sends no messages ahead in a subscription with steps.
+      // Without steps, the node gets only the result of the last call.
       Checks.require(
-          effects == null || !isAhead(),
+          effects == null || !isAhead() || wire.getCanPark(),
           ErrorCode.INVALID_SUBSCRIPTION,
           "effects need a subscription with steps");
-      if (!isLast) {
-        return Optional.empty();
-      }
       TaskResult.Builder done = result(TaskOutcome.TASK_OUTCOME_DONE, 0);
-      return Optional.of(effects == null ? done.build() : done.setEffects(effects).build());
+      return effects == null ? done.build() : done.setEffects(effects).build();
     } catch (Throwable thrown) {
-      return Optional.of(thrown(task, thrown));
+      return thrown(task, thrown);
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -257,7 +258,22 @@ final class HandlerPool {
   private void run() {
     Delivery delivery = next(null, null);
     while (delivery != null) {
-      delivery = next(delivery, delivery.run(isStopping));
+      Outbox to = delivery.outbox;
+      delivery = next(delivery, delivery.run(isStopping, step -> answerStep(to, step)));
+    }
+  }
+
+  /** Another thread sends the result, so that those of the next steps can join it. */
+  private void answerStep(Outbox to, TaskResult step) {
+    synchronized (this) {
+      if (to != outbox || !to.add(step)) {
+        return;
+      }
+    }
+    try {
+      threads.execute(to::flush);
+    } catch (RejectedExecutionException | OutOfMemoryError ignored) {
+      // The end of the delivery sends it, or the next look of the stream.
     }
   }
 

@@ -14,6 +14,8 @@ final class Outbox {
   /** A request can have 8 MiB. Only the effects of one step can exceed this size. */
   private static final int REQUEST_BYTES_TARGET = 1 << 20;
 
+  private static final int REQUEST_RESULTS_MAX = 1_024;
+
   private final Consumer<WorkRequest> stream;
   private final Queue<TaskResult> results = new ArrayDeque<>();
 
@@ -41,12 +43,12 @@ final class Outbox {
     return toldSlots;
   }
 
-  synchronized void statusReceived() {
+  synchronized void statusReceived(boolean givesStepsAhead) {
     if (hasStatus) {
       return;
     }
     hasStatus = true;
-    next().setTakesAhead(true);
+    next().setTakesAhead(true).setTakesStepsAhead(givesStepsAhead);
     setSlots(slots);
   }
 
@@ -58,8 +60,10 @@ final class Outbox {
     }
   }
 
-  synchronized void add(TaskResult result) {
+  /** Returns false if the result will leave together with earlier ones. */
+  synchronized boolean add(TaskResult result) {
     results.add(result);
+    return results.size() == 1 && !writing;
   }
 
   synchronized void answerHeartbeat(List<TaskProgress> progress) {
@@ -93,7 +97,7 @@ final class Outbox {
     WorkRequest.Builder request = next();
     next = null;
     long bytes = 0;
-    while (!results.isEmpty()) {
+    while (!results.isEmpty() && request.getResultsCount() < REQUEST_RESULTS_MAX) {
       bytes += results.element().getSerializedSize();
       if (bytes > REQUEST_BYTES_TARGET && request.getResultsCount() > 0) {
         break;

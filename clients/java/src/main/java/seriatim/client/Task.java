@@ -45,6 +45,7 @@ public final class Task {
   private final int first;
 
   private final List<Message> messages;
+  private final ByteString stateBefore;
 
   /** Null until the handler records an effect. */
   private Effects.Builder effects;
@@ -60,11 +61,12 @@ public final class Task {
   /** The handler has the builder, so any of its texts can be malformed. */
   private boolean hasRawEffects;
 
-  Task(Delivery delivery, WorkerSettings settings, int first, int count) {
+  Task(Delivery delivery, WorkerSettings settings, int first, int count, ByteString state) {
     this.wire = delivery.wire;
     this.delivery = delivery;
     this.settings = settings;
     this.first = first;
+    this.stateBefore = state;
     this.traces = new StepTraces(settings.telemetry());
     var all = new Message[count];
     for (int i = 0; i < count; i++) {
@@ -323,7 +325,7 @@ public final class Task {
    */
   @Deprecated
   public ByteString state() {
-    return wire.getState();
+    return stateBefore;
   }
 
   /**
@@ -394,7 +396,7 @@ public final class Task {
   }
 
   private ByteString stateBytes() {
-    return isStateChanged() ? effects.getState() : wire.getState();
+    return isStateChanged() ? effects.getState() : stateBefore;
   }
 
   private <S> S decodeState(Deserializer<S> deserializer, byte[] bytes) {

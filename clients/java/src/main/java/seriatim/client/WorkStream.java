@@ -65,7 +65,7 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
   public void onMessage(WorkResponse response) {
     heardMs = Timing.nowMs() + response.getExtraWaitMs();
     if (response.hasStatus()) {
-      outbox.statusReceived();
+      outbox.statusReceived(response.getStatus().getGivesStepsAhead());
     }
     if (response.hasStatus() || !accepted) {
       report(response.getStatus().getMissingPartitionsList());

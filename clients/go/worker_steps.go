@@ -1,0 +1,29 @@
+package seriatim
+
+import (
+	"slices"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// A task starts no further step after effects of this size, or after a state that no node takes.
+const chainBytesMax, chainStateBytesMax = 1 << 20, 64 << 10
+
+// stepChain carries the state from step to step, in a task with steps ahead.
+type stepChain struct {
+	state []byte // No handler has these bytes, so none can change them.
+	bytes int    // Of the effects so far.
+}
+
+// follow gives the task the state after a step. It tells whether the next step may start.
+func (c *stepChain) follow(task *pb.Task, effects *pb.Effects, effectsBytes int) bool {
+	if effects.GetClearsState() || len(effects.GetState()) > 0 {
+		c.state = slices.Clone(effects.State)
+	}
+	task.State = slices.Clone(c.state)
+	c.bytes += effectsBytes
+	isTimerNext := slices.ContainsFunc(effects.GetTimers(), func(change *pb.TimerChange) bool {
+		return change.GetAtMs() > 0 && change.GetAtMs() <= task.TimerHorizonMs
+	})
+	return !isTimerNext && c.bytes < chainBytesMax && len(c.state) <= chainStateBytesMax
+}

@@ -1,0 +1,42 @@
+package seriatim.client;
+
+import com.google.protobuf.ByteString;
+import seriatim.proto.v1.Effects;
+import seriatim.proto.v1.TimerChange;
+
+/** Carries the state from step to step, in a delivery with steps ahead. */
+final class StepChain {
+  /** No further step starts after effects of this size. */
+  private static final int BYTES_MAX = 1 << 20;
+
+  /** No node takes a larger state. */
+  private static final int STATE_BYTES_MAX = 64 << 10;
+
+  private final long timerHorizonMs;
+  private ByteString state;
+  private int bytes;
+
+  StepChain(seriatim.proto.v1.Task wire) {
+    this.timerHorizonMs = wire.getTimerHorizonMs();
+    this.state = wire.getState();
+  }
+
+  /** Returns the state that the next step begins with. */
+  ByteString state() {
+    return state;
+  }
+
+  /** Takes the state after a step, and tells whether the next step may start. */
+  boolean follow(Effects effects) {
+    if (effects.getClearsState() || !effects.getState().isEmpty()) {
+      state = effects.getState();
+    }
+    bytes += effects.getSerializedSize();
+    for (TimerChange timer : effects.getTimersList()) {
+      if (timer.getAtMs() > 0 && timer.getAtMs() <= timerHorizonMs) {
+        return false;
+      }
+    }
+    return bytes < BYTES_MAX && state.size() <= STATE_BYTES_MAX;
+  }
+}

@@ -1,0 +1,24 @@
+"""Carries the state from step to step, in a task with steps ahead."""
+
+from ..v1 import work_pb2 as api
+from ..v1.message_pb2 import Effects
+
+# A task starts no further step after effects of this size, or after a state that no node takes.
+CHAIN_BYTES_MAX = 1 << 20
+STATE_BYTES_MAX = 64 << 10
+
+
+class StepChain:
+    def __init__(self, source: api.Task):
+        self.state = source.state
+        self._timer_horizon_ms = source.timer_horizon_ms
+        self._bytes = 0
+
+    def follow(self, effects: Effects) -> bool:
+        """Takes the state after a step. True if the next step may start."""
+        if (state := effects.state) or effects.clears_state:
+            self.state = state
+        self._bytes += effects.ByteSize()
+        if (timers := effects.timers) and any(0 < one.at_ms <= self._timer_horizon_ms for one in timers):
+            return False
+        return self._bytes < CHAIN_BYTES_MAX and len(state) <= STATE_BYTES_MAX
