@@ -91,8 +91,7 @@ export class EntryPlanner {
   constructor(
     state: PartitionState,
     timers: PendingTimers,
-    options: Omit<IdSharingOptions, 'state'> &
-      Pick<LeaderContext, 'canExceedGroupIds' | 'definitions' | 'knowsIds'>,
+    options: Omit<IdSharingOptions, 'state'> & Pick<LeaderContext, 'canExceedGroupIds' | 'knowsIds'>,
   ) {
     this.#timers = timers;
     this.#memory = options.memory;

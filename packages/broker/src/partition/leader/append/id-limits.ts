@@ -16,13 +16,16 @@ type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>
  * one of their steps may have run just now. They don't count for the limits meanwhile, so sends
  * work again at once. A group above its limit can't move, because its ids must fit into a seal.
  *
- * Both limits grow by the allowance for shared runs, see IdSharing.
+ * Both limits grow by the allowance for shared runs, see IdSharing. All groups divide one
+ * allowance, so it takes as many full groups to fill a partition as without it.
  */
 export class IdLimits {
   readonly groupIdsMax: number;
   readonly #options: IdLimitsOptions;
   /** A full partition asks for each run, so an estimate serves until the state changes. */
   #estimate: { readonly index: number; readonly steps: number; readonly held: HeldIds } | null = null;
+  /** The groups that may be above `groupIdsMax`. Null until the first one asks in this term. */
+  #largeGroups: Set<GroupNumber> | null = null;
 
   constructor(options: IdLimitsOptions) {
     this.#options = options;
@@ -47,7 +50,7 @@ export class IdLimits {
     const { canExceedGroupIds, state } = this.#options;
     // A leader of an earlier release would seal the group, however many ids it has.
     if (!canExceedGroupIds()) return false;
-    const count = state.ids.countOf(group) + pending - this.#allowance();
+    const count = state.ids.countOf(group) + pending - this.#allowanceOf(group);
     if (count < this.groupIdsMax) return true;
     if (count >= RELEASED_FACTOR * this.groupIdsMax) return false;
     return count - state.ids.prolongedOf(group) < this.groupIdsMax && this.#held().releasedGroups.has(group);
@@ -60,13 +63,27 @@ export class IdLimits {
       .map((progress) => ({ id: progress.id, next: firstUnsettled(progress, keyOfGroup(group)) }))
       .filter(({ next }) => ids.prolongedOf(group) > 0 && next <= records.lastOffset(group))
       .sort((a, b) => a.next - b.next);
-    const limit = this.groupIdsMax + this.#allowance();
+    const limit = this.groupIdsMax + this.#allowanceOf(group);
     return this.#message('group', limit, 'use more groups', slowest?.id);
   }
 
   /** No run is shared before the upgrade is finished. */
   #allowance(): number {
     return this.#options.canExceedGroupIds() ? this.#options.config.sharedIdsMax : 0;
+  }
+
+  /** What the other groups have left of the allowance. Their ids in flight don't count. */
+  #allowanceOf(group: GroupNumber): number {
+    const { ids } = this.#options.state;
+    this.#largeGroups ??= ids.largeGroups(this.groupIdsMax);
+    let left = this.#allowance();
+    for (const other of this.#largeGroups.add(group)) {
+      if (other === group) continue;
+      const count = ids.countOf(other);
+      if (count < this.groupIdsMax / 2) this.#largeGroups.delete(other);
+      left -= Math.max(0, count - this.groupIdsMax);
+    }
+    return Math.max(0, left);
   }
 
   #held(): HeldIds {

@@ -1,5 +1,6 @@
 import { idWindowOf } from '@seriatim/protocol';
 import type { GroupNumber } from '../../state/group-key.ts';
+import { withSteps } from '../../state/ids/held-ids.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { PendingIds } from './pending-ids.ts';
 
@@ -10,7 +11,10 @@ const REPLY_BYTES_PART = 1 / 2;
 /** A move that waits asks again well within this time. */
 const MOVE_MILLISECONDS = 60_000;
 
-export type IdSharingOptions = Pick<LeaderContext, 'clock' | 'config' | 'memory' | 'settings' | 'state'>;
+export type IdSharingOptions = Pick<
+  LeaderContext,
+  'clock' | 'config' | 'definitions' | 'memory' | 'settings' | 'state'
+>;
 
 /**
  * Decides how many new ids a shared run may bring. See decision 067.
@@ -60,13 +64,16 @@ export class IdSharing {
     return this.#leaving.has(group);
   }
 
-  /** Large replies make it smaller, because they would expire before their ids. */
+  /** Large or many replies make it smaller, because they would expire before their ids. */
   #allowance(): number {
     const { config, state } = this.#options;
     const { ids, replies } = state;
-    if (replies.bytes === 0) return config.sharedIdsMax;
-    const bytesPerId = replies.bytes / Math.max(ids.size, replies.count);
-    return Math.min(config.sharedIdsMax, (REPLY_BYTES_PART * config.replyBytesMax) / bytesPerId);
+    if (replies.count === 0) return config.sharedIdsMax;
+    // An id keeps at most one reply of each subscription. All other replies expire first.
+    const repliesPerId = Math.min(replies.count / ids.size, withSteps(this.#options).length);
+    const bytesPerId = (repliesPerId * replies.bytes) / replies.count;
+    const byCount = config.sharedIdsMax / Math.max(1, repliesPerId);
+    return Math.min(byCount, (REPLY_BYTES_PART * config.replyBytesMax) / bytesPerId);
   }
 
   #countTokens(allowance: number): void {

@@ -30,6 +30,15 @@ export class GroupCounts {
     return this.#size === 0 ? 0 : (this.#pairs[2 * this.#find(group) + 1] as number);
   }
 
+  /** The groups with more than `count`. It reads the whole table. */
+  above(count: number): GroupNumber[] {
+    const pairs = this.#pairs;
+    const groups: GroupNumber[] = [];
+    for (let at = 0; at < pairs.length; at += 2)
+      if ((pairs[at + 1] as number) > count) groups.push(pairs[at] as GroupNumber);
+    return groups;
+  }
+
   raise(group: GroupNumber): void {
     const at = 2 * this.#find(group);
     const count = this.#pairs[at + 1] as number;

@@ -78,6 +78,10 @@ export class IdQueue {
     return this.#counts.of(group);
   }
 
+  groupsAbove(count: number): GroupNumber[] {
+    return this.#counts.above(count);
+  }
+
   /** The group's row with the hash that begins at `ids[from]`. */
   find(group: GroupNumber, ids: Int32Array, from: number): IdRow | null {
     if (this.size === 0) return null;

@@ -112,6 +112,11 @@ export class IdTable {
     return this.#fresh.countOf(group) + this.#prolonged.countOf(group) + countIn(this.movedOf(group));
   }
 
+  /** Includes each group that got more than `count` ids here. It reads the counts of all groups. */
+  largeGroups(count: number): Set<GroupNumber> {
+    return new Set([this.#fresh, this.#prolonged].flatMap((queue) => queue.groupsAbove(count / 2)));
+  }
+
   has(group: GroupNumber): boolean {
     return this.size > 0 && this.countOf(group) > 0;
   }

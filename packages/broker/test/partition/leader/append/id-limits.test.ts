@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { IdLimits } from '../../../../src/partition/leader/append/id-limits.ts';
 import { batchWithIds, idTopic, WINDOW } from '../ids/sending.ts';
 
 /** A partition with two ids of group `a`, whose steps don't run. */
@@ -66,4 +67,16 @@ it.each([
   expect(await send({ id: 'z' })).toBe('TOO_MANY_IDS');
   await handle();
   expect(await send({ id: 'z' })).toBe(answer);
+});
+
+it('full groups divide one allowance and leave space for others, also in a new term', async () => {
+  const config = { groupIdsMax: 2, idsMax: 6, sharedIdsMax: 6 };
+  const { at, counts, send } = await idTopic({ config });
+  for (const id of 'stuvwxyz') for (const group of 'ab') await send({ group, id });
+  expect(counts()).toEqual([10]);
+  expect(await send({ group: 'c', id: 'x' })).toBe('stored 10/1');
+  const { definitions, partition } = at();
+  const { state } = partition;
+  const limits = new IdLimits({ config, definitions, state, canExceedGroupIds: () => true });
+  expect(limits.mayExceed(state.names.find(Buffer.from('a'), 0, 1), 0)).toBe(false);
 });

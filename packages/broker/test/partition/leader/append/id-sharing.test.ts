@@ -8,7 +8,13 @@ const ROUND_TRIP_MILLISECONDS = 8;
 const LIFE_SECONDS = 602;
 
 /** Callers in a loop on one group, with the default settings. The tables are only counts. */
-function callers({ replyBytes = 30, lifeSeconds = LIFE_SECONDS, isTight = false, termSeconds = 1e9 } = {}) {
+function callers({
+  repliers = 1,
+  replyBytes = 30,
+  lifeSeconds = LIFE_SECONDS,
+  isTight = false,
+  termSeconds = 1e9,
+} = {}) {
   let now = 0;
   const ids = { size: 0, movedSize: 0, countOf: () => ids.size };
   const replies = { count: 0, bytes: 0 };
@@ -18,7 +24,12 @@ function callers({ replyBytes = 30, lifeSeconds = LIFE_SECONDS, isTight = false,
     config,
     memory: { isTight: () => isTight },
     settings: () => ({ idWindowMs: 600_000 }),
-    state: { ids, replies },
+    definitions: { subscriptionById: () => ({ steps: true }) },
+    state: {
+      ids,
+      replies,
+      subscriptions: { all: () => Array.from({ length: repliers }, (_, id) => ({ id })) },
+    },
   };
   let sharing = new IdSharing(options, pending);
   const rates: number[] = [];
@@ -35,8 +46,8 @@ function callers({ replyBytes = 30, lifeSeconds = LIFE_SECONDS, isTight = false,
       now += ROUND_TRIP_MILLISECONDS * (shares ? 1 : 1 + CALLERS);
       pending.next += CALLERS;
       ids.size += CALLERS;
-      replies.count = ids.size;
-      replies.bytes = ids.size * replyBytes;
+      replies.count = ids.size * repliers;
+      replies.bytes = replies.count * replyBytes;
       if (shares) most.idsAfterSharing = Math.max(most.idsAfterSharing, ids.size);
     }
     most.ids = Math.max(most.ids, ids.size);
@@ -62,6 +73,16 @@ it('keeps large replies within half of their limit', () => {
   const { ids, lowestRate } = callers({ replyBytes: 1_000 });
   expect(ids * 1_000).toBeLessThan(config.replyBytesMax / 2);
   expect(lowestRate).toBeGreaterThan(600);
+});
+
+it.each([
+  { repliers: 2, replyBytes: 30 },
+  { repliers: 5, replyBytes: 0 },
+  { repliers: 3, replyBytes: 1_000 },
+])('keeps the replies of several subscriptions within their limits: %j', (options) => {
+  const replies = callers(options).ids * options.repliers;
+  expect(replies).toBeLessThan(config.repliesMax);
+  expect(replies * options.replyBytes).toBeLessThan(config.replyBytesMax);
 });
 
 it('shares nothing while memory is tight', () => {
