@@ -1,4 +1,4 @@
-/** Nodes compress, and would shrink one repeated value to nothing. So a load's values differ. */
+/** Compression would shrink one repeated value to nothing. So a load's values differ. */
 import { randomBytes } from 'node:crypto';
 
 /** Larger than any batch, so that no codec sees a value twice. KafkaClient.java has the same. */

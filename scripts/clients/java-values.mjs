@@ -4,7 +4,7 @@
 /** @typedef {Pick<Field, 'name' | 'kind' | 'type' | 'repeated'>} Typed */
 
 /** The protocol has these switches as numbers. */
-const SWITCHES = new Set(['auto_balance', 'hold_timers', 'uncompressed']);
+const SWITCHES = new Set(['auto_balance', 'hold_timers', 'compress']);
 /** The node may leave these messages out. */
 const OPTIONAL = new Set(['blocked_by', 'memory', 'steps', 'stuck_send']);
 const SIMPLE_TYPES = new Map(

@@ -22,7 +22,10 @@ async function execute(command: Command): Promise<Answer> {
   const loaded = topics.get(command.topic);
   if (command.type === 'open') {
     if (loaded !== undefined) return {};
-    const created = new LoadedTopic(await createTopic(command.topic, command.partitions), command);
+    const created = new LoadedTopic(
+      await createTopic(command.topic, command.partitions, command.json !== undefined),
+      command,
+    );
     topics.set(command.topic, created);
     await created.fill(command.bytes, command.messagesPerGroup ?? 1);
     return { leader: created.topic.leader };

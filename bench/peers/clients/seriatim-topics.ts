@@ -9,14 +9,20 @@ const HANDLERS = 256;
 export const libraryOf = (clone: string): Promise<ClientLibrary> =>
   import(pathToFileURL(join(clone, 'packages/client/dist/index.js')).href);
 
-/** Makes topics with the client library of `clone`, in its default settings. */
+/** The topic setting that turns compression on, if the build in `clone` has it. */
+export async function compressionOf(clone: string): Promise<{ readonly compress?: number }> {
+  const protocol = await import(pathToFileURL(join(clone, 'packages/protocol/dist/index.js')).href);
+  return protocol.TOPIC_SETTINGS?.compress === undefined ? {} : { compress: 1 };
+}
+
+/** Makes topics with the client library of `clone`. They have default settings, but compress JSON. */
 export async function seriatimTopics(endpoints: readonly string[], clone: string): Promise<CreateTopic> {
   const library = await libraryOf(clone);
   const cluster = new library.Cluster({ endpoints });
   const admin = benchAdmin(library, cluster);
 
-  return async (topic, partitions) => {
-    await admin.topics.create({ name: topic, partitions });
+  return async (topic, partitions, isJson) => {
+    await admin.topics.create({ name: topic, partitions, ...(isJson && (await compressionOf(clone))) });
     const producer = new library.OrderedProducer({ cluster });
     let subscribed = 0;
     return {

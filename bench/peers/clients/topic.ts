@@ -18,4 +18,4 @@ export interface Topic {
   delete(): Promise<void>;
 }
 
-export type CreateTopic = (name: string, partitions: number) => Promise<Topic>;
+export type CreateTopic = (name: string, partitions: number, isJson?: boolean) => Promise<Topic>;

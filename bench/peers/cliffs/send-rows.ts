@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { compressionOf } from '../clients/seriatim-topics.ts';
 import { nodePorts, REPLICAS } from '../clusters.ts';
 import { fileSizes, growthOf } from '../file-sizes.ts';
 import { Deployment } from '../own/deployment.ts';
@@ -47,7 +48,7 @@ export const json: OwnRow = {
   async open(setting) {
     const deployment = await Deployment.startEmpty(setting);
     const [admin, client] = await Promise.all([deployment.client(), deployment.rateClient()]);
-    await admin('create', { name: TOPIC });
+    await admin('create', { name: TOPIC, ...(await compressionOf(setting.build.clone)) });
     if (setting.json !== undefined) await client('useFile', setting.json);
     await client('bulk', TOPIC, 6 * setting.warmUpFactor);
     for (const load of ['read', 'replay'] as const) await client(load, TOPIC, 2 * setting.warmUpFactor);

@@ -101,7 +101,7 @@ func (in *CreateTopicRequest) encode(e *encoder) *pb.CreateTopicRequest {
 	out.AutoBalance = in.AutoBalance
 	out.HoldTimers = in.HoldTimers
 	out.IdWindowMs = encodeDuration[uint64](e, "IDWindow", in.IDWindow)
-	out.Uncompressed = in.Uncompressed
+	out.Compress = in.Compress
 	return out
 }
 
@@ -920,7 +920,7 @@ func decodeTopicInfo(
 	out.AutoBalance = in.AutoBalance
 	out.HoldTimers = in.HoldTimers
 	out.IDWindow = decodeDuration(in.IdWindowMs)
-	out.Uncompressed = in.Uncompressed
+	out.Compress = in.Compress
 	return out
 }
 

@@ -541,8 +541,8 @@ type CreateTopicRequest struct {
 	// minutes.
 	IDWindow time.Duration
 
-	// 1: new messages are stored as they are. 0: the nodes compress batches where that saves space.
-	Uncompressed uint64
+	// 1: the nodes compress new batches where that saves space. 0: messages are stored as they are.
+	Compress uint64
 }
 
 // CreateTopicResponse is the response of [Client.CreateTopic].
@@ -589,8 +589,8 @@ type TopicInfo struct {
 	// The time for which the topic remembers ids and replies. 0: below feature level 9.
 	IDWindow time.Duration
 
-	// 1: new messages are stored without compression.
-	Uncompressed uint64
+	// 1: the nodes compress new batches where that saves space.
+	Compress uint64
 }
 
 // ListTopicsRequest is the request of [Client.ListTopics].

@@ -1129,8 +1129,8 @@ type CreateTopicRequest struct {
 	// Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
 	// minutes.
 	IdWindowMs uint64 `protobuf:"varint,11,opt,name=id_window_ms,json=idWindowMs,proto3" json:"id_window_ms,omitempty"`
-	// 1: new messages are stored as they are. 0: the nodes compress batches where that saves space.
-	Uncompressed  uint64 `protobuf:"varint,12,opt,name=uncompressed,proto3" json:"uncompressed,omitempty"`
+	// 1: the nodes compress new batches where that saves space. 0: messages are stored as they are.
+	Compress      uint64 `protobuf:"varint,12,opt,name=compress,proto3" json:"compress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1242,9 +1242,9 @@ func (x *CreateTopicRequest) GetIdWindowMs() uint64 {
 	return 0
 }
 
-func (x *CreateTopicRequest) GetUncompressed() uint64 {
+func (x *CreateTopicRequest) GetCompress() uint64 {
 	if x != nil {
-		return x.Uncompressed
+		return x.Compress
 	}
 	return 0
 }
@@ -1326,8 +1326,8 @@ type TopicInfo struct {
 	HoldTimers uint64 `protobuf:"varint,11,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
 	// Milliseconds for which the topic remembers ids and replies. 0: below feature level 9.
 	IdWindowMs uint64 `protobuf:"varint,12,opt,name=id_window_ms,json=idWindowMs,proto3" json:"id_window_ms,omitempty"`
-	// 1: new messages are stored without compression.
-	Uncompressed  uint64 `protobuf:"varint,13,opt,name=uncompressed,proto3" json:"uncompressed,omitempty"`
+	// 1: the nodes compress new batches where that saves space.
+	Compress      uint64 `protobuf:"varint,13,opt,name=compress,proto3" json:"compress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1446,9 +1446,9 @@ func (x *TopicInfo) GetIdWindowMs() uint64 {
 	return 0
 }
 
-func (x *TopicInfo) GetUncompressed() uint64 {
+func (x *TopicInfo) GetCompress() uint64 {
 	if x != nil {
-		return x.Uncompressed
+		return x.Compress
 	}
 	return 0
 }
@@ -5472,7 +5472,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vReplicaInfo\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06behind\x18\x02 \x01(\x04R\x06behind\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xab\x03\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xa3\x03\n" +
 	"\x12CreateTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -5491,11 +5491,11 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	" \x01(\x04R\n" +
 	"holdTimers\x12 \n" +
 	"\fid_window_ms\x18\v \x01(\x04R\n" +
-	"idWindowMs\x12\"\n" +
-	"\funcompressed\x18\f \x01(\x04R\funcompressed\"W\n" +
+	"idWindowMs\x12\x1a\n" +
+	"\bcompress\x18\f \x01(\x04R\bcompress\"W\n" +
 	"\x13CreateTopicResponse\x12,\n" +
 	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\x12\x12\n" +
-	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xb2\x03\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xaa\x03\n" +
 	"\tTopicInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1e\n" +
@@ -5515,8 +5515,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vhold_timers\x18\v \x01(\x04R\n" +
 	"holdTimers\x12 \n" +
 	"\fid_window_ms\x18\f \x01(\x04R\n" +
-	"idWindowMs\x12\"\n" +
-	"\funcompressed\x18\r \x01(\x04R\funcompressed\"\x13\n" +
+	"idWindowMs\x12\x1a\n" +
+	"\bcompress\x18\r \x01(\x04R\bcompress\"\x13\n" +
 	"\x11ListTopicsRequest\"D\n" +
 	"\x12ListTopicsResponse\x12.\n" +
 	"\x06topics\x18\x01 \x03(\v2\x16.seriatim.v1.TopicInfoR\x06topics\"*\n" +

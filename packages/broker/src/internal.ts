@@ -12,7 +12,13 @@ export { RETRY_FOREVER } from './contracts/subscription.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';
-export { DELETE_GROUP_LEVEL, FEATURE_LEVEL, SAFEGUARDS_LEVEL, STEPS_LEVEL } from './meta/model.ts';
+export {
+  COMPRESSION_LEVEL,
+  DELETE_GROUP_LEVEL,
+  FEATURE_LEVEL,
+  SAFEGUARDS_LEVEL,
+  STEPS_LEVEL,
+} from './meta/model.ts';
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
 export { NodeRemoved } from './node/known-members.ts';

@@ -17,7 +17,7 @@ const SETTINGS: Readonly<Record<Setting, readonly [string, (value: number) => st
   cleanupIntervalMs: ['Cleanup interval', span],
   autoBalance: ['Automatic balancing', (isOn) => (isOn ? 'on' : 'off')],
   holdTimers: ['Holds timers', (isOn) => (isOn ? 'yes' : 'no')],
-  uncompressed: ['Compression', (isOff) => (isOff ? 'off' : 'on')],
+  compress: ['Compression', (isOn) => (isOn ? 'on' : 'off')],
 };
 
 export function TopicSettings({ overview, info }: { overview: Overview; info: TopicInfo }) {

@@ -61,22 +61,22 @@ export const TOPIC_SETTINGS = {
     description:
       'how long to remember the id of a send and the reply to a call; 0 means 10m, as in a new topic' as string,
   },
-  uncompressed: {
+  compress: {
     default: 0,
-    option: '--uncompressed <n>',
+    option: '--compress <n>',
     max: 1,
-    help: '1: store new messages without compression (default: 0)' as string,
+    help: '1: compress new messages on disk (default: 0)' as string,
   },
 } as const;
 
-type LaterSetting = 'holdTimers' | 'idWindowMs' | 'uncompressed';
+type LaterSetting = 'holdTimers' | 'idWindowMs' | 'compress';
 type FirstSettings = { readonly [Name in Exclude<keyof typeof TOPIC_SETTINGS, LaterSetting>]: number };
 
 /** A setting that came after the first release is optional, so that older programs compile. */
 export interface TopicSettings extends FirstSettings {
   readonly holdTimers?: number;
   readonly idWindowMs?: number;
-  readonly uncompressed?: number;
+  readonly compress?: number;
 }
 
 /** Makes an object with all settings; `settingOf` gives each value, or none for the default. */

@@ -23,7 +23,7 @@ let sent: ReadonlyMap<string, readonly string[]>;
 beforeAll(async () => {
   origin = await ProcessCluster.start();
   backup = join(origin.directory, 'backup');
-  await origin.admin.topics.create({ name: TOPIC, partitions: 4 });
+  await origin.admin.topics.create({ name: TOPIC, partitions: 4, compress: 1 });
   for (const name of RELAY) await origin.admin.topics.create({ name, partitions: 1 });
 });
 afterAll(() => origin?.destroy());

@@ -133,9 +133,9 @@ beforeAll(async () => {
   origin = await ProcessCluster.start({ security, settings });
   backup = join(origin.directory, 'backup');
   const { admin, cluster } = origin;
-  await admin.topics.create({ name: 'orders', partitions: 3 });
+  await admin.topics.create({ name: 'orders', partitions: 3, compress: 1 });
   for (const name of ['letters', 'empty', 'short', 'doomed'])
-    await admin.topics.create({ name, partitions: 1 });
+    await admin.topics.create({ name, partitions: 1, compress: 1 });
   const { subscriptions } = cluster.admin;
   await subscriptions.create({ topic: 'orders', name: 'parks' });
   await subscriptions.create({

@@ -11,7 +11,7 @@ it('each restore of a backup resets the readers whose messages it lacks, and no 
   const backup = mkdtempSync(join(tmpdir(), 'seriatim-readers-'));
   onTestFinished(() => rmSync(backup, { recursive: true }));
   await start([], []);
-  await admin.topics.create({ name: 't', partitions: 2 });
+  await admin.topics.create({ name: 't', partitions: 2, compress: 1 });
   const send = (value: string, ...groups: string[]) =>
     cluster.producer().send(
       't',

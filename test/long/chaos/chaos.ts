@@ -76,7 +76,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
 async function prepare(cluster: ProcessCluster, topic: ChaosTopic): Promise<ConsumerFleet> {
   const { endpoints } = cluster;
   const { name, consumers } = topic;
-  await cluster.admin.topics.create(topic);
+  await cluster.admin.topics.create({ ...topic, compress: 1 });
   // Whoever is killed or frozen counts a failure for what it held: none is to be parked.
   const settings = { maxDeliveries: 1_000, leaseMs: LEASE_MILLISECONDS, retainUnread: true };
   await subscribe(endpoints[0] ?? '', name, name, settings);

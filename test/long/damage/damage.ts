@@ -54,7 +54,7 @@ export interface DamageReport {
 export async function runDamage(options: DamageOptions): Promise<DamageReport> {
   const cluster = await ProcessCluster.start({ settings });
   try {
-    await cluster.admin.topics.create({ name: topic, partitions, replicas: 3 });
+    await cluster.admin.topics.create({ name: topic, partitions, replicas: 3, compress: 1 });
     return await inflictAll(cluster, options);
   } finally {
     await cluster.destroy();

@@ -69,6 +69,7 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
   try {
     await nodes.cluster.admin.topics.create({
       name: TOPIC,
+      compress: 1,
       partitions: 3,
       groupTtlMs: 100,
       cleanupIntervalMs: 100,

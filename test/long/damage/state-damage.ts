@@ -61,7 +61,7 @@ class StateDamage {
     const { nodes } = this.#steps;
     const report = this.#report;
     const times = { retentionMs: 1_000, groupTtlMs: 100, cleanupIntervalMs: 100 };
-    await nodes.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, ...times });
+    await nodes.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, compress: 1, ...times });
     await nodes.admin.subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, steps: true });
     this.#steps.startWorker('large', TOPIC);
     await this.#change(GROUPS);

@@ -143,6 +143,7 @@ export class HalfFailingCluster {
 
   #load(topic: string): MixedLoad {
     return new MixedLoad({
+      compress: 1,
       cluster: this.#client,
       now: () => performance.now(),
       topic,

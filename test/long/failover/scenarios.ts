@@ -51,7 +51,7 @@ async function onStage(
   let own: Cluster | undefined;
   try {
     cluster = await starting;
-    await cluster.admin.topics.create({ name: TOPIC, partitions, replicas });
+    await cluster.admin.topics.create({ name: TOPIC, partitions, replicas, compress: 1 });
     const endpoints = proxied ? proxies.map(({ port }) => `127.0.0.1:${port}`) : cluster.endpoints;
     own = new Cluster({ endpoints });
     const producer = new OrderedProducer({ cluster: own });

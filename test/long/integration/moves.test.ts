@@ -14,7 +14,7 @@ let cluster: ProcessCluster;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
-  await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, replicas: 3, compress: 1 });
 });
 afterAll(async () => {
   await cluster?.destroy();

@@ -68,7 +68,7 @@ async function expectAllThere(topic: string): Promise<void> {
 }
 
 it('comes back complete, once, in order per group, with the sequence of the input', async () => {
-  await cluster.admin.topics.create({ name: 'calm', partitions: 8, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'calm', partitions: 8, replicas: 3, compress: 1 });
   await produceAll('calm', null);
   await expectAllThere('calm');
 });

@@ -71,7 +71,7 @@ it(`stores each line once and in order after ${KILLS} kills and a change of lead
   for (let round = 1; hits.length < KILLS; round++) {
     expect(round, 'too few kills hit a partly stored file').toBeLessThanOrEqual(KILLS);
     const topic = `changes-${round}`;
-    await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
+    await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3, compress: 1 });
     const args = ['produce', topic, '--file', file, '--group-field', 'group', '--resume', 'history'];
     while (hits.length < KILLS) {
       await killAfter(args, topic, (random() * changes.length) / KILLS / 2);

@@ -34,7 +34,7 @@ let directory: string;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-consumers-'));
   cluster = await ProcessCluster.start();
-  await cluster.admin.topics.create({ name: TOPIC, partitions: 8, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: 8, replicas: 3, compress: 1 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   for (let from = 0; from < changes.length; from += 2_000) {
     const part = changes.slice(from, from + 2_000);

@@ -2,7 +2,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { form } from '../meta/commands/nodes.ts';
-import { keepOldTopicsPlain } from '../meta/commands/topics.ts';
 import { readImage } from '../meta/image.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
 import { placedPartitions, type TopicRecord, withoutHome } from '../meta/model.ts';
@@ -51,7 +50,6 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   let result = reading.next();
   while (result.done !== true) result = reading.next();
   const { tables: old, applied } = result.value;
-  keepOldTopicsPlain(old);
   const { backup, nodes } = order;
   const tables = new MetaTables();
   const notes: string[] = [];

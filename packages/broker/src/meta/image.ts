@@ -117,11 +117,11 @@ function documentOf(tables: MetaTables, applied: Index) {
     missedDeletions: tables.missedDeletions.size === 0 ? undefined : [...tables.missedDeletions],
     nodes: [...nodes.values()],
     // With their defaults, the image equals that of a node from before these settings.
-    topics: [...topics.values()].map(({ holdTimers, idWindowMs, uncompressed, ...rest }) => ({
+    topics: [...topics.values()].map(({ holdTimers, idWindowMs, compress, ...rest }) => ({
       ...rest,
       holdTimers: holdTimers || undefined,
       idWindowMs: idWindowMs === TOPIC_SETTINGS.idWindowMs.default ? undefined : idWindowMs,
-      uncompressed: uncompressed || undefined,
+      compress: compress || undefined,
     })),
     // Absent below feature level 9.
     sendingTopics:
@@ -129,7 +129,7 @@ function documentOf(tables: MetaTables, applied: Index) {
         ? undefined
         : [...tables.sendingTopics.values()].map((topic) => ({
             ...topic,
-            uncompressed: topic.uncompressed || undefined,
+            compress: topic.compress || undefined,
           })),
     termStarts: tables.termStarts.length === 0 ? undefined : tables.termStarts,
     confirmedEpoch: tables.confirmedEpoch || undefined,
@@ -166,10 +166,10 @@ function readDocument(document: Document): MetaTables {
   for (const topic of document.topics) {
     // The image may be from before a setting was added.
     const settings = topicSettings((name) => topic[name]);
-    tables.putTopic({ ...topic, holdTimers: 0, idWindowMs: 0, uncompressed: 0, ...settings });
+    tables.putTopic({ ...topic, holdTimers: 0, idWindowMs: 0, compress: 0, ...settings });
   }
   for (const topic of document.sendingTopics ?? [])
-    tables.putTopic({ ...topic, uncompressed: topic.uncompressed ?? 0 });
+    tables.putTopic({ ...topic, compress: topic.compress ?? 0 });
   for (const operation of document.operations) tables.operations.set(operation.id, operation);
   for (const { name, ...writer } of document.writers) tables.putWriter(name, writer);
   for (const { actions, ...record } of document.subscriptions) tables.subscriptions.restore(record, actions);

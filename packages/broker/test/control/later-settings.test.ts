@@ -1,6 +1,5 @@
 import type { Index } from '@seriatim/raft';
 import { expect, it } from 'vitest';
-import { restoredMeta } from '../../src/backup/restored-meta.ts';
 import { MetaAdmin } from '../../src/control/admin/topics.ts';
 import { executeCommand, type MetaCommand } from '../../src/meta/execute.ts';
 import { readImage, writeImage } from '../../src/meta/image.ts';
@@ -36,19 +35,11 @@ function metaAt(featureLevel: number) {
   return {
     state,
     admin,
-    raise: (level: number) => executeCommand(tables, { type: 'raiseFeatureLevel', level }, INDEX),
-    restored: () =>
-      restoredMeta(image(), {
-        backup: 'b',
-        nodes: ids(1),
-        labels: new Map(),
-        topics: [],
-      }).tables.topicsByName.get('t'),
     create: (holdTimers: number) =>
       admin.createTopic({ name: 't', partitions: 1, replicas: 1, holdTimers }, 0),
     alter: (holdTimers: number) => admin.alterTopic('t', { holdTimers }, 0),
     written: () => JSON.stringify(commands) + image().join(''),
-    reloaded(setting: 'holdTimers' | 'idWindowMs' | 'uncompressed' = 'holdTimers') {
+    reloaded(setting: 'holdTimers' | 'idWindowMs' | 'compress' = 'holdTimers') {
       const steps = readImage(image());
       for (let step = steps.next(); ; step = steps.next())
         if (step.done) return step.value.tables.topicsByName.get('t')?.[setting];
@@ -100,31 +91,15 @@ it('keeps idWindowMs in the image, also when another setting changes', async () 
   expect(await admin.alterTopic('t', { idWindowMs: 0 }, 0)).toMatchObject({ idWindowMs: 600_000 });
 });
 
-it('writes uncompressed only from feature level 10 on', async () => {
+it('writes compress only from feature level 10 on', async () => {
   const meta = metaAt(9);
-  const alter = (uncompressed: number) => meta.admin.alterTopic('t', { uncompressed }, 0);
+  const alter = (compress: number) => meta.admin.alterTopic('t', { compress }, 0);
   await meta.create(0);
   await alter(0);
   await expect(alter(1)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  expect(meta.written()).not.toContain('uncompressed');
+  expect(meta.written()).not.toContain('compress');
   meta.state.featureLevel = 10;
   await alter(1);
   await expect(alter(2)).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
-  expect(meta.reloaded('uncompressed')).toBe(1);
-});
-
-it.each([
-  [9, 1],
-  [10, 0],
-  [0, 0],
-])('a topic from feature level %i has uncompressed %i after a restore or upgrade', async (level, value) => {
-  const meta = metaAt(10);
-  meta.raise(level);
-  await meta.create(0);
-  expect(meta.restored()?.uncompressed).toBe(value);
-  meta.raise(10);
-  expect(meta.reloaded('uncompressed')).toBe(value);
-  await meta.admin.alterTopic('t', { uncompressed: 0 }, 0);
-  meta.raise(10);
-  expect(meta.reloaded('uncompressed')).toBe(0);
+  expect(meta.reloaded('compress')).toBe(1);
 });

@@ -104,7 +104,7 @@ export class RaftPartition {
       shard: SHARD,
       clock,
       source: new FakeSource(),
-      settings: () => DEFAULT_TOPIC_SETTINGS,
+      settings: () => ({ ...DEFAULT_TOPIC_SETTINGS, compress: 1 }),
       clockTrusted: () => true,
       definitions: new FakeDefinitions(),
       deadLetters: { write: () => Promise.resolve({ type: 'retry' }) },

@@ -100,7 +100,7 @@ export async function setUp(
   const holder = {
     letterResult: { type: 'stored' } as DeadLetterResult,
     answerLetter: null as Setup['answerLetter'],
-    settings: { ...DEFAULT_TOPIC_SETTINGS, ...settings },
+    settings: { ...DEFAULT_TOPIC_SETTINGS, compress: 1, ...settings },
     removedRoutes: [] as OldRoute[],
     routesFail: null as Error | null,
     clockTrusted: true,

@@ -34,7 +34,7 @@ const PARTITIONS: Columns<PartitionInfo> = {
     ),
 };
 
-const UNCOMPRESSED = 'The topic stores new messages without compression.';
+const COMPRESSES = 'The topic compresses new messages on disk.';
 const TWO_REPLICAS =
   'Warning: a partition needs a majority of its replicas. With 2, it stops while either node is down, and for ever if either disk is lost. Use 3 replicas: delete this topic while it is empty, and create it again.';
 
@@ -67,7 +67,7 @@ export async function alterTopic(
   else await writeTable(terminal, [altered], TOPICS);
   if (changes.idWindowMs !== undefined && altered.idWindowMs) note(terminal, idsText(altered.idWindowMs));
   if (altered.holdTimers) note(terminal, heldText(name));
-  if (altered.uncompressed) note(terminal, UNCOMPRESSED);
+  if (altered.compress) note(terminal, COMPRESSES);
 }
 
 /** `topic list` */
@@ -96,7 +96,7 @@ export function describeTopic(terminal: Terminal, options: TopicOptions): Promis
       await writeLines(terminal, ['', groupsText(topic, partitions)]);
       if (topic.idWindowMs) await writeLines(terminal, [idsText(topic.idWindowMs)]);
       if (topic.holdTimers) await writeLines(terminal, [heldText(topic.name)]);
-      if (topic.uncompressed) await writeLines(terminal, [UNCOMPRESSED]);
+      if (topic.compress) await writeLines(terminal, [COMPRESSES]);
     }
     await write(terminal.stdout, '\n');
     await writeTable(terminal, partitions, PARTITIONS);

@@ -73,7 +73,7 @@ describe('seriatim topic', () => {
         autoBalance: 0,
         holdTimers: 0,
         idWindowMs: 600_000,
-        uncompressed: 0,
+        compress: 0,
       },
     ]);
     expect((await seriatim('topic', 'list')).out).toContain('t\t2\t1\tfor ever');

@@ -135,7 +135,7 @@ export interface TopicCalls {
  * | `idWindow` | `10m` | how long the topic remembers the id of a send, and a call's reply |
  * | `autoBalance` | `0` | 1: groups move by themselves, so that partitions have the same load |
  * | `holdTimers` | `0` | 1: timers do not fire |
- * | `uncompressed` | `0` | 1: the nodes store new messages without compression |
+ * | `compress` | `0` | 1: the nodes compress new messages on disk |
  *
  * The four durations need a text with a unit, because a forgotten unit might make the broker remove
  * messages too early. `create` ignores an invalid `retention` or `idWindow`, with a warning. **So a
@@ -186,7 +186,7 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   idWindowMs: amount,
   autoBalance: optional(uint64()),
   holdTimers: optional(uint64()),
-  uncompressed: optional(uint64()),
+  compress: optional(uint64()),
 };
 
 /** A described topic has an `id`, and may be passed back. */
@@ -302,7 +302,7 @@ function refusesDefault(error: unknown, { name, value }: TopicSetting): boolean 
   if (name === ID_WINDOW_FIELD)
     return refusesDefaultWindow(error, value) && String(error).includes(`"${name}"`);
   const isRefused = error instanceof SeriatimError && error.code === 'INVALID_REQUEST';
-  return isRefused && name === 'uncompressed' && value === 0 && error.message.includes(name);
+  return isRefused && name === 'compress' && value === 0 && error.message.includes(name);
 }
 
 /**

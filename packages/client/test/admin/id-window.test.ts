@@ -16,8 +16,8 @@ function releasedNode() {
     if (request.idWindowMs) throw refusal('unknown field 11 at byte 20');
     if (request.settings?.some(({ name }) => name === 'id_window_ms'))
       throw refusal('a topic has no setting "id_window_ms"');
-    if (request.settings?.some(({ name }) => name === 'uncompressed'))
-      throw refusal('a topic has no setting "uncompressed"');
+    if (request.settings?.some(({ name }) => name === 'compress'))
+      throw refusal('a topic has no setting "compress"');
     taken.push(request);
     return { topic: { name: 't' }, hint: '' };
   }
@@ -41,9 +41,9 @@ it('is refused if it is not the default', async () => {
   expect(taken).toEqual([]);
 });
 
-it('is left out together with the default of uncompressed', async () => {
+it('is left out together with the default of compress', async () => {
   const { taken, topics } = releasedNode();
-  await expect(topics.alter('t', { uncompressed: 1 })).rejects.toThrow('uncompressed');
-  await topics.alter('t', { groupsMax: 6, idWindowMs: 0, uncompressed: 0 });
+  await expect(topics.alter('t', { compress: 1 })).rejects.toThrow('compress');
+  await topics.alter('t', { groupsMax: 6, idWindowMs: 0, compress: 0 });
   expect(taken).toMatchObject([{ settings: [{ name: 'groups_max', value: 6 }] }]);
 });

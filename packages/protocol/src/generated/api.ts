@@ -1298,9 +1298,9 @@ export interface CreateTopicRequest {
    */
   readonly idWindowMs?: number;
   /**
-   * 1: new messages are stored as they are. 0: the nodes compress batches where that saves space.
+   * 1: the nodes compress new batches where that saves space. 0: messages are stored as they are.
    */
-  readonly uncompressed?: number;
+  readonly compress?: number;
 }
 
 export interface CreateTopicResponse {
@@ -1334,8 +1334,8 @@ export interface TopicInfo {
   readonly holdTimers: number;
   /** Milliseconds for which the topic remembers ids and replies. 0: below feature level 9. */
   readonly idWindowMs: number;
-  /** 1: new messages are stored without compression. */
-  readonly uncompressed?: number;
+  /** 1: the nodes compress new batches where that saves space. */
+  readonly compress?: number;
 }
 
 export type ListTopicsRequest = Record<never, never>;

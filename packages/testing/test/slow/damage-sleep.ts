@@ -8,6 +8,7 @@ export async function damageSleepingGroup(broker: TestBroker, topic: string): Pr
   damageSleepCommand();
   await broker.cluster.admin.topics.create({
     name: topic,
+    compress: 1,
     partitions: 1,
     retentionMs: 1_800_000,
     groupTtlMs: 1_000,

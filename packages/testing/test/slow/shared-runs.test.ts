@@ -10,7 +10,7 @@ const group = 'g';
 async function setUp(independent = false, settings: ProducerSettings = {}) {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
-  await broker.cluster.admin.topics.create({ name: 't', partitions: 2 });
+  await broker.cluster.admin.topics.create({ name: 't', partitions: 2, compress: 1 });
   const producer = broker.cluster.producer(settings);
   /** The number of messages in each request of the last `send`. */
   const requests: number[] = [];

@@ -37,8 +37,13 @@ export class CallScene {
   async open(): Promise<void> {
     const { scene } = this;
     const { topics, subscriptions } = scene.clients.admin;
-    await topics.create({ name: CALLS, partitions: 2, ...QUICK_EXPIRY });
-    await topics.create({ name: CALL_EFFECTS, partitions: 1, ...QUICK_EXPIRY });
+    await topics.create({ name: CALLS, partitions: 2, compress: scene.world.compress, ...QUICK_EXPIRY });
+    await topics.create({
+      name: CALL_EFFECTS,
+      partitions: 1,
+      compress: scene.world.compress,
+      ...QUICK_EXPIRY,
+    });
     for (const topic of [CALLS, CALL_EFFECTS]) await retain(scene, topic, 3_600_000);
     await subscriptions.create({
       topic: CALLS,

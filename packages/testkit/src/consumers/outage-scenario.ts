@@ -25,7 +25,7 @@ export async function checkOutage(world: OutageWorld, seed: number): Promise<voi
   const { routes, subscriptions, topics } = cluster.admin;
   const random = new Random(`outage ${seed}`);
   const round = (2 * day) / ROUNDS;
-  await topics.create({ name: TOPIC, partitions: PARTITIONS, retentionMs: day });
+  await topics.create({ name: TOPIC, partitions: PARTITIONS, retentionMs: day, compress: 1 });
   await subscriptions.create({
     topic: TOPIC,
     name: 'post',

@@ -85,7 +85,11 @@ export class ReusedNames {
   }
 
   async #create(): Promise<void> {
-    await this.#clients.admin.topics.create({ name: this.#topic, partitions: 1 });
+    await this.#clients.admin.topics.create({
+      name: this.#topic,
+      partitions: 1,
+      compress: this.#scene.world.compress,
+    });
     this.#values = [];
     await this.#send();
     await this.#subscribe();

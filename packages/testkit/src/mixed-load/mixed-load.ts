@@ -40,6 +40,7 @@ export interface MixedLoadOptions {
   readonly now: () => number;
   readonly topic: string;
   readonly partitions: number;
+  readonly compress?: 1;
   /** Each of these nodes gets a subscription, whose worker begins at that node. */
   readonly workerNodes: readonly number[];
   readonly runWorker: RunWorker;
@@ -76,10 +77,10 @@ export class MixedLoad {
 
   /** Creates the topics, and starts the consumers and the workers. */
   async start(): Promise<void> {
-    const { cluster, partitions, topic, workerNodes } = this.#options;
+    const { cluster, compress, partitions, topic, workerNodes } = this.#options;
     const { routes, subscriptions, topics } = cluster.admin;
     for (const name of [topic, this.#target]) {
-      await topics.create({ name, partitions });
+      await topics.create({ name, partitions, ...(compress && { compress }) });
       for (const [partition, group] of this.#groups.entries()) {
         await this.#producers.known.send(name, { group, value: 'first' });
         await routes.move(name, [group], partition);

@@ -119,7 +119,14 @@ export class NodeSimulation {
     await this.until('the cluster forms', async () => (await this.#list()).featureLevel > 0);
     this.#isFormed = true;
     if (this.#hasHome) {
-      const topic = { ...DEFAULT_TOPIC_SETTINGS, name: TOPIC, partitions: 3, replicas: 3, hasHome: true };
+      const topic = {
+        ...DEFAULT_TOPIC_SETTINGS,
+        name: TOPIC,
+        partitions: 3,
+        replicas: 3,
+        hasHome: true,
+        compress: this.world.compress,
+      };
       await this.world.call(({ meta: { context } }, deadline) =>
         context.submit(
           { type: 'createTopic', ...topic, token: TOPIC, time: context.clock.wallTime() },
@@ -218,7 +225,7 @@ export class NodeSimulation {
 
   async #createTopic(name: string, partitions: number): Promise<void> {
     await this.world.call(({ meta }, deadline) =>
-      meta.admin.createTopic({ name, partitions, replicas: 3 }, deadline),
+      meta.admin.createTopic({ name, partitions, replicas: 3, compress: this.world.compress }, deadline),
     );
   }
 }

@@ -62,6 +62,11 @@ export class SimulatedCluster {
     this.network = new SimulatedNetwork(this.scheduler, random.fork('network'), broker.FRAME_BEACON);
   }
 
+  /** The setting for a simulation's topics: 1, unless the cluster's level is too old for it. */
+  get compress(): number {
+    return (this.olderLevel ?? broker.FEATURE_LEVEL) >= broker.COMPRESSION_LEVEL ? 1 : 0;
+  }
+
   /** Starts a node unless it runs. `peers` and `flags` are its settings. */
   start(node: NodeId, peers: readonly number[], flags: readonly string[] = []): void {
     if (this.processes.has(node)) return;

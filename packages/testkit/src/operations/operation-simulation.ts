@@ -181,7 +181,12 @@ export async function formCluster(scene: Scene): Promise<void> {
     [ORDERS, 2],
     [DEAD_LETTERS, 1],
   ] as const)
-    await clients.admin.topics.create({ name, partitions, ...(random.chance(0.5) ? QUICK_EXPIRY : {}) });
+    await clients.admin.topics.create({
+      name,
+      partitions,
+      compress: scene.world.compress,
+      ...(random.chance(0.5) ? QUICK_EXPIRY : {}),
+    });
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
 }
 

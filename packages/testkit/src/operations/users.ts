@@ -39,7 +39,12 @@ export class Users {
   /** Creates the topic, and lets all consumer processes work on it. */
   async open(): Promise<void> {
     const { clients, consumers, programs } = this.#scene;
-    await clients.admin.topics.create({ name: USERS, partitions: 2, ...QUICK_EXPIRY });
+    await clients.admin.topics.create({
+      name: USERS,
+      partitions: 2,
+      compress: this.#scene.world.compress,
+      ...QUICK_EXPIRY,
+    });
     await clients.admin.subscriptions.create({
       topic: USERS,
       name: PROFILES,

@@ -77,7 +77,7 @@ class DeadlineScenario {
     const { subscriptions, topics } = this.#world.cluster.admin;
     const [topic, out] = [this.#topic, this.#out];
     for (const name of [topic, out]) {
-      await topics.create({ name, partitions: PARTITIONS });
+      await topics.create({ name, partitions: PARTITIONS, compress: 1 });
       await subscriptions.create({ topic: name, name: 'read' });
     }
     const settings = { steps: true, timersInOrder: true, emitsTo: [out], backoff: 10, maxDeliveries: 100 };

@@ -59,7 +59,13 @@ class DeletionScenario {
   async run(): Promise<void> {
     const { subscriptions, topics } = this.#cluster.admin;
     const { world } = this.#simulation;
-    await topics.create({ name: TOPIC, partitions: 3, groupTtlMs: 1_000, cleanupIntervalMs: 2_000 });
+    await topics.create({
+      name: TOPIC,
+      partitions: 3,
+      groupTtlMs: 1_000,
+      cleanupIntervalMs: 2_000,
+      compress: 1,
+    });
     await this.#subscribe('profile', true);
     await this.#subscribe('mail', false);
     for (let round = 0; round < ROUNDS; round++) await this.#round();

@@ -88,7 +88,7 @@ export class HandOverRun {
     for (const node of this.#simulation.world.nodes.values()) this.#stops.set(node, prepareStop(node));
     const cluster = this.#surroundings.connect();
     const { topics, subscriptions } = cluster.admin;
-    await topics.create({ name: NAMES.topic, partitions: PARTITIONS });
+    await topics.create({ name: NAMES.topic, partitions: PARTITIONS, compress: 1 });
     const retries = { maxDeliveries: 100, backoffMilliseconds: 20, backoffMaxMilliseconds: 100 };
     await subscriptions.create({
       topic: NAMES.topic,

@@ -136,6 +136,7 @@ async function startLoad(
   const nodes = new Map([...world.nodes].filter(([id]) => scenario.reachable.includes(id)));
   const ports = clientPorts({ scheduler, nodes }, nodes.keys(), random.fork('client'));
   const load = new MixedLoad({
+    compress: 1,
     cluster: new Cluster({ ...ports, quiet: true }),
     now: () => scheduler.now,
     topic: 'orders',

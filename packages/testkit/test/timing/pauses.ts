@@ -124,7 +124,7 @@ export function replaceNodes(seed: number): Promise<number> {
 }
 
 async function threePartitions(cluster: TimedCluster): Promise<{ load: Load; leader: NodeId }> {
-  await cluster.admin.topics.create({ name: TOPIC, partitions: 3, replicas: 3, uncompressed: 1 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: 3, replicas: 3 });
   const load = await Load.start(cluster, { groups: 60, valueBytes: 10, restMilliseconds: 50 });
   await cluster.sleep(cluster.random.between(0, 1_000));
   return { load, leader: await firstLeader(cluster) };

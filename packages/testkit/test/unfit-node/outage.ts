@@ -53,6 +53,7 @@ class OutageCluster extends TopicCluster {
     this.#outage = outage;
     const cluster = new Cluster({ ...this.clientPorts(this.random.fork('client')), quiet: true });
     this.#load = new MixedLoad({
+      compress: 1,
       cluster,
       now: () => this.scheduler.now,
       topic: TOPIC,

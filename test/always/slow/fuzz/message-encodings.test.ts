@@ -127,7 +127,7 @@ describe('each accepted message', () => {
   it('reaches a reader, the command line and the console', async () => {
     const broker = await TestBroker.start();
     onTestFinished(() => broker.close());
-    await broker.cluster.admin.topics.create({ name: topic, partitions: 1 });
+    await broker.cluster.admin.topics.create({ name: topic, partitions: 1, compress: 1 });
     await storeIn(broker, topic, ACCEPTED);
     const seen: Content[] = [];
     for await (const message of new Reader({ cluster: broker.cluster }).read({ topic, untilEnd: true })) {
@@ -157,7 +157,7 @@ describe('each accepted message', () => {
   it('can become a dead letter', () =>
     withWorkScene({}, async (scene) => {
       const { cluster } = scene;
-      await cluster.admin.topics.create({ name: 'dead', partitions: 1 });
+      await cluster.admin.topics.create({ name: 'dead', partitions: 1, compress: 1 });
       await cluster.admin.subscriptions.create({ topic: 'dead', name: 'reads' });
       await cluster.admin.subscriptions.create({
         topic,

@@ -11,8 +11,7 @@ const STATE_BYTES = 100;
 
 /** Creates what the aged data contains: the topics, and the groups that live for the whole run. */
 export async function foundShop(cluster: Cluster): Promise<void> {
-  // Compression would remove the padding of the orders, and hide a growth of the disk.
-  await cluster.admin.topics.create({ name: ORDERS, partitions: 2, uncompressed: 1 });
+  await cluster.admin.topics.create({ name: ORDERS, partitions: 2 });
   await cluster.admin.topics.create({ name: RECEIPTS, partitions: 1, retention: '5m' });
   const producer = cluster.producer();
   // The timer keeps a group from ending before it has a state.

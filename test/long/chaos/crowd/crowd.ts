@@ -49,7 +49,7 @@ export async function besideCrowd(
 ): Promise<{ readonly alone: Sight; readonly beside: Sight; readonly ended: readonly string[] }> {
   const cluster = await ProcessCluster.start();
   try {
-    await cluster.admin.topics.create({ name: 'good', partitions: 4, replicas: 3 });
+    await cluster.admin.topics.create({ name: 'good', partitions: 4, replicas: 3, compress: 1 });
     await cluster.admin.topics.create({ name: 'bait', partitions: 1, replicas: 3 });
     const producer = new OrderedProducer({ cluster: cluster.cluster });
     const value = Buffer.alloc(MEBIBYTE / 4);

@@ -25,7 +25,7 @@ const expected = Array.from({ length: messageCount }, (_, message) => contentOf(
 beforeAll(async () => {
   const storage = { segmentBytes: 256 * 1024, imageAfterBytes: 512 * 1024, scrubIntervalMilliseconds: 1_000 };
   cluster = await ProcessCluster.start({ settings: { storage } });
-  await cluster.admin.topics.create({ name: topic, partitions: 1, replicas: 3 });
+  await cluster.admin.topics.create({ name: topic, partitions: 1, replicas: 3, compress: 1 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   const messages = expected.map((value, message) => ({ group: `g${message % groupCount}`, value }));
   await producer.sendOrderedMessages(topic, messages);

@@ -16,7 +16,7 @@ let cluster: ProcessCluster;
 beforeEach(async () => {
   // Nodes that stop together wait in vain to hand their leaderships over.
   cluster = await ProcessCluster.start({ settings: { shutdownMilliseconds: 2_000 } });
-  await cluster.admin.topics.create({ name: 'orders', partitions: 2, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'orders', partitions: 2, replicas: 3, compress: 1 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   for (let n = 1; n <= MESSAGES; n++) {
     await producer.sendSingleOrderedMessage('orders', 'g', undefined, String(n));

@@ -53,7 +53,7 @@ export function repeatedCalls(
   return StepCluster.run({ settings: SETTINGS }, async (steps) => {
     const { topics, subscriptions } = steps.nodes.cluster.admin;
     const times = { groupTtl: '1s', cleanupInterval: '1s', idWindow: '1h' } as const;
-    await topics.create({ name: TOPIC, partitions: PARTITIONS, ...times });
+    await topics.create({ name: TOPIC, partitions: PARTITIONS, compress: 1, ...times });
     await topics.create({ name: EFFECTS, partitions: 3 });
     // The kill of a worker can count as a failure, and must not park a group.
     const retries = { maxDeliveries: 1_000, backoff: 10 };

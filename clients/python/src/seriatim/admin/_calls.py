@@ -133,7 +133,7 @@ class Admin:
         auto_balance: int = 0,
         hold_timers: int = 0,
         id_window: timedelta | None = None,
-        uncompressed: int = 0,
+        compress: int = 0,
         timeout: Duration = 30,
     ) -> types.CreateTopicResponse:
         """Creates a topic and answers when each of its partitions has a leader. A topic that
@@ -169,8 +169,8 @@ class Admin:
                 when they are due.
             id_window: The time for which the topic remembers the id of a send, and the reply to
                 a call; None: 10 minutes.
-            uncompressed: 1: new messages are stored as they are. 0: the nodes compress batches
-                where that saves space.
+            compress: 1: the nodes compress new batches where that saves space. 0: messages are
+                stored as they are.
         """
         fields: dict[str, object] = {
             "name": name,
@@ -184,7 +184,7 @@ class Admin:
             "auto_balance": auto_balance,
             "hold_timers": hold_timers,
             "id_window": id_window,
-            "uncompressed": uncompressed,
+            "compress": compress,
         }
         return self._invoker.call("Broker", "CreateTopic", fields, types.CreateTopicResponse, timeout, repeatable=True)
 

@@ -21,7 +21,7 @@ Out = TypeVar("Out")
 Arguments = ParamSpec("Arguments")
 Fields = Mapping[str, object]
 # How a node of an earlier release refuses what it does not know.
-_UNKNOWN_ARGUMENT = re.compile('unknown field|has no setting "(?:id_window_ms|uncompressed)"')
+_UNKNOWN_ARGUMENT = re.compile('unknown field|has no setting "(?:id_window_ms|compress)"')
 
 
 class Invoker:

@@ -331,8 +331,8 @@ class TopicInfo:
     """1: timers do not fire."""
     id_window: timedelta | None = None
     """The time for which the topic remembers ids and replies. None: below feature level 9."""
-    uncompressed: int = 0
-    """1: new messages are stored without compression."""
+    compress: int = 0
+    """1: the nodes compress new batches where that saves space."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1410,9 +1410,9 @@ class TopicSettings(TypedDict, total=False):
     """The time for which the topic remembers the id of a send, and the reply to a call; None: 10
     minutes.
     """
-    uncompressed: int
-    """1: new messages are stored as they are. 0: the nodes compress batches where that saves
-    space.
+    compress: int
+    """1: the nodes compress new batches where that saves space. 0: messages are stored as they
+    are.
     """
 
 

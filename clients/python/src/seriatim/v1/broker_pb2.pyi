@@ -596,7 +596,7 @@ class CreateTopicRequest(google.protobuf.message.Message):
     AUTO_BALANCE_FIELD_NUMBER: builtins.int
     HOLD_TIMERS_FIELD_NUMBER: builtins.int
     ID_WINDOW_MS_FIELD_NUMBER: builtins.int
-    UNCOMPRESSED_FIELD_NUMBER: builtins.int
+    COMPRESS_FIELD_NUMBER: builtins.int
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]: INVALID_TOPIC_NAME."""
     partitions: builtins.int
@@ -635,8 +635,8 @@ class CreateTopicRequest(google.protobuf.message.Message):
     """Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
     minutes.
     """
-    uncompressed: builtins.int
-    """1: new messages are stored as they are. 0: the nodes compress batches where that saves space."""
+    compress: builtins.int
+    """1: the nodes compress new batches where that saves space. 0: messages are stored as they are."""
     def __init__(
         self,
         *,
@@ -651,9 +651,9 @@ class CreateTopicRequest(google.protobuf.message.Message):
         auto_balance: builtins.int = ...,
         hold_timers: builtins.int = ...,
         id_window_ms: builtins.int = ...,
-        uncompressed: builtins.int = ...,
+        compress: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id_window_ms", b"id_window_ms", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms", "uncompressed", b"uncompressed"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "compress", b"compress", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id_window_ms", b"id_window_ms", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
 
 global___CreateTopicRequest = CreateTopicRequest
 
@@ -696,7 +696,7 @@ class TopicInfo(google.protobuf.message.Message):
     AUTO_BALANCE_FIELD_NUMBER: builtins.int
     HOLD_TIMERS_FIELD_NUMBER: builtins.int
     ID_WINDOW_MS_FIELD_NUMBER: builtins.int
-    UNCOMPRESSED_FIELD_NUMBER: builtins.int
+    COMPRESS_FIELD_NUMBER: builtins.int
     name: builtins.str
     id: builtins.int
     """The id is never reused, even if the name is."""
@@ -718,8 +718,8 @@ class TopicInfo(google.protobuf.message.Message):
     """1: timers do not fire."""
     id_window_ms: builtins.int
     """Milliseconds for which the topic remembers ids and replies. 0: below feature level 9."""
-    uncompressed: builtins.int
-    """1: new messages are stored without compression."""
+    compress: builtins.int
+    """1: the nodes compress new batches where that saves space."""
     def __init__(
         self,
         *,
@@ -735,9 +735,9 @@ class TopicInfo(google.protobuf.message.Message):
         auto_balance: builtins.int = ...,
         hold_timers: builtins.int = ...,
         id_window_ms: builtins.int = ...,
-        uncompressed: builtins.int = ...,
+        compress: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id", b"id", "id_window_ms", b"id_window_ms", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms", "uncompressed", b"uncompressed"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "compress", b"compress", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id", b"id", "id_window_ms", b"id_window_ms", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
 
 global___TopicInfo = TopicInfo
 

@@ -35,7 +35,7 @@ const FIT_ANSWER_MILLISECONDS = 500;
 /** The settings with the values 0 and 1 that came after the first release. */
 const LATER_SWITCHES = [
   { setting: 'holdTimers', level: TIMERS_LEVEL, needs: 'timers need' },
-  { setting: 'uncompressed', level: COMPRESSION_LEVEL, needs: 'the setting uncompressed needs' },
+  { setting: 'compress', level: COMPRESSION_LEVEL, needs: 'the setting compress needs' },
 ] as const;
 
 type Context = Pick<

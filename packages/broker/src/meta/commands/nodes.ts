@@ -10,7 +10,6 @@ import { MetaFormatError } from '../../runtime/json.ts';
 import { META_VOTERS_MAX, memberOf } from '../membership.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
-  COMPRESSION_LEVEL,
   DONE,
   type Done,
   FEATURE_LEVEL,
@@ -26,7 +25,6 @@ import {
 } from '../model.ts';
 import { raiseTokens } from './members.ts';
 import { noteOldOutboxes } from './topic-deletion.ts';
-import { keepOldTopicsPlain } from './topics.ts';
 
 /** Names the cluster and the first members of the meta shard; the first such command wins. */
 export function form(
@@ -90,7 +88,6 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
     );
   }
   if (tables.featureLevel < STUCK_SENDS_LEVEL && level >= STUCK_SENDS_LEVEL) noteOldOutboxes(tables);
-  if (level >= COMPRESSION_LEVEL) keepOldTopicsPlain(tables);
   tables.featureLevel = Math.max(tables.featureLevel, level);
   if (level >= NODES_LEVEL && tables.membership === null) {
     tables.putMembers(

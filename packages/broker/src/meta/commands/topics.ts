@@ -6,7 +6,6 @@ import type { FormerMemory, MemorySettings, TopicId, TopicView } from '../../con
 import { memberOf } from '../membership.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
-  COMPRESSION_LEVEL,
   DONE,
   type Done,
   GATHERED_PARTITIONS_MAX,
@@ -130,15 +129,6 @@ function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: n
   const shard = tables.take('shard') as ShardId;
   const replicas = nodes.map((node) => tables.newReplica(node));
   return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };
-}
-
-/**
- * Turns compression off for the topics of a cluster that did not know it. Feature level 0 is that
- * of a new or restored cluster, whose topics keep their setting.
- */
-export function keepOldTopicsPlain(tables: MetaTables): void {
-  if (tables.featureLevel === 0 || tables.featureLevel >= COMPRESSION_LEVEL) return;
-  for (const topic of tables.topics.values()) tables.putTopic({ ...topic, uncompressed: 1 });
 }
 
 /** Changes some settings of a topic. Commands before feature level 9 have no `time`. */

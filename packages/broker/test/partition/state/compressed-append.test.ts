@@ -86,11 +86,11 @@ it('tries less often after entries that do not shrink, but never gives up', () =
 });
 
 it.each([
-  [10, 0, true],
-  [10, 1, false],
-  [9, 0, false],
-])('at feature level %i with uncompressed %i, a leader compresses: %s', async (level, uncompressed, does) => {
-  const { clock, partition, shard } = await setUp({}, {}, { uncompressed }, { featureLevel: () => level });
+  [10, 1, true],
+  [10, 0, false],
+  [9, 1, false],
+])('at feature level %i with compress %i, a leader compresses: %s', async (level, compress, does) => {
+  const { clock, partition, shard } = await setUp({}, {}, { compress }, { featureLevel: () => level });
   shard.leadConfirmed();
   void partition.append(batch([{ group: 'a', values: ['x'.repeat(20_000)] }]), 1e6);
   clock.turn();

@@ -58,7 +58,7 @@ const topicSettings = () => ({
   idWindowMs: 1e6,
   autoBalance: 0,
   holdTimers: 0,
-  uncompressed: 0,
+  compress: 0,
 });
 const subscriptionSettings = () => ({
   maxDeliveries: 3,

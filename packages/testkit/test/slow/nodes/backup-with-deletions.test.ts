@@ -49,7 +49,7 @@ async function backUp({ scheduler }: SimulatedCluster, cluster: Cluster, afterCu
 }
 
 async function createWithMessage(cluster: Cluster, name: string): Promise<void> {
-  await cluster.admin.topics.create({ name, partitions: 1 });
+  await cluster.admin.topics.create({ name, partitions: 1, compress: 1 });
   await cluster.admin.subscriptions.create({ topic: name, name: 's' });
   await cluster.producer().send(name, { group: 'g', value: 'x' });
 }
@@ -107,7 +107,7 @@ it('finishes while topics are created and deleted without a pause', () =>
     let goesOn = true;
     const churn = async (name: string): Promise<void> => {
       while (goesOn) {
-        await cluster.admin.topics.create({ name, partitions: 2 });
+        await cluster.admin.topics.create({ name, partitions: 2, compress: 1 });
         await cluster.admin.topics.delete(name);
       }
     };

@@ -11,8 +11,8 @@ test('compressed messages outlast power loss, damage and a lost disk, and count 
     const { world } = simulation;
     const cluster = connect();
     const producer = cluster.producer();
-    for (const [uncompressed, name] of TOPICS.entries())
-      await cluster.admin.topics.create({ name, partitions: 1, uncompressed });
+    await cluster.admin.topics.create({ name: 'packed', partitions: 1, compress: 1 });
+    await cluster.admin.topics.create({ name: 'plain', partitions: 1 });
     for (const [at, value] of VALUES.entries())
       for (const topic of TOPICS) await producer.send(topic, { group: `g${at % 3}`, value });
     const shard = await world.call(async ({ state }) => state.topic('packed')?.partitions[0]?.shard ?? 0);
@@ -36,6 +36,9 @@ test('compressed messages outlast power loss, damage and a lost disk, and count 
     };
 
     await restart(NODES, () => {});
+    const plain = await world.call(async ({ state }) => state.topic('plain')?.partitions[0]?.shard ?? 0);
+    const savings = NODES.flatMap((node) => world.segments(node, plain)).map(({ savedBytes }) => savedBytes);
+    expect(new Set(savings)).toEqual(new Set([0]));
     await restart(NODES, (node) => {
       const disk = world.disk(node);
       const fileOf = (suffix: string) =>
@@ -59,7 +62,7 @@ test('concurrent sends with ids to one group are stored once, though the power f
   onThreeNodes(async (simulation, connect) => {
     const { world } = simulation;
     const cluster = connect();
-    await cluster.admin.topics.create({ name: 'packed', partitions: 1 });
+    await cluster.admin.topics.create({ name: 'packed', partitions: 1, compress: 1 });
     const sendAll = () => {
       const producer = cluster.producer();
       return VALUES.map((value, at) => producer.send('packed', { group: 'g', value }, { id: `${at}` }));

@@ -16,7 +16,7 @@ const simulate = (scenario: (disks: Disks) => Promise<void>) =>
 async function withTopic(...[simulation, connect]: Parameters<Parameters<typeof onThreeNodes>[0]>) {
   const { world } = simulation;
   await world.call(({ meta }, end) =>
-    meta.admin.createTopic({ name: 'big', partitions: 1, replicas: 3, uncompressed: 1 }, end),
+    meta.admin.createTopic({ name: 'big', partitions: 1, replicas: 3 }, end),
   );
   const producer = new OrderedProducer({ cluster: connect() });
   const replicaOn = (node: NodeId) => {

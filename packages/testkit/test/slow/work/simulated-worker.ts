@@ -120,7 +120,7 @@ export function withWorkScene(
     const { nodes, scheduler } = simulation.world;
     const cluster = connect();
     const producer = cluster.producer();
-    await cluster.admin.topics.create({ name: NAMES.topic, partitions });
+    await cluster.admin.topics.create({ name: NAMES.topic, partitions, compress: 1 });
     await cluster.admin.subscriptions.create({ topic: NAMES.topic, name: NAMES.subscription, ...settings });
     const node = (id: number): ServingNode => nodes.get(id as NodeId) as ServingNode;
     const leader = (partition = 0): number => {

@@ -329,7 +329,7 @@ export class Appender {
   /** An append command in the form that the log gets. */
   #stored(plain: Uint8Array): Uint8Array {
     const { canCompress, settings } = this.#options;
-    return canCompress() && !settings().uncompressed ? this.#compressor.compress(plain) : plain;
+    return canCompress() && settings().compress ? this.#compressor.compress(plain) : plain;
   }
 
   /**

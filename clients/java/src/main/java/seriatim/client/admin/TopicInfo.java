@@ -71,9 +71,9 @@ public final class TopicInfo {
     return Duration.ofMillis(wire.getIdWindowMs());
   }
 
-  /** True: new messages are stored without compression. */
-  public boolean uncompressed() {
-    return wire.getUncompressed() != 0;
+  /** True: the nodes compress new batches where that saves space. */
+  public boolean compress() {
+    return wire.getCompress() != 0;
   }
 
   @Override

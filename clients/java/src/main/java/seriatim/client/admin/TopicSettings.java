@@ -109,12 +109,12 @@ public final class TopicSettings {
   }
 
   /**
-   * True: new messages are stored as they are. False: the nodes compress batches where that saves
-   * space.
+   * True: the nodes compress new batches where that saves space. False: messages are stored as they
+   * are.
    */
-  public TopicSettings uncompressed(boolean value) {
-    wire.setUncompressed(value ? 1 : 0);
-    changed.add("uncompressed");
+  public TopicSettings compress(boolean value) {
+    wire.setCompress(value ? 1 : 0);
+    changed.add("compress");
     return this;
   }
 
