@@ -3,11 +3,15 @@ package seriatim
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-// A task starts no further step after effects of this size, or after a state that no node takes.
-const chainBytesMax, chainStateBytesMax = 1 << 20, 64 << 10
+// A task starts no further step after effects of this size.
+const chainBytesMax = 1 << 20
+
+// No node takes a larger state or reply.
+const stepValueBytesMax = 64 << 10
 
 // stepChain carries the state from step to step, in a task with steps ahead.
 type stepChain struct {
@@ -25,5 +29,20 @@ func (c *stepChain) follow(task *pb.Task, effects *pb.Effects, effectsBytes int)
 	isTimerNext := slices.ContainsFunc(effects.GetTimers(), func(change *pb.TimerChange) bool {
 		return change.GetAtMs() > 0 && change.GetAtMs() <= task.TimerHorizonMs
 	})
-	return !isTimerNext && c.bytes < chainBytesMax && len(c.state) <= chainStateBytesMax
+	return !isTimerNext && c.bytes < chainBytesMax && !hasOversizedPart(effects)
+}
+
+// hasOversizedPart tells whether the node will fail the step for the size of one effect.
+func hasOversizedPart(effects *pb.Effects) bool {
+	for _, reply := range effects.GetReplies() {
+		if len(reply.GetValue()) > stepValueBytesMax {
+			return true
+		}
+	}
+	for _, change := range effects.GetTimers() {
+		if proto.Size(change.GetMessage()) > stepTimerBytesMax {
+			return true
+		}
+	}
+	return len(effects.GetState()) > stepValueBytesMax
 }

@@ -52,6 +52,9 @@ func TestAChainPassesTheStateOnAndKnowsWhenToStop(t *testing.T) {
 		{&pb.Effects{Timers: []*pb.TimerChange{{AtMs: 11}, {AfterMs: 1}}}, 0, "true 3"},
 		{&pb.Effects{Timers: []*pb.TimerChange{{AtMs: 10}}}, 0, "false 3"},
 		{&pb.Effects{State: make([]byte, 65537)}, 0, "false 65537"},
+		{&pb.Effects{Replies: []*pb.Reply{{Value: make([]byte, 65536)}}}, 0, "true 3"},
+		{&pb.Effects{Replies: []*pb.Reply{{Value: make([]byte, 65537)}}}, 0, "false 3"},
+		{&pb.Effects{Timers: []*pb.TimerChange{{Message: &pb.Message{Value: make([]byte, 2048)}}}}, 0, "false 3"},
 		{nil, chainBytesMax, "false 3"},
 	} {
 		chain, task := stepChain{state: []byte("old")}, &pb.Task{TimerHorizonMs: 10}

@@ -9,7 +9,7 @@ from conftest import Held
 from seriatim import Worker
 from seriatim._working import job
 from seriatim.v1 import work_pb2 as api
-from seriatim.v1.message_pb2 import Effects, Emit, Message, TimerChange
+from seriatim.v1.message_pb2 import Effects, Emit, Message, Reply, TimerChange
 
 DONE, FAILED, NOT_STARTED = api.TASK_OUTCOME_DONE, api.TASK_OUTCOME_FAILED, api.TASK_OUTCOME_NOT_STARTED
 
@@ -73,11 +73,14 @@ def test_sends_a_result_while_the_next_step_runs(node, client, start):
         (Effects(timers=[TimerChange(at_ms=11), TimerChange(after_ms=1)]), DONE),
         (Effects(timers=[TimerChange(at_ms=10)]), NOT_STARTED),
         (Effects(state=bytes(65_537)), NOT_STARTED),
+        (Effects(replies=[Reply(value=bytes(65_536))]), DONE),
+        (Effects(replies=[Reply(value=bytes(65_537))]), NOT_STARTED),
+        (Effects(timers=[TimerChange(message=Message(value=bytes(2_048)))]), NOT_STARTED),
         (Effects(emits=[Emit(message=Message(value=bytes(1 << 20)))]), NOT_STARTED),
     ],
 )
 def test_stops_after_an_early_timer_or_large_effects(node, client, start, effects, outcome):
     start(Worker(client, "t", "s", lambda task: task.effects.CopyFrom(effects)).run)
     stream = offer(node)
-    stream.give(1, "g", b"a", b"b", can_park=True, timer_horizon_ms=10)
+    stream.give(1, "g", b"a", b"b", can_park=True, can_reply=True, timer_horizon_ms=10)
     assert [one.outcome for one in results_of(stream, 2)] == [DONE, outcome]

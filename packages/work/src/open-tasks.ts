@@ -134,7 +134,11 @@ export class OpenTasks {
     const now = this.#clock.now();
     for (const task of this.#sent.values()) {
       if (now - task.sentAt < timeoutMilliseconds) continue;
-      this.#fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
+      // A later step may block the worker before it has sent this result, so the cause is unknown.
+      if (task.chain?.hasNext) {
+        this.#split(task);
+        task.first.giveBack();
+      } else this.#fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
     }
   }
 

@@ -1,11 +1,13 @@
 """Carries the state from step to step, in a task with steps ahead."""
 
+from .._trace_headers import TIMER_BYTES_MAX
 from ..v1 import work_pb2 as api
 from ..v1.message_pb2 import Effects
 
-# A task starts no further step after effects of this size, or after a state that no node takes.
+# A task starts no further step after effects of this size.
 CHAIN_BYTES_MAX = 1 << 20
-STATE_BYTES_MAX = 64 << 10
+# No node takes a larger state or reply.
+STATE_BYTES_MAX = REPLY_BYTES_MAX = 64 << 10
 
 
 class StepChain:
@@ -18,7 +20,12 @@ class StepChain:
         """Takes the state after a step. True if the next step may start."""
         if (state := effects.state) or effects.clears_state:
             self.state = state
-        self._bytes += effects.ByteSize()
-        if (timers := effects.timers) and any(0 < one.at_ms <= self._timer_horizon_ms for one in timers):
+        size = effects.ByteSize()
+        self._bytes += size
+        if (timers := effects.timers) and any(
+            0 < one.at_ms <= self._timer_horizon_ms or one.message.ByteSize() > TIMER_BYTES_MAX for one in timers
+        ):
+            return False
+        if size > REPLY_BYTES_MAX and any(len(one.value) > REPLY_BYTES_MAX for one in effects.replies):
             return False
         return self._bytes < CHAIN_BYTES_MAX and len(state) <= STATE_BYTES_MAX

@@ -123,7 +123,47 @@ it('each step has the whole time limit', () =>
     for (const at of [0, 1]) await scene.sleep(700).then(() => worker.count(task, at, at + 1));
     await scene.until(() => worker.lost.includes(task.id));
     worker.count(task, 2);
-    expect(await worker.taskAfter(task)).toMatchObject(resumed(task, 2, 2));
+    expect(await worker.taskAfter(task)).toMatchObject(resumed(task, 2, 1));
+    await scene.until(() => worker.lost.length === 2);
+    const alone = worker.tasks.at(-1) as SeenTask;
+    worker.count(alone);
+    expect(await worker.taskAfter(alone)).toMatchObject(resumed(task, 2, 2));
+  }));
+
+it.each(['crashes', 'blocks'])('only the step is parked that %s a worker with unsent results', (harm) =>
+  withWorkScene({ ...STEPS, maxDeliveries: 1 }, async (scene) => {
+    const start = (): void => {
+      const worker = new Counter(scene, { taskTimeoutMs: 500 });
+      worker.onTask = (task) => {
+        if (!task.values.includes('a29')) worker.count(task);
+        else if (harm === 'blocks') void scene.sleep(800).then(() => worker.count(task));
+        else {
+          worker.stream.gone();
+          start();
+        }
+      };
+    };
+    start();
+    await scene.send(VALUES);
+    await scene.sleep(30_000);
+    const group = await scene.cluster.admin.groups.get(NAMES.topic, NAMES.subscription, 'a');
+    expect(group).toMatchObject({ state: 'parked', settledSequence: 28 });
+  }),
+);
+
+it('a worker that stops keeps its finished steps, and the rest counts no failure', () =>
+  withWorkScene(STEPS, async (scene) => {
+    const worker = new Counter(scene);
+    const task = await worker.largeTask();
+    worker.count(task, 0, 1);
+    worker.send({ stop: true });
+    await scene.sleep(200);
+    worker.count(task, 1, 3);
+    worker.answer(task, { outcome: TASK_OUTCOME_NOT_STARTED });
+    const next = scene.worker(1);
+    await scene.until(() => worker.status !== null && next.tasks.length === 1);
+    expect(worker.status).toBe('OK');
+    expect(next.tasks[0]).toMatchObject(resumed(task, 3, 1));
   }));
 
 it('steps are committed while a later one runs, and a crash repeats only the rest', () =>

@@ -9,8 +9,10 @@ final class StepChain {
   /** No further step starts after effects of this size. */
   private static final int BYTES_MAX = 1 << 20;
 
-  /** No node takes a larger state. */
-  private static final int STATE_BYTES_MAX = 64 << 10;
+  /** No node takes a larger state or reply. */
+  private static final int VALUE_BYTES_MAX = 64 << 10;
+
+  private static final int TIMER_BYTES_MAX = 2 << 10;
 
   private final long timerHorizonMs;
   private ByteString state;
@@ -37,6 +39,21 @@ final class StepChain {
         return false;
       }
     }
-    return bytes < BYTES_MAX && state.size() <= STATE_BYTES_MAX;
+    return bytes < BYTES_MAX && !hasOversizedPart(effects);
+  }
+
+  /** Tells whether the node will fail the step for the size of one effect. */
+  private static boolean hasOversizedPart(Effects effects) {
+    for (var reply : effects.getRepliesList()) {
+      if (reply.getValue().size() > VALUE_BYTES_MAX) {
+        return true;
+      }
+    }
+    for (TimerChange timer : effects.getTimersList()) {
+      if (timer.getMessage().getSerializedSize() > TIMER_BYTES_MAX) {
+        return true;
+      }
+    }
+    return effects.getState().size() > VALUE_BYTES_MAX;
   }
 }

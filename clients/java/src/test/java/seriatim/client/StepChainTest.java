@@ -75,6 +75,19 @@ class StepChainTest extends WithFakeNode {
   }
 
   @Test
+  void stopsAfterAnOversizedReplyOrTimer() {
+    var chain = new StepChain(task(1, "g", 2).build());
+    var effects = Effects.newBuilder();
+    effects.addRepliesBuilder().setValue(ByteString.copyFrom(new byte[65_536]));
+    assertTrue(chain.follow(effects.build()));
+    effects.addRepliesBuilder().setValue(ByteString.copyFrom(new byte[65_537]));
+    assertFalse(chain.follow(effects.build()));
+    effects.clear();
+    effects.addTimersBuilder().getMessageBuilder().setValue(ByteString.copyFrom(new byte[2_048]));
+    assertFalse(chain.follow(effects.build()));
+  }
+
+  @Test
   void sendsNoMoreResultsAtOnceThanNodesTake() {
     var requests = new ArrayList<WorkRequest>();
     var outbox = new Outbox(requests::add, 1);
