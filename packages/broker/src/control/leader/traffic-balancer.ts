@@ -11,8 +11,6 @@ const PAUSE_MILLISECONDS = 10_000;
 const CALL_MILLISECONDS = 1_000;
 /** Most groups that move between two looks. */
 const MOVES_MAX = 100;
-/** A move that runs longer waits, perhaps until ids expire. Balancing goes on beside a few. */
-const WAITING = { milliseconds: 60_000, movesMax: 4 };
 /** Below this mean load of a partition, chance decides which one has more. */
 const LOAD_MIN = 25_000;
 /** Most groups that one partition gets before another one, because it has less traffic. */
@@ -53,16 +51,11 @@ export class TrafficBalancer {
   async #balance(topic: TopicRecord): Promise<void> {
     const { administration, clock, onEvent, state, submit, token } = this.#context;
     const settledSince = clock.wallTime() - SETTLED_MILLISECONDS;
-    const earlier = state
-      .operations()
-      .flatMap((one) => (one.kind === 'moveGroups' && one.topic === topic.id ? one : []));
-    const isMoving = earlier.some((one) => {
-      if (one.state === 'running') return one.startedAt > clock.wallTime() - WAITING.milliseconds;
-      return one.endedAt > settledSince && !isFuture(clock, one.endedAt);
+    const isMoving = state.operations().some((one) => {
+      if (one.kind !== 'moveGroups' || one.topic !== topic.id) return false;
+      return one.state === 'running' || (one.endedAt > settledSince && !isFuture(clock, one.endedAt));
     });
-    const waitingMoves = earlier.filter((one) => one.state === 'running');
-    if (isMoving || waitingMoves.length > WAITING.movesMax) return;
-    const waiting = new Set(waitingMoves.flatMap(({ groups }) => groups));
+    if (isMoving) return;
     const deadline = (): number => clock.now() + CALL_MILLISECONDS;
     const groupsMax = groupsToAsk(topic.partitions.length);
     const traffic = await Promise.all(
@@ -78,11 +71,7 @@ export class TrafficBalancer {
       await submit({ type: 'weighPartitions', topic: topic.id, loads }, deadline());
     }
     const groupsTo = new Map<number, string[]>();
-    const moves = planMoves(
-      compared,
-      MOVES_MAX,
-      (group) => pinOf(topic, group) === undefined && !waiting.has(group),
-    );
+    const moves = planMoves(compared, MOVES_MAX, (group) => pinOf(topic, group) === undefined);
     for (const { group, to } of moves) {
       groupsTo.set(to, [...(groupsTo.get(to) ?? []), group]);
     }
