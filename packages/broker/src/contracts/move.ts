@@ -34,6 +34,25 @@ export interface SealedGroups {
   /** In the order in which they were asked for. */
   readonly groups: readonly string[];
   readonly records: Uint8Array;
+  /** All ids of these groups. The records may have only the first ones. Older nodes omit it. */
+  readonly ids?: readonly SealedIds[];
+}
+
+/** The ids that a sealed group got during one stay. All replicas have them in the same order. */
+export interface SealedIds extends GroupRoute {
+  /** The route epoch of that stay. */
+  readonly origin: number;
+  readonly count: number;
+}
+
+/** The new partition has only the first `from` of these ids. */
+export interface IdGap extends SealedIds {
+  readonly from: number;
+}
+
+/** The first ids of a gap. Only partitions read the bytes. */
+export interface IdPiece extends IdGap {
+  readonly records: Uint8Array;
 }
 
 /** What a partition still has of a group that moved away. */
@@ -59,8 +78,18 @@ export interface PartitionMoves {
   /**
    * The partition takes appends to these groups from now on, in this route epoch. May be repeated.
    * Rejects with STALE_ROUTE if the epoch is too low by now: then take a higher one.
+   *
+   * Fill the returned gaps before the routes change. Below feature level 10 there are none, and
+   * older nodes answer null.
    */
-  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void>;
+  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<readonly IdGap[] | null>;
+  /** Reads the next piece for a gap in the old partition. Since feature level 10. */
+  idPiece(gap: IdGap, deadline: number): Promise<IdPiece>;
+  /**
+   * Adds a piece to a group that was installed in this route epoch, and returns the rest of the
+   * gap. May be repeated. Since feature level 10.
+   */
+  installIds(routeEpoch: number, piece: IdPiece, deadline: number): Promise<IdGap | null>;
   /**
    * Says what is left here of groups that moved away, in the order asked. `generation` is that of
    * the subscription. With null in place of a subscription, the answer is never `settled`.

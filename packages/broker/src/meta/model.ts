@@ -84,7 +84,7 @@ export const IDS_LEVEL = 9;
 export const AWAIT_ROUTE_LEVEL = 9;
 /** The meta shard fences attempts that were given up, and changes name their attempts. */
 export const FENCES_LEVEL = 10;
-/** No leader seals a group that has more ids than its limit. */
+/** Ids move in pieces, so a group can have more than the answer to a seal carries. */
 export const EXCESS_IDS_LEVEL = 10;
 /** A run can have parts, each with its own id. */
 export const RUN_PARTS_LEVEL = 10;

@@ -61,6 +61,8 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   planRetrying: 128,
   hasReasons: 137,
   forgetReasons: 138,
+  idPiece: 146,
+  installIds: 147,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'forgetReasons', 'discardDamaged'];

@@ -61,6 +61,8 @@ const DEFAULTS = {
   sliceRuns: 640,
   /** A dispatcher with more unsettled messages has a backlog, and gives way to quiet topics. */
   liveMessages: 1_024,
+  /** Ids of a moving group in one call and one command: 2 MiB. */
+  pieceIds: 65_536,
 };
 
 /** Read a size where you use it: a copy in a module's constant would not shrink. */

@@ -41,7 +41,7 @@ class NotingAdministration implements PartitionAdministration {
   actions = (...all: unknown[]) => this.#note([], all);
   waitsFor = (...all: unknown[]) => this.#note(null, all);
   seal = (...all: unknown[]) => this.#note({ groups: ['a'], records: Uint8Array.of(1, 2) }, all);
-  install = (...all: unknown[]) => this.#note(undefined, all);
+  install = (...all: unknown[]) => this.#note(null, all);
   remainders = (...all: unknown[]) => this.#note([], all);
   keepsMovedIds = (...all: unknown[]) => this.#note([], all);
   stays = (...all: unknown[]) => this.#note([], all);

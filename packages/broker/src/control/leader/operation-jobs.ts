@@ -6,7 +6,7 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { RefusalError, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
 import { routeOf, type TopicId } from '../../contracts/cluster.ts';
-import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
+import type { GroupRoute, IdGap, SealedGroups } from '../../contracts/move.ts';
 import type { StartPosition } from '../../contracts/subscription.ts';
 import { wantedMembers } from '../../meta/membership.ts';
 import {
@@ -229,13 +229,23 @@ export class OperationJobs {
         for (const group of groups) waiting.set(group, error);
         return;
       }
-      await administration.at(target).install(routeEpoch, sealed, deadline);
+      const gaps = await administration.at(target).install(routeEpoch, sealed, deadline);
+      for (const gap of gaps ?? []) await this.#fill(gap, shard, target, routeEpoch, deadline);
       groups = sealed.groups;
     }
     await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);
     // These groups must wait, or their ids or records did not fit into the seal.
     const left = routes.filter(({ group }) => !groups.includes(group));
     if (left.length > 0) await this.#moveFrom(shard, move, left, waiting, deadline);
+  }
+
+  /** Carries ids piece by piece. After a failure, the next installation tells where to resume. */
+  async #fill(gap: IdGap, from: ShardId, to: ShardId, routeEpoch: number, deadline: number): Promise<void> {
+    const { administration } = this.#context;
+    for (let rest: IdGap | null = gap; rest !== null; ) {
+      const piece = await administration.at(from).idPiece(rest, deadline);
+      rest = await administration.at(to).installIds(routeEpoch, piece, deadline);
+    }
   }
 
   /** The groups' routes by the shard that they lead to; undefined: they have none. */

@@ -49,6 +49,7 @@ import {
   decodeExpireIds,
   decodeReviewMovedIds,
 } from './ids/id-commands.ts';
+import { applyInstallIds, COMMAND_INSTALL_IDS, decodeInstallIds } from './ids/id-pieces.ts';
 import {
   COMMAND_CARRY_REPLIES,
   COMMAND_EXPIRE_REPLIES,
@@ -402,6 +403,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: true,
     decode: decodeAppend,
     apply: applyAppend,
+  }),
+  row({
+    kind: COMMAND_INSTALL_IDS,
+    name: 'installIds',
+    level: 10,
+    hasRecords: false,
+    decode: ({ data }) => decodeInstallIds(data),
+    apply: applyInstallIds,
   }),
 ];
 

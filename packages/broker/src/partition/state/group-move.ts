@@ -5,17 +5,18 @@
  *
  * The layout after version and kind, where `v` is a varint and `bytes` a length v and that many
  * bytes:
- * - 5 seal: v groups, each (bytes name, v route epoch)
+ * - 5 seal: v groups, each (bytes name, v route epoch); since feature level 10, v idsMax can follow
  * - 6 install: v route epoch, v fences, each (v producer, v epoch); v groups, each (v group number,
  *   bytes name, bytes record)
  *
  * Each command may be applied twice. See GroupRecords.write for the layout of a record. If the
  * group has timers, marks or ids, the list of timers and then the marks follow within the record.
- * Since feature level 9, a 0 and the ids (ids/moved-ids.ts) can follow the marks.
+ * Since feature level 9, a 0 and the ids (ids/moved-ids.ts) can follow the marks. Since
+ * level 10, these may be only the first ids, see ids/id-pieces.ts.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
-import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
+import type { GroupRoute, SealedGroups, SealedIds } from '../../contracts/move.ts';
 import type { StayStatus } from '../../contracts/partition.ts';
 import { beginCommand, type GroupEnd } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
@@ -33,6 +34,13 @@ export const COMMAND_INSTALL = 6;
 /** An answer to a seal takes no further group at this size. Only timers and ids fill it. */
 const SEALED_BYTES = 12 * 1024 * 1024;
 
+/** What a seal command says. */
+export interface Seal {
+  readonly routes: readonly GroupRoute[];
+  /** Ids of each group that it prepares for the move. A repeat of the command takes the next. */
+  readonly idsMax: number;
+}
+
 /** A group that arrives. */
 export interface Arrival {
   readonly group: GroupNumber;
@@ -49,23 +57,28 @@ export interface Installation {
 }
 
 /** The command's bytes. */
-export function encodeSeal(routes: readonly GroupRoute[]): Uint8Array {
+export function encodeSeal(
+  routes: readonly GroupRoute[],
+  idsMax: number = Number.POSITIVE_INFINITY,
+): Uint8Array {
   const writer = beginCommand(COMMAND_SEAL, 16 + routes.length * 48);
   writer.varint(routes.length);
   for (const { group, routeEpoch } of routes) {
     writer.string(group);
     writer.varint(routeEpoch);
   }
+  if (Number.isFinite(idsMax)) writer.varint(idsMax);
   return writer.copy();
 }
 
 /** Throws a DecodeError for bytes that end early. */
-export function decodeSeal(data: Uint8Array): readonly GroupRoute[] {
+export function decodeSeal(data: Uint8Array): Seal {
   const reader = new ByteReader(data, 2);
-  return Array.from({ length: reader.count() }, () => ({
+  const routes = Array.from({ length: reader.count() }, () => ({
     group: reader.string(),
     routeEpoch: reader.varint(),
   }));
+  return { routes, idsMax: reader.done ? Number.POSITIVE_INFINITY : reader.varint() };
 }
 
 /** The command's bytes. */
@@ -93,9 +106,9 @@ export function decodeInstall(data: Uint8Array): Installation {
 }
 
 /** Applies a seal command. If a group has no record here, no append may begin it any more. */
-export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): void {
+export function applySeal(state: CommandTarget, { routes, idsMax }: Seal): void {
   const { names, records, former } = state;
-  const leaving: GroupNumber[] = [];
+  const leaving = partlySealed(state, routes);
   for (const { group, routeEpoch } of routes) {
     const name = Buffer.from(group, 'utf8');
     const known = names.find(name, 0, name.length);
@@ -109,10 +122,17 @@ export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): 
       state.highestForgotten = Math.max(state.highestForgotten, routeEpoch);
     }
   }
-  // One walk over the ids serves all groups.
-  state.ids.seal(leaving, (group) => records.routeEpoch(group));
+  state.ids.seal(leaving, (group) => records.routeEpoch(group), idsMax);
   const sealed = routes.map(({ group }) => group);
   state.listeners.notify((listener) => listener.sealed?.(sealed));
+}
+
+/** The groups that need a further seal command for the rest of their ids. */
+export function partlySealed(state: CommandTarget, routes: readonly GroupRoute[]): GroupNumber[] {
+  return routes.flatMap(({ group, routeEpoch }) => {
+    const stay = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+    return state.ids.isPartlySealed(stay, routeEpoch) ? stay : [];
+  });
 }
 
 /**
@@ -150,28 +170,36 @@ export function applyDropTimers({ former, records, timers }: CommandTarget, ends
   }
 }
 
-/** What the new partition needs to know of sealed groups: of the first ones, as far as they fit. */
+/**
+ * What the new partition needs to know of sealed groups: of the first ones, as far as they fit.
+ * If a group has more than `idsMax` ids, they follow in pieces.
+ */
 export function sealedRecords(
   state: CommandTarget,
   partition: number,
   routes: readonly GroupRoute[],
   isNeeded: (group: GroupNumber) => boolean,
+  idsMax: number = Number.POSITIVE_INFINITY,
 ): SealedGroups {
   const writer = new ByteWriter(1024 + routes.length * 256);
   for (const _ of state.fences.write(writer));
   const groups: string[] = [];
+  const ids: SealedIds[] = [];
   for (const { group, routeEpoch } of routes) {
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const idBytes = MOVED_ID_BYTES * state.ids.countOf(number);
     if (writer.length + idBytes >= SEALED_BYTES && groups.length > 0) break;
     groups.push(group);
+    for (const { routeEpoch: origin, block } of state.ids.movedOf(number))
+      ids.push({ group, routeEpoch, origin, count: block.count });
     const record = new ByteWriter(256);
-    const departure = { partition, isNeeded: number >= 0 && isNeeded(number) };
+    const hasPieces = state.ids.countOf(number) > idsMax;
+    const departure = { partition, hasPieces, isNeeded: number >= 0 && isNeeded(number) };
     const last = GROUP_PARTS.findLastIndex(({ move }) => move?.has(state, number));
     for (const { move } of GROUP_PARTS.slice(0, last + 1)) move?.write(state, number, record, departure);
     writer.delimited(record.view());
   }
-  return { groups, records: writer.copy() };
+  return { groups, records: writer.copy(), ids };
 }
 
 /** The install command for groups that another partition has sealed. `numbers`: one for each. */

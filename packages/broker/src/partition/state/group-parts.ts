@@ -1,7 +1,7 @@
 /** All that a partition keeps for a group, and what becomes of each part when the group leaves. */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { type GroupNumber, groupOfKey } from './group-key.ts';
-import { readMovedIds, writeMovedIds } from './ids/moved-ids.ts';
+import { beginningOf, readMovedIds, writeMovedIds } from './ids/moved-ids.ts';
 import {
   IDS_SECTION,
   type ImageSection,
@@ -32,6 +32,8 @@ export interface KeepReason {
 interface Departure {
   readonly partition: number;
   readonly isNeeded: boolean;
+  /** True if its ids follow in pieces. */
+  readonly hasPieces: boolean;
 }
 
 /** One part of a group. */
@@ -182,9 +184,10 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     },
     move: {
       has: ({ ids }, group) => ids.movedOf(group).length > 0,
-      write({ ids }, group, record) {
+      write({ ids }, group, record, { hasPieces }) {
+        const stays = ids.movedOf(group);
         // An empty source ends the marks.
-        finish(writeMovedIds(record.string(''), ids.movedOf(group)));
+        finish(writeMovedIds(record.string(''), hasPieces ? stays.map(beginningOf) : stays));
       },
       read: ({ ids }, group, record) => ids.setMoved(group, record.done ? [] : finish(readMovedIds(record))),
     },

@@ -91,7 +91,7 @@ export interface NodeServices {
   readonly keepsStreaks: () => boolean;
   /** True when all nodes know ids, and the route epochs in the answer to an append. */
   readonly knowsIds: () => boolean;
-  /** True when all nodes delay the move of a group that has more than `groupIdsMax` ids. */
+  /** True when all nodes move ids in pieces, so that a group may have more than `groupIdsMax`. */
   readonly canExceedGroupIds: () => boolean;
   /** True when all nodes know the fence KEEP_NAMED. */
   readonly canKeepNamed: () => boolean;

@@ -9,6 +9,7 @@ import { isAppend, isCompressed, plainLength } from './compressed-append.ts';
 import { DeletedRecords } from './deleted-records.ts';
 import { FormerGroups } from './former-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP, UNGROUPED_KEY } from './group-key.ts';
+import { COMMAND_SEAL } from './group-move.ts';
 import { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
 import { COMMAND_CHECK_IDS } from './ids/id-commands.ts';
@@ -161,8 +162,9 @@ export class PartitionState implements StateMachine, CommandTarget {
   /** Plain bytes count, because dispatchers and readers unpack an entry when it is applied. */
   costOf({ type, data }: Entry): number {
     if (type !== 'command') return data.length;
-    // After an outage, hundreds of these commands come together. Each has thousands of ids.
-    return data[1] === COMMAND_CHECK_IDS ? Number.POSITIVE_INFINITY : plainLength(data);
+    // After an outage, many of these commands come together. Each can cover thousands of ids.
+    const walksIds = data[1] === COMMAND_CHECK_IDS || data[1] === COMMAND_SEAL;
+    return walksIds ? Number.POSITIVE_INFINITY : plainLength(data);
   }
 
   image(): Iterable<Uint8Array> {

@@ -122,17 +122,6 @@ test('ids come one by one after a burst, and share again before any has expired'
   expect(counts()).toEqual([11]);
 });
 
-test('a group with too many ids to move, also in flight, stops sharing while a move asks', async () => {
-  const { append, at, pass, seal, send } = await limited({ groupIdsMax: 3 });
-  await send('ab');
-  void append('cd');
-  at().clock.turn();
-  await expect(seal('a')).rejects.toThrow("more than 3 ids can't move");
-  expect(await send('ef e')).toMatchObject([ONE_BY_ONE, SHARED]);
-  await pass(61_000);
-  expect(await send('fg')).toMatchObject([SHARED]);
-});
-
 test('a part gets no receipt of an original that is lost', async () => {
   const { at, begin, done } = await idTopic();
   const { clock, partition, shard } = at();

@@ -3,6 +3,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
+import type { IdGap } from '../../../src/contracts/move.ts';
 import type { PartitionAdministration } from '../../../src/contracts/subscription.ts';
 import { OperationJobs } from '../../../src/control/leader/operation-jobs.ts';
 import { groupColumns } from '../../../src/meta/command-codec.ts';
@@ -19,6 +20,8 @@ let unreachable: Set<number>;
 /** Groups that a seal leaves out. */
 let waiting: Set<string>;
 let refusesInstall: boolean;
+/** What the next installation lacks. */
+let gaps: IdGap[];
 /** What partitions were asked: the call and the groups. */
 let asked: string[];
 
@@ -28,6 +31,7 @@ beforeEach(() => {
   unreachable = new Set();
   waiting = new Set();
   refusesInstall = false;
+  gaps = [];
   asked = [];
   registerNodes(meta, 3);
   meta.run(topicCommand('orders', 4, 3));
@@ -54,7 +58,12 @@ function administrationOf(shard: ShardId): PartitionAdministration {
     },
     install: async () => {
       if (refusesInstall) throw new RefusalError('OVERLOADED', 'too many commands');
-      return ask('install', undefined);
+      return ask('install', gaps.length > 0 ? gaps.splice(0) : null);
+    },
+    idPiece: (gap) => ask(`piece ${gap.from} from`, { ...gap, records: new Uint8Array(0) }),
+    installIds: (_, piece) => {
+      const rest = piece.from + 1 < piece.count ? { ...piece, from: piece.from + 1 } : null;
+      return ask(`route ${partitionOf(piece.group)}, piece to`, rest);
     },
     remainders: () => ask('remainders', []),
   } as Partial<PartitionAdministration> as PartitionAdministration;
@@ -85,6 +94,20 @@ test('groups of a partition that answers move, although another one does not', a
   const left = GROUPS.filter((group) => partitionOf(group) === 1);
   await expect(move(0)).rejects.toMatchObject({ code: 'NO_LEADER' });
   expect(GROUPS.filter((group) => partitionOf(group) !== 0)).toEqual(left);
+});
+
+test('a route changes only after the last piece of ids', async () => {
+  const group = GROUPS.find((one) => partitionOf(one) === 1) ?? '';
+  unreachable = new Set([2, 3]);
+  gaps = [{ group, routeEpoch: 1, origin: 1, count: 3, from: 1 }];
+  await expect(move(0)).rejects.toMatchObject({ code: 'NO_LEADER' });
+  expect(asked.filter((call) => call.includes('piece'))).toEqual([
+    'piece 1 from 1',
+    'route 1, piece to 0',
+    'piece 2 from 1',
+    'route 1, piece to 0',
+  ]);
+  expect(partitionOf(group)).toBe(0);
 });
 
 test('groups that must wait hold up no other group of their move', async () => {

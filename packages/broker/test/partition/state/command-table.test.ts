@@ -4,6 +4,7 @@ import {
   AWAIT_ROUTE_LEVEL,
   COMPRESSION_LEVEL,
   DELETE_GROUP_LEVEL,
+  EXCESS_IDS_LEVEL,
   FORGET_REASONS_LEVEL,
   IDS_LEVEL,
   LASTING_SLEEP_LEVEL,
@@ -39,6 +40,7 @@ const GATES: [number, string[]][] = [
   [AWAIT_ROUTE_LEVEL, ['awaitRoute']],
   [FORGET_REASONS_LEVEL, ['forgetReasons']],
   [COMPRESSION_LEVEL, ['compressedAppend']],
+  [EXCESS_IDS_LEVEL, ['installIds']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {

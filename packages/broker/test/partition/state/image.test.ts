@@ -127,7 +127,7 @@ describe("the image of a partition's state", () => {
     const state = newState();
     for (let group = 0; group < GROUPS; group++) addGroup(state);
     const routes = Array.from({ length: GROUPS }, (_, group) => ({ group: `group-${group}`, routeEpoch: 1 }));
-    applySeal(state, routes);
+    applySeal(state, { routes, idsMax: 1 });
     const added = vi.spyOn(FormerGroups.prototype, 'add');
     const restored = newState();
     let before = 0;

@@ -24,6 +24,7 @@ import {
   encodeExpireIds,
   encodeReviewMovedIds,
 } from '../../../src/partition/state/ids/id-commands.ts';
+import { encodeInstallIds } from '../../../src/partition/state/ids/id-pieces.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { encodeReplyCopies, encodeReplyExpiry } from '../../../src/partition/state/replies/reply-command.ts';
 import {
@@ -280,6 +281,17 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   ],
   compressedAppend: [
     encodeCompressed(append(), [{ start: 0, end: 3, stored: Buffer.from('0b01807a014103', 'hex') }]),
+  ],
+  installIds: [
+    moveOut(stateAfter(...WITH_ID)),
+    encodeInstallIds({
+      group: 'g',
+      routeEpoch: 2,
+      origin: 1,
+      count: 3,
+      from: 1,
+      records: new Uint8Array(32).fill(7),
+    }),
   ],
 };
 

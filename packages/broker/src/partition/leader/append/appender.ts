@@ -97,8 +97,8 @@ export class Appender {
     options.term.onEnd(() => this.#refuseFront(this.#queue.length));
   }
 
-  /** What a move needs to know and to tell about ids. */
-  get ids(): Pick<EntryPlanner, 'pendingIdsOf' | 'sharing'> {
+  /** What a move needs to know about ids. */
+  get ids(): Pick<EntryPlanner, 'pendingIdsOf'> {
     return this.#planner;
   }
 

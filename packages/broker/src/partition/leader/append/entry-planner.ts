@@ -63,7 +63,6 @@ export interface GroupChange {
  * the entry, {@link EntryPlanner.rollBack} undoes all of it.
  */
 export class EntryPlanner {
-  readonly sharing: IdSharing;
   readonly #state: PartitionState;
   readonly #pending = new PendingRuns();
   readonly #ids = new PendingIds();
@@ -97,14 +96,13 @@ export class EntryPlanner {
     this.#memory = options.memory;
     this.#state = state;
     this.#knowsIds = options.knowsIds;
-    this.sharing = new IdSharing({ ...options, state }, this.#ids);
     this.#checker = new RunChecker(
       state,
       this.#pending,
       this.#fences,
       this.#ids,
       new IdLimits({ ...options, state }),
-      this.sharing,
+      new IdSharing({ ...options, state }, this.#ids),
     );
   }
 

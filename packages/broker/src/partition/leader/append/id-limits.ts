@@ -14,7 +14,7 @@ type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>
  *
  * When a subscription is deleted or catches up, the ids that it held stay for up to two windows:
  * one of their steps may have run just now. They don't count for the limits meanwhile, so sends
- * work again at once. A group above its limit can't move, because its ids must fit into a seal.
+ * work again at once.
  *
  * Both limits grow by the allowance for shared runs, see IdSharing. All groups divide one
  * allowance, so it takes as many full groups to fill a partition as without it.
@@ -48,7 +48,7 @@ export class IdLimits {
   /** True if a group with at least `groupIdsMax` ids takes a further one. */
   mayExceed(group: GroupNumber, pending: number): boolean {
     const { canExceedGroupIds, state } = this.#options;
-    // A leader of an earlier release would seal the group, however many ids it has.
+    // A leader of an earlier release would put all ids into its answer to a seal.
     if (!canExceedGroupIds()) return false;
     const count = state.ids.countOf(group) + pending - this.#allowanceOf(group);
     if (count < this.groupIdsMax) return true;
@@ -72,18 +72,22 @@ export class IdLimits {
     return this.#options.canExceedGroupIds() ? this.#options.config.sharedIdsMax : 0;
   }
 
-  /** What the other groups have left of the allowance. Their ids in flight don't count. */
+  /**
+   * What the other groups have left of the allowance. Their ids in flight don't count. Ids that
+   * came with a move have used the allowance of another partition.
+   */
   #allowanceOf(group: GroupNumber): number {
     const { ids } = this.#options.state;
     this.#largeGroups ??= ids.largeGroups(this.groupIdsMax);
     let left = this.#allowance();
     for (const other of this.#largeGroups.add(group)) {
       if (other === group) continue;
-      const count = ids.countOf(other);
+      const count = ids.queuedOf(other);
       if (count < this.groupIdsMax / 2) this.#largeGroups.delete(other);
       left -= Math.max(0, count - this.groupIdsMax);
     }
-    return Math.max(0, left);
+    const brought = ids.countOf(group) - ids.queuedOf(group);
+    return Math.min(this.#allowance(), Math.max(0, left) + brought);
   }
 
   #held(): HeldIds {

@@ -8,8 +8,6 @@ import type { PendingIds } from './pending-ids.ts';
 const PARTS = { free: 0.2, earned: 0.75, saved: 0.05 } as const;
 /** The replies to a full allowance may take this part of `replyBytesMax`. */
 const REPLY_BYTES_PART = 1 / 2;
-/** A move that waits asks again well within this time. */
-const MOVE_MILLISECONDS = 60_000;
 
 export type IdSharingOptions = Pick<
   LeaderContext,
@@ -26,8 +24,6 @@ export type IdSharingOptions = Pick<
 export class IdSharing {
   readonly #options: IdSharingOptions;
   readonly #pending: PendingIds;
-  /** Groups that have too many ids to move, and when a move last asked for them. */
-  readonly #leaving = new Map<GroupNumber, number>();
   /** Each id takes a token, also that of a single send. Only shared runs need them. */
   #tokens = 0;
   /** The time and the number of the next pending id when the tokens were counted. */
@@ -43,7 +39,7 @@ export class IdSharing {
   /** The most new ids that the group's next run may have. At least 1. */
   newIdsMax(group: GroupNumber): number {
     const { memory, state } = this.#options;
-    if (memory?.isTight() || this.#isLeaving(group)) return 1;
+    if (memory?.isTight()) return 1;
     const { ids } = state;
     // Ids that came with a move count only for their group.
     const size = Math.max(ids.size - ids.movedSize, ids.countOf(group)) + this.#pending.size;
@@ -51,17 +47,6 @@ export class IdSharing {
     this.#countTokens(allowance);
     const paced = Math.max(PARTS.free * allowance - size, this.#tokens);
     return Math.max(1, Math.floor(Math.min(paced, allowance - size)));
-  }
-
-  /** Stops the group's sharing for a while, so that its ids come to fit into a seal. */
-  pauseForMove(group: GroupNumber): void {
-    this.#leaving.set(group, this.#options.clock.now());
-  }
-
-  #isLeaving(group: GroupNumber): boolean {
-    for (const [one, askedAt] of this.#leaving)
-      if (this.#options.clock.now() - askedAt > MOVE_MILLISECONDS) this.#leaving.delete(one);
-    return this.#leaving.has(group);
   }
 
   /** Large or many replies make it smaller, because they would expire before their ids. */

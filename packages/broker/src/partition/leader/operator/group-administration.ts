@@ -10,6 +10,8 @@ import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type { DeletedStay, StayToDelete } from '../../../contracts/deletion.ts';
 import type {
   GroupRoute,
+  IdGap,
+  IdPiece,
   MovedIdsQuestion,
   Remainder,
   SealedGroups,
@@ -50,6 +52,7 @@ import {
 } from '../../../contracts/subscription.ts';
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../../contracts/traffic.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
+import { SIZES } from '../../../runtime/sizes.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import { groupAt, groupNumbers, nameKey } from '../../state/former-groups.ts';
 import {
@@ -64,9 +67,11 @@ import {
   encodeInstall,
   encodeSeal,
   installationOf,
+  partlySealed,
   requireInstalled,
   sealedRecords,
 } from '../../state/group-move.ts';
+import { encodeInstallIds, idGap, idPiece } from '../../state/ids/id-pieces.ts';
 import { type StayView, viewOfGroup } from '../../state/stay-view.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { encodePosition } from '../../state/subscription-command.ts';
@@ -113,7 +118,7 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
-    Pick<LeaderContext, 'acrossTerms' | 'catchUp' | 'config' | 'settings'>,
+    Pick<LeaderContext, 'acrossTerms' | 'canExceedGroupIds' | 'catchUp' | 'config' | 'memory' | 'settings'>,
     AwakeCountOptions,
     DamageDiscardOptions,
     StatePageOptions,
@@ -358,23 +363,26 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   async #seal(routes: readonly GroupRoute[]): Promise<SealedGroups> {
-    const { appender, partition, state } = this.#options;
+    const { appender, canExceedGroupIds, partition, state } = this.#options;
     const groups = sealableGroups(this.#options, appender.ids, routes);
     const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
-    await committed((settle) =>
-      appender.changeGroups(
-        (planner) => ({ data: encodeSeal(groups), change: planner.leaving(names) }),
-        settle,
-      ),
-    );
-    return sealedRecords(state, partition, groups, (group) => this.#isStayNeeded(group));
+    const idsMax = canExceedGroupIds() ? SIZES.pieceIds : Number.POSITIVE_INFINITY;
+    do {
+      await committed((settle) =>
+        appender.changeGroups(
+          (planner) => ({ data: encodeSeal(groups, idsMax), change: planner.leaving(names) }),
+          settle,
+        ),
+      );
+    } while (partlySealed(state, groups).length > 0);
+    return sealedRecords(state, partition, groups, (group) => this.#isStayNeeded(group), idsMax);
   }
 
-  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void> {
+  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<readonly IdGap[]> {
     return this.#byAwake(sealed.groups, deadline, () => this.#install(routeEpoch, sealed));
   }
 
-  async #install(routeEpoch: number, sealed: SealedGroups): Promise<void> {
+  async #install(routeEpoch: number, sealed: SealedGroups): Promise<readonly IdGap[]> {
     const { appender, state } = this.#options;
     await committed((settle) =>
       appender.changeGroups((planner) => {
@@ -386,6 +394,19 @@ export class GroupAdministration implements PartitionAdministration {
       }, settle),
     );
     requireInstalled(state, routeEpoch, sealed.groups);
+    return (sealed.ids ?? []).flatMap((ids) => idGap(state, routeEpoch, ids) ?? []);
+  }
+
+  idPiece(gap: IdGap, deadline: number): Promise<IdPiece> {
+    return this.#by(deadline, async () => idPiece(this.#options.state, gap));
+  }
+
+  installIds(routeEpoch: number, { records, ...gap }: IdPiece, deadline: number): Promise<IdGap | null> {
+    const { state, term } = this.#options;
+    return this.#by(deadline, async () => {
+      await term.commitForCaller(encodeInstallIds({ ...gap, routeEpoch, records }));
+      return idGap(state, routeEpoch, gap);
+    });
   }
 
   remainders(

@@ -166,7 +166,8 @@ export class ReplyExpirer {
     const { config, memory, state } = this.#options;
     if (memory?.isHeavy('critical', 'replies')) this.#ceiling ??= Math.max(state.replies.count, CEILING_MIN);
     else this.#ceiling = null;
-    const furtherIds = Math.max(0, state.ids.size - state.ids.movedSize - config.idsMax);
+    // Moved ids count too, because a group leaves its replies here.
+    const furtherIds = Math.max(0, state.ids.size - config.idsMax);
     const repliesMax = config.repliesMax + furtherIds;
     return Math.min(repliesMax, this.#ceiling ?? repliesMax);
   }

@@ -166,16 +166,20 @@ export class IdQueue {
     this.#unlist(--this.#tail);
   }
 
-  /** Removes the rows of some groups, and shows each to `onRow` first. It may read all rows. */
-  take(groups: ReadonlySet<GroupNumber>, onRow?: (row: IdRow) => void): void {
+  /**
+   * Removes the first `countMax` rows of some groups, and shows each to `onRow` first. It may read
+   * all rows.
+   */
+  take(groups: ReadonlySet<GroupNumber>, onRow?: (row: IdRow) => void, countMax: number = this.size): void {
     let left = 0;
     for (const group of groups) left += this.countOf(group);
+    left = Math.min(left, countMax);
     if (left === 0) return;
     const sieve = new Uint8Array(SIEVE_MASK + 1);
     for (const group of groups) sieve[group & SIEVE_MASK] = 1;
     for (let place = this.#head; left > 0; place++) {
       place = this.#nextIn(sieve, place);
-      if (this.#isRemoved(place) || !groups.has(groupIn(this.#rowAt(place)))) continue;
+      if (!groups.has(groupIn(this.#rowAt(place)))) continue;
       onRow?.(this.#rowAt(place));
       this.#unlist(place);
       this.#ownPage(place).rows[(place & PAGE_MASK) * ROW_WORDS] = 0;
@@ -231,12 +235,12 @@ export class IdQueue {
     }
   }
 
-  /** The first place from `from` on whose group passes the sieve. There must be one. */
+  /** The first place from `from` on with a row whose group passes the sieve. There must be one. */
   #nextIn(sieve: Uint8Array, from: number): number {
     for (let place = from; ; ) {
       const { rows } = this.#pages[place >>> PAGE_BITS] as Page;
       for (let at = (place & PAGE_MASK) * ROW_WORDS + GROUP; at < rows.length; at += ROW_WORDS, place++)
-        if (sieve[(rows[at] as number) & SIEVE_MASK] === 1) return place;
+        if (rows[at - GROUP] !== 0 && sieve[(rows[at] as number) & SIEVE_MASK] === 1) return place;
     }
   }
 

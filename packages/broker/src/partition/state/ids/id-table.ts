@@ -14,7 +14,7 @@ import {
   setWindow,
   stampIn,
 } from './id-row.ts';
-import { IdBlock, type MovedIds, readMovedIds, writeMovedIds } from './moved-ids.ts';
+import { IdBlock, type MovedIds, readMovedIds, withSealed, writeMovedIds } from './moved-ids.ts';
 
 /** Rows of each queue that one command looks at. That takes a few milliseconds. */
 const ROWS_AT_ONCE = 8_192;
@@ -109,7 +109,12 @@ export class IdTable {
   }
 
   countOf(group: GroupNumber): number {
-    return this.#fresh.countOf(group) + this.#prolonged.countOf(group) + countIn(this.movedOf(group));
+    return this.queuedOf(group) + countIn(this.movedOf(group));
+  }
+
+  /** The part of {@link countOf} that has not moved. */
+  queuedOf(group: GroupNumber): number {
+    return this.#fresh.countOf(group) + this.#prolonged.countOf(group);
   }
 
   /** Includes each group that got more than `count` ids here. It reads the counts of all groups. */
@@ -221,30 +226,51 @@ export class IdTable {
     this.#freeEmptyQueues();
   }
 
-  /** Turns the ids of groups that move away into {@link MovedIds}. */
-  seal(groups: readonly GroupNumber[], routeEpochOf: (group: GroupNumber) => number): void {
+  /** Turns up to `countMax` ids of each group that moves away into {@link MovedIds}. */
+  seal(groups: readonly GroupNumber[], routeEpochOf: (group: GroupNumber) => number, countMax: number): void {
+    const small = groups.filter((group) => this.queuedOf(group) <= countMax);
+    const large = groups.filter((group) => this.queuedOf(group) > countMax);
+    // One walk over the ids serves all small groups.
+    this.#gather(small, routeEpochOf, Number.POSITIVE_INFINITY);
+    for (const group of large) this.#gather([group], routeEpochOf, countMax);
+  }
+
+  /** True if {@link seal} has taken only some of the ids of this stay. */
+  isPartlySealed(group: GroupNumber, routeEpoch: number): boolean {
+    return this.movedOf(group).at(-1)?.routeEpoch === routeEpoch && this.queuedOf(group) > 0;
+  }
+
+  /** Only a single group may have a finite `countMax`. */
+  #gather(
+    groups: readonly GroupNumber[],
+    routeEpochOf: (group: GroupNumber) => number,
+    countMax: number,
+  ): void {
     const leaving = new Map<GroupNumber, IdRow & { stamp: number; lastStamp: number; isHeld: boolean }>();
     for (const group of groups) {
-      const count = this.#fresh.countOf(group) + this.#prolonged.countOf(group);
+      const count = Math.min(this.queuedOf(group), countMax);
       if (count === 0) continue;
       const rows = new Int32Array(count * MOVED_WORDS);
       leaving.set(group, { rows, at: 0, stamp: Number.POSITIVE_INFINITY, lastStamp: 0, isHeld: false });
     }
     const firstUnchecked = this.firstUncheckedStamp();
+    let taken = 0;
     const gather = (row: IdRow): void => {
       const into = leaving.get(groupIn(row));
       if (into === undefined) return;
       copyRow(row, into, MOVED_WORDS);
+      taken++;
       into.at += MOVED_WORDS;
       into.stamp = Math.min(into.stamp, stampIn(row));
       into.lastStamp = Math.max(into.lastStamp, stampIn(row));
       into.isHeld ||= isHeldIn(row);
     };
-    for (const queue of [this.#prolonged, this.#fresh]) queue.take(new Set(leaving.keys()), gather);
+    for (const queue of [this.#prolonged, this.#fresh])
+      queue.take(new Set(leaving.keys()), gather, countMax - taken);
     for (const [group, { rows, stamp, lastStamp, isHeld }] of leaving) {
       const window = { stamp, lastStamp, isHeld, isChecked: lastStamp < firstUnchecked };
       const ids = { routeEpoch: routeEpochOf(group), ...window, block: new IdBlock(rows) };
-      this.setMoved(group, [...this.movedOf(group), ids]);
+      this.setMoved(group, withSealed(this.movedOf(group), ids, this.queuedOf(group)));
     }
     this.#freeEmptyQueues();
   }

@@ -37,16 +37,45 @@ export class IdBlock {
   readonly count: number;
   /** Row number + 1 by hash, with linear probing; 0: free. It is made when it is needed. */
   #slots: Int32Array | null = null;
+  /** So many of the first rows have a slot. */
+  #indexed = 0;
 
   constructor(rows: Int32Array) {
     this.rows = rows;
     this.count = rows.length / MOVED_WORDS;
   }
 
+  /** A view of up to `count` rows as they are in memory. */
+  bytes(from: number, count: number): Uint8Array {
+    const words = this.rows.subarray(from * MOVED_WORDS, (from + count) * MOVED_WORDS);
+    return new Uint8Array(words.buffer, words.byteOffset, words.byteLength);
+  }
+
+  /** Copies what {@link bytes} gave. */
+  static of(bytes: Uint8Array): IdBlock {
+    return new IdBlock(new Int32Array(new Uint8Array(bytes).buffer));
+  }
+
+  /**
+   * A block with the rows of both. All blocks on the way to `finalCount` rows share one buffer and
+   * one index, so extend each only once.
+   */
+  extended({ rows }: IdBlock, finalCount: number): IdBlock {
+    const fits = this.rows.buffer.byteLength >= finalCount * MOVED_ID_BYTES;
+    const all = fits ? new Int32Array(this.rows.buffer) : new Int32Array(finalCount * MOVED_WORDS);
+    if (!fits) all.set(this.rows);
+    all.set(rows, this.rows.length);
+    const longer = new IdBlock(all.subarray(0, this.rows.length + rows.length));
+    if (fits) {
+      longer.#slots = this.#slots;
+      longer.#indexed = this.#indexed;
+    }
+    return longer;
+  }
+
   /** Points `row` to the hash that begins at `ids[from]`. Returns false if there is none. */
   find(ids: Int32Array, from: number, row: IdRow): boolean {
-    this.#slots ??= this.#index();
-    const slots = this.#slots;
+    const slots = this.index();
     row.rows = this.rows;
     for (let slot = indexKey(ids, from, 0) % slots.length; slots[slot] !== 0; ) {
       row.at = ((slots[slot] as number) - 1) * MOVED_WORDS;
@@ -56,16 +85,39 @@ export class IdBlock {
     return false;
   }
 
-  #index(): Int32Array {
-    const slots = new Int32Array(2 * this.count + 1);
-    for (let row = 0; row < this.count; row++) {
+  /** Gives each row a slot. An early call spares the first look-up that work. */
+  index(): Int32Array {
+    this.#slots ??= new Int32Array((2 * this.rows.buffer.byteLength) / MOVED_ID_BYTES + 1);
+    const slots = this.#slots;
+    for (let row = this.#indexed; row < this.count; row++) {
       let slot = indexKey(this.rows, row * MOVED_WORDS, 0) % slots.length;
       while (slots[slot] !== 0) slot = (slot + 1) % slots.length;
       slots[slot] = row + 1;
     }
+    this.#indexed = this.count;
     return slots;
   }
 }
+
+/** Adds ids to those of their stay, which is the last one. Up to `toCome` more will follow. */
+export function withSealed(stays: readonly MovedIds[], ids: MovedIds, toCome: number): MovedIds[] {
+  const last = stays.at(-1);
+  if (last?.routeEpoch !== ids.routeEpoch) return [...stays, ids];
+  return stays.with(-1, {
+    routeEpoch: ids.routeEpoch,
+    stamp: Math.min(last.stamp, ids.stamp),
+    lastStamp: Math.max(last.lastStamp, ids.lastStamp),
+    isHeld: last.isHeld || ids.isHeld,
+    isChecked: last.isChecked && ids.isChecked,
+    block: last.block.extended(ids.block, last.block.count + ids.block.count + toCome),
+  });
+}
+
+/** The window and the first id. Pieces bring the others. */
+export const beginningOf = (ids: MovedIds): MovedIds => ({
+  ...ids,
+  block: new IdBlock(ids.block.rows.slice(0, MOVED_WORDS)),
+});
 
 /**
  * Writes v stays, each: v route epoch, v stamp, v last stamp, u8 flags, v rows, and their words as

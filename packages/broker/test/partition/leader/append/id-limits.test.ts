@@ -45,16 +45,13 @@ it('takes a further id for each held one whose step has run', async () => {
   expect([await send({ id: 'z' }), await send({ id: 'v' })]).toEqual(['stored 2/3', 'TOO_MANY_IDS']);
 });
 
-it('a group above its limit takes sends, and moves only when its ids fit into a seal', async () => {
+it('a group above its limit takes sends, and moves at once', async () => {
   const { definitions, pass, seal, send } = await holding({ groupIdsMax: 2 });
   await pass(WINDOW + 2_000);
   definitions.remove(1);
   await send([{ id: 'z' }, { group: 'b', id: 'z' }]);
-  expect(await seal('a', 'b')).toEqual(['b']);
-  await expect(seal('a')).rejects.toThrow("more than 2 ids can't move");
   expect(await send({ id: 'v' })).toBe('stored 4/4');
-  await pass(WINDOW + 2_000);
-  expect(await seal('a')).toEqual(['a']);
+  expect(await seal('a', 'b')).toEqual(['a', 'b']);
 });
 
 it.each([

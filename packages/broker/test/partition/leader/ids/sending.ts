@@ -4,6 +4,7 @@ import type { TopicSettings } from '@seriatim/protocol';
 import { hashId } from '../../../../src/api/produce/run-ids.ts';
 import type { AppendAnswer, AppendBatch } from '../../../../src/contracts/cluster.ts';
 import { ID_CHECKSUM, RUN_ID_WORDS } from '../../../../src/contracts/ids.ts';
+import type { IdGap } from '../../../../src/contracts/move.ts';
 import type { PartitionConfig } from '../../../../src/partition/state/config.ts';
 import { batch, type RunSpec } from '../../batches.ts';
 import type { Setup } from '../../setup.ts';
@@ -118,8 +119,14 @@ export async function idTopic(options: TopicOptions = {}) {
     async move(group: string, to: number, changesRoute = true): Promise<void> {
       const { partition, epoch } = routeOf(group);
       const leaving = [{ group, routeEpoch: epoch }];
-      const sealed = await done(at(partition).partition.administration.seal(leaving, deadline()));
-      await done(at(to).partition.administration.install(epoch + 1, sealed, deadline()));
+      const [source, target] = [partition, to].map((one) => at(one).partition.administration);
+      const sealed = await done(source.seal(leaving, deadline()));
+      for (const gap of (await done(target.install(epoch + 1, sealed, deadline()))) ?? []) {
+        for (let rest: IdGap | null = gap; rest !== null; )
+          rest = await done(
+            target.installIds(epoch + 1, await done(source.idPiece(rest, deadline())), deadline()),
+          );
+      }
       if (changesRoute) routes.set(group, { partition: to, epoch: epoch + 1 });
     },
     /** Asks partition 0 to seal groups, and returns those of its answer. */

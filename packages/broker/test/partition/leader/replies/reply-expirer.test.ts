@@ -59,7 +59,7 @@ it('finds the replies without an id behind more rows than one slice has', async 
   expect(offsets(setup)).toEqual(range(0, 15_000));
 });
 
-it('keeps a further reply for each id beyond idsMax', async () => {
+it('keeps a further reply for each id beyond idsMax, also when their group has left', async () => {
   const { setup, one } = await withCalls({ idsMax: 3, repliesMax: 4 });
   for (let id = 1; id <= 8; id++) {
     await send(setup, 'a', id);
@@ -67,4 +67,7 @@ it('keeps a further reply for each id beyond idsMax', async () => {
     await review(setup);
   }
   expect(offsets(setup)).toEqual(range(0, 8));
+  void setup.partition.administration.seal([{ group: 'a', routeEpoch: 1 }], setup.clock.time + 20_000);
+  await passRounds(setup, 20_000);
+  expect([setup.partition.state.ids.movedSize, offsets(setup)]).toEqual([8, range(0, 8)]);
 });
