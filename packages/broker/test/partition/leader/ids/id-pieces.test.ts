@@ -51,7 +51,7 @@ it('seals a piece with each command, also from an image, with the result of a si
   await pass(WINDOW + 2_000);
   await send([{ id: 'p' }, { group: 'b', id: 'p' }]);
   const [whole, inPieces] = [replay(at().shard), replay(at().shard)];
-  const routes = [...'ab'].map((group) => ({ group, routeEpoch: 1 }));
+  const routes = [...'ba'].map((group) => ({ group, routeEpoch: 1 }));
   for (const sealed of [3, 5, 7, 8]) {
     apply(whole, encodeSeal(routes));
     apply(inPieces, encodeSeal(routes, 2));
