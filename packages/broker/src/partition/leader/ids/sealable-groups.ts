@@ -26,8 +26,9 @@ export function sealableGroups(
   let total = 0;
   for (const { group, routeEpoch } of routes) {
     const name = Buffer.from(group, 'utf8');
-    const isSealed = state.former.has(groupAt(state, name, routeEpoch));
-    const stays = groupNumbers(state, group).filter((stay) => state.former.has(stay) === isSealed);
+    const asked = groupAt(state, name, routeEpoch);
+    const isSealed = state.former.has(asked);
+    const stays = isSealed ? [asked] : groupNumbers(state, group).filter((stay) => !state.former.has(stay));
     const pending = isSealed ? 0 : appends.pendingIdsOf(name);
     const count = stays.reduce((sum, stay) => sum + state.ids.countOf(stay), pending);
     if (count > groupIdsMax && !canExceedGroupIds())

@@ -119,6 +119,15 @@ it('carries all ids in the seal during an upgrade', async () => {
   expect([await install(), counts()]).toEqual([[], [6, 6]]);
 });
 
+it('repeats a seal during an upgrade, although an earlier stay has a copy of the ids', async () => {
+  const { move, seal, sendAll } = await hotGroup({ config: { groupIdsMax: 6 }, featureLevel: () => 9 });
+  await move('a', 1);
+  await move('a', 0);
+  await seal('a');
+  await move('a', 1);
+  expect(await sendAll()).toEqual(REPEATS);
+});
+
 it('loses no piece if a leader has not heard yet that the upgrade is finished', async () => {
   let level = 10;
   const { install, move, sendAll } = await hotGroup({ config: {}, featureLevel: () => level });
