@@ -404,7 +404,7 @@ export class GroupAdministration implements PartitionAdministration {
   installIds(routeEpoch: number, { records, ...gap }: IdPiece, deadline: number): Promise<IdGap | null> {
     const { state, term } = this.#options;
     return this.#by(deadline, async () => {
-      await term.commitForCaller(encodeInstallIds({ ...gap, routeEpoch, records }));
+      await term.commit(encodeInstallIds({ ...gap, routeEpoch, records }));
       return idGap(state, routeEpoch, gap);
     });
   }
