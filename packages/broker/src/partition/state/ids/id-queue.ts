@@ -26,6 +26,8 @@ const NO_LINK = 0;
 const BUCKET_ROWS_MAX = 1.25;
 /** A search for some groups first compares these bits of their numbers. */
 const SIEVE_MASK = 4_095;
+/** Removing a larger part of the rows takes longer than copying the others. */
+const REMOVED_PART_MAX = 1 / 3;
 
 interface Page {
   /** The first word of a removed row is 0. */
@@ -189,15 +191,16 @@ export class IdQueue {
   }
 
   /**
-   * The queue to use from now on, without the group's rows. If the group has most rows, it copies
+   * The queue to use from now on, without the group's rows. If the group has many rows, it copies
    * the others: removing millions one by one would take as long as an election timeout.
    */
   without(group: GroupNumber): IdQueue {
-    if (2 * this.countOf(group) <= this.size) {
+    if (this.countOf(group) <= REMOVED_PART_MAX * this.size) {
       this.take(new Set([group]));
       return this;
     }
     const rest = new IdQueue(this.#bucketsMin);
+    rest.#reserve(this.size - this.countOf(group));
     for (let place = this.#head; place < this.#tail; place++) {
       if (this.#isRemoved(place) || groupIn(this.#rowAt(place)) === group) continue;
       rest.push(this.#rowAt(place));
@@ -298,6 +301,12 @@ export class IdQueue {
     const link = this.#linkTo(place);
     this.#setLinkAfter(link, this.#firstIn(bucket));
     this.#setFirstIn(bucket, link);
+  }
+
+  /** Gives a new queue the buckets for `count` rows, so that none of them is linked twice. */
+  #reserve(count: number): void {
+    this.#buckets.push(new Int32Array(PAGE_SIZE));
+    while (count > BUCKET_ROWS_MAX * this.#bucketCount) this.#addBucket();
   }
 
   /** The new bucket takes its rows from the one with the same lower bits. */

@@ -100,3 +100,14 @@ it.each([1, 2])('without group %i, the other rows keep their order, marks and ch
   ];
   expect(content(other.without(group))).toEqual(content(taken));
 });
+
+it('finds the other rows without a large group, also while they leave', () => {
+  const queue = new IdQueue();
+  for (let number = 0; number < 6_000; number++) push(queue, number % 2, number);
+  const rest = queue.without(1);
+  for (let number = 0; number < 6_000; number += 2) {
+    expect([offsetOf(rest, 0, number), offsetOf(rest, 1, number + 1)]).toEqual([number, null]);
+    rest.shift();
+  }
+  expect(rest.size).toBe(0);
+});
