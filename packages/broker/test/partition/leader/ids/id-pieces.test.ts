@@ -51,7 +51,7 @@ it('seals a piece with each command, also from an image, with the result of a si
   await pass(WINDOW + 2_000);
   await send([{ id: 'p' }, { group: 'b', id: 'p' }]);
   const [whole, inPieces] = [replay(at().shard), replay(at().shard)];
-  const routes = [...'ab'].map((group) => ({ group, routeEpoch: 1 }));
+  const routes = [...'ba'].map((group) => ({ group, routeEpoch: 1 }));
   for (const sealed of [3, 5, 7, 8]) {
     apply(whole, encodeSeal(routes));
     apply(inPieces, encodeSeal(routes, 2));
@@ -117,6 +117,15 @@ it('keeps later pieces out of an image, and continues from that image', async ()
 it('carries all ids in the seal during an upgrade', async () => {
   const { counts, install } = await hotGroup({ config: {}, featureLevel: () => 9 });
   expect([await install(), counts()]).toEqual([[], [6, 6]]);
+});
+
+it('repeats a seal during an upgrade, although an earlier stay has a copy of the ids', async () => {
+  const { move, seal, sendAll } = await hotGroup({ config: { groupIdsMax: 6 }, featureLevel: () => 9 });
+  await move('a', 1);
+  await move('a', 0);
+  await seal('a');
+  await move('a', 1);
+  expect(await sendAll()).toEqual(REPEATS);
 });
 
 it('loses no piece if a leader has not heard yet that the upgrade is finished', async () => {
