@@ -19,7 +19,7 @@ export { RealClock } from './runtime/real-clock.ts';
 // For `seriatim backup`.
 
 export { createBackup } from './backup/create.ts';
-export { type OpenBackup, openBackup } from './backup/open-backup.ts';
+export { listBackups, type OpenBackup, openBackup } from './backup/open-backup.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { verifyBackup } from './backup/verify.ts';
 export { restoreBackup } from './node/restore-backup.ts';

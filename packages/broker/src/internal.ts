@@ -3,8 +3,10 @@
 export { REPORT } from './api/admin/node-report.ts';
 export { BackupDirectory } from './backup/backup-directory.ts';
 export { createBackup } from './backup/create.ts';
+export { listBackups, openBackup } from './backup/open-backup.ts';
 export { readPartition } from './backup/partition-reading.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
+export type { BackupStore } from './backup/store.ts';
 export { verifyBackup } from './backup/verify.ts';
 export type { Offset } from './contracts/cluster.ts';
 export type { LocalPartitions, Partition } from './contracts/partition.ts';

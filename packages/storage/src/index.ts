@@ -12,7 +12,7 @@ export type { FreeSpaceStatus } from './files/free-space.ts';
 export { nodeFileSystem } from './files/node-file-system.ts';
 export * from './files/ports.ts';
 export { ScratchFile, type ScratchPlace } from './files/scratch-file.ts';
-export { readSmallFile, writeSmallFile } from './files/small-file.ts';
+export { decodeSmallFile, encodeSmallFile, readSmallFile, writeSmallFile } from './files/small-file.ts';
 export { type IndexChange, type IndexStore, MemoryIndexStore } from './index-store/index-store.ts';
 export { LevelIndexStore } from './index-store/level-index-store.ts';
 export type { JournalStatistics } from './journal/journal.ts';

@@ -67,6 +67,7 @@ node list
 cluster upgrade
 whoami
 backup create @/backup
+backup list @/backup
 backup verify @/backup
 bench --messages 40 --groups 2 --partitions 1 --replicas 1 --consume
 subscription create t steps --steps

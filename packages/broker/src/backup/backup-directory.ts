@@ -1,27 +1,39 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
-import { lockDirectory, nodeFileSystem, readSmallFile, writeSmallFile } from '@seriatim/storage';
+import { decodeSmallFile, encodeSmallFile } from '@seriatim/storage';
+import { DirectoryStore } from './directory-store.ts';
+import { parseShardFile, type RunId } from './file-names.ts';
 import { joinParts, splitParts } from './parts.ts';
+import type { BackupStore } from './store.ts';
 
-const VERSION = 1;
-/** A node's journal may be on the same disk, and then waits for each sync of this many bytes. */
-const SYNC_BYTES = 1024 * 1024;
-/** Only files with such names are ever removed. */
-const OWN_FILE = /^\d+-[0-9a-f]{64}\.(?:image|segment)(?:\.new)?$/;
+/** The version of a directory with a single backup, which all releases read. */
+export const SINGLE_VERSION = 1;
 
 /** A backup can't be made, read or restored. The message says why, and what to do. */
 export class BackupError extends Error {
   override readonly name = 'BackupError';
 }
 
+/** A file is missing, or is not as it was written. */
+export class BackupDamage extends BackupError {}
+
+/** A remote store did not hand out a file, which may well be sound. */
+export class BackupUnreachable extends BackupError {}
+
 /** Refuses to replace a backup whose messages the cluster may no longer have. */
-export const otherHistory = (path: string, why: string): BackupError =>
-  new BackupError(
-    `${path} holds another history of this cluster: ${why}. It may have the only copy of some messages; keep it, and use another directory`,
-  );
+export class OtherHistory extends BackupError {
+  constructor(path: string, why: string) {
+    super(
+      `${path} holds another history of this cluster: ${why}. It may have the only copy of some messages; keep it, and use another directory or --keep`,
+    );
+  }
+}
+
+/** For `catch`: passes on every error but a {@link BackupDamage}. */
+export function nullIfDamaged(error: unknown): null {
+  if (error instanceof BackupDamage) return null;
+  throw error;
+}
 
 /** A file of a backup. Its name has the SHA-256 of its content. */
 export interface BackupFile {
@@ -64,121 +76,141 @@ export interface Manifest {
   readonly partitions: readonly PartitionCopy[];
 }
 
+/** How a {@link BackupDirectory} works. */
+export interface BackupFileOptions {
+  /** Reads old files to find damage, even in a bucket. Otherwise it checks only their sizes there. */
+  readonly repair?: boolean | undefined;
+  /** Gets the bytes of all files that were read or written so far. */
+  readonly onProgress?: ((bytes: number) => void) | undefined;
+}
+
 /**
- * The files of a backup: `manifest`, and in `shards/` files that never change. A run adds files,
- * replaces the manifest in one step, and only then removes files.
+ * The files in `shards/` of a location, whose content never changes. A run adds files, replaces
+ * `manifest` in one step, and only then removes files.
  */
 export class BackupDirectory {
+  readonly store: BackupStore;
   readonly path: string;
-  readonly #manifest: string;
-  readonly #shards: string;
+  readonly #options: BackupFileOptions;
   /** Names of the files that this object has written, or has read without damage. */
   readonly #sound = new Set<string>();
   readonly #created = new Set<string>();
-  /** The outermost directory that `lock` has created, until the first commit. */
-  #createdDirectory: string | undefined;
+  /** The files of the parent backup, by their names without a run. */
+  #inherited = new Map<string | undefined, string>();
+  #run: RunId | null = null;
+  /** The files that existed before this object's first write. */
+  #sizes: ReadonlyMap<string, number> | undefined;
+  #movedBytes = 0;
 
-  constructor(path: string) {
-    this.path = resolve(path);
-    this.#manifest = join(this.path, 'manifest');
-    this.#shards = join(this.path, 'shards');
+  /** A string is the path of a directory. */
+  constructor(store: BackupStore | string, options: BackupFileOptions = {}) {
+    this.store = typeof store === 'string' ? new DirectoryStore(store) : store;
+    this.path = this.store.location;
+    this.#options = options;
   }
 
-  /** Creates the directory and keeps other writers off. The returned function unlocks it. */
-  async lock(): Promise<() => Promise<void>> {
-    this.#createdDirectory = await mkdir(this.#shards, { recursive: true, mode: 0o700 });
-    return lockDirectory(this.#shards);
-  }
-
-  /** Null: no run has been completed here. */
-  async findManifest(): Promise<Manifest | null> {
-    const file = await readSmallFile(nodeFileSystem(), this.#manifest);
-    if (file.type === 'missing') return null;
-    if (file.type === 'damaged') {
-      throw new BackupError(`${this.#manifest} is damaged; use another backup, or another directory`);
-    }
-    const { version, ...manifest } = JSON.parse(file.text) as Manifest & { readonly version: number };
-    if (version === VERSION) return manifest;
-    throw new BackupError(`the backup has version ${version}, this program reads ${VERSION}: upgrade it`);
-  }
-
+  /** The manifest that {@link commit} wrote. `openBackup` reads any location. */
   async manifest(): Promise<Manifest> {
-    const manifest = await this.findManifest();
-    if (manifest !== null) return manifest;
-    throw new BackupError(`${this.#manifest} is missing, so this directory holds no complete backup`);
+    const file = decodeSmallFile(await this.store.get('manifest'));
+    if (file.type !== 'found') throw new BackupDamage(`${this.path}/manifest is ${file.type}`);
+    const { version, ...manifest } = JSON.parse(file.text) as Manifest & { readonly version: number };
+    if (version === SINGLE_VERSION) return manifest;
+    throw new BackupError(`${this.path} has a catalog, not a single backup`);
   }
 
-  /** Makes this the directory's backup, and removes the files that it does not need. */
+  /** Makes this the single backup of a directory, and removes the files that it does not need. */
   async commit(manifest: Manifest): Promise<void> {
-    // From here on, either manifest may be the one on disk.
-    this.#created.clear();
-    this.#createdDirectory = undefined;
-    const files = nodeFileSystem();
-    await files.syncDirectory(this.#shards);
-    await writeSmallFile(files, this.#manifest, JSON.stringify({ version: VERSION, ...manifest }));
+    const { store } = this;
+    this.keepWritten();
+    const bytes = encodeSmallFile(JSON.stringify({ version: SINGLE_VERSION, ...manifest }));
+    if (!(await store.replace('manifest', bytes, await store.get('manifest'))))
+      throw new BackupError(`another program writes to ${this.path}; stop that one first`);
     const needed = new Set(filesOf(manifest).map(({ name }) => name));
-    for (const name of await readdir(this.#shards)) {
-      if (OWN_FILE.test(name) && !needed.has(name)) await rm(join(this.#shards, name));
-    }
+    const names = (await store.list('shards')).map(({ name }) => name);
+    await store.delete(names.filter((name) => parseShardFile(name) && !needed.has(name)).map(keyOf));
   }
 
-  /** Removes what this object has added since its last commit, as far as it can. Needs the lock. */
+  /** Puts `run` into the names of new files, unless `parent` has a file with the same content. */
+  beginRun(run: RunId, parent: Manifest | null): void {
+    const files = parent === null ? [] : filesOf(parent);
+    this.#inherited = new Map(files.map(({ name }) => [parseShardFile(name)?.contentName, name]));
+    this.#run = run;
+  }
+
+  /** Call it before a manifest is written, because even a write that fails may take effect. */
+  keepWritten(): void {
+    this.#created.clear();
+  }
+
+  /** Removes what this object has added since {@link keepWritten}, as far as it can. */
   async discard(): Promise<void> {
-    await Promise.allSettled([...this.#created].map((path) => rm(path)));
-    await this.#removeCreatedDirectories().catch(() => {});
-  }
-
-  /** Rejects at the first directory into which somebody else has put a file. */
-  async #removeCreatedDirectories(): Promise<void> {
-    const outermost = this.#createdDirectory;
-    if (outermost === undefined) return;
-    await rm(join(this.#shards, 'lock'), { recursive: true });
-    for (let path = this.#shards; path.startsWith(outermost); path = dirname(path)) await rmdir(path);
+    await this.store.delete([...this.#created].map(keyOf)).catch(() => {});
   }
 
   async write(shard: ShardId, kind: 'image' | 'segment', parts: readonly Uint8Array[]): Promise<BackupFile> {
     const bytes = joinParts(parts);
-    const name = `${shard}-${sha256(bytes)}.${kind}`;
-    const path = join(this.#shards, name);
-    this.#created.add(`${path}.new`);
-    if (!existsSync(path)) this.#created.add(path);
-    await writeInPieces(`${path}.new`, bytes);
-    await rename(`${path}.new`, path);
-    this.#sound.add(name);
+    const stem = `${shard}-${sha256(bytes)}`;
+    const inherited = this.#inherited.get(`${stem}.${kind}`);
+    const name = inherited ?? (this.#run === null ? `${stem}.${kind}` : `${stem}-${this.#run}.${kind}`);
+    if (inherited === undefined && (await this.#sizeOf(name)) === undefined) this.#created.add(name);
+    await this.store.put(keyOf(name), bytes);
+    this.#noteSound(name, bytes);
     return { name, bytes: bytes.length };
   }
 
-  /** Returns the parts of a file. Throws a {@link BackupError} unless it is as it was written. */
+  /** Returns the parts of a file. Throws a {@link BackupDamage} unless it is as it was written. */
   async read(file: BackupFile): Promise<Uint8Array[]> {
-    const path = join(this.#shards, file.name);
-    const bytes = await readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
-      throw new BackupError(`${path} ${code === 'ENOENT' ? 'is missing' : `can't be read: ${code}`}`);
+    const bytes = await this.store.get(keyOf(file.name)).catch((cause: NodeJS.ErrnoException) => {
+      if (this.store.isRemote) throw new BackupUnreachable(cause.message, { cause });
+      throw this.#damage(file, `can't be read: ${cause.code}`);
     });
-    if (bytes.length !== file.bytes)
-      throw new BackupError(`${path} has ${bytes.length} bytes, not ${file.bytes}`);
+    if (bytes === null || bytes.length !== file.bytes) throw this.#wrongSize(file, bytes?.length);
     if (!file.name.includes(sha256(bytes)))
-      throw new BackupError(`${path} has a wrong checksum, so it is damaged`);
-    this.#sound.add(file.name);
+      throw this.#damage(file, 'has a wrong checksum, so it is damaged');
+    this.#noteSound(file.name, bytes);
     return splitParts(bytes);
   }
 
-  /** Says what is wrong with the first of these files that is damaged; null: all are sound. */
-  async findDamage(files: readonly BackupFile[]): Promise<string | null> {
+  /** Says what is wrong with a file; null: nothing. See {@link BackupFileOptions.repair}. */
+  async findDamage(file: BackupFile): Promise<string | null> {
+    if (this.#sound.has(file.name)) return null;
+    if (this.store.isRemote && !this.#options.repair) {
+      const bytes = await this.#sizeOf(file.name);
+      return bytes === file.bytes ? null : this.#wrongSize(file, bytes).message;
+    }
     try {
-      for (const file of files) if (!this.#sound.has(file.name)) await this.read(file);
+      await this.read(file);
       return null;
     } catch (error) {
-      if (error instanceof BackupError) return error.message;
+      if (error instanceof BackupDamage) return error.message;
       throw error;
     }
   }
+
+  async #sizeOf(name: string): Promise<number | undefined> {
+    this.#sizes ??= new Map((await this.store.list('shards')).map((file) => [file.name, file.bytes]));
+    return this.#sizes.get(name);
+  }
+
+  #noteSound(name: string, { length }: Uint8Array): void {
+    this.#sound.add(name);
+    this.#movedBytes += length;
+    this.#options.onProgress?.(this.#movedBytes);
+  }
+
+  #wrongSize(file: BackupFile, bytes: number | undefined): BackupDamage {
+    return this.#damage(file, bytes === undefined ? 'is missing' : `has ${bytes} bytes, not ${file.bytes}`);
+  }
+
+  #damage({ name }: BackupFile, problem: string): BackupDamage {
+    return new BackupDamage(`${this.path}/${keyOf(name)} ${problem}`);
+  }
 }
 
-async function writeInPieces(path: string, bytes: Uint8Array): Promise<void> {
-  await writeFile(path, bytes.subarray(0, SYNC_BYTES), { flush: true });
-  for (let at = SYNC_BYTES; at < bytes.length; at += SYNC_BYTES)
-    await writeFile(path, bytes.subarray(at, at + SYNC_BYTES), { flag: 'a', flush: true });
-}
+const keyOf = (name: string): string => `shards/${name}`;
+
+export const bytesOf = (manifest: Manifest): number =>
+  filesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0);
 
 export const filesOf = ({ meta, partitions }: Manifest): readonly BackupFile[] => [
   meta,

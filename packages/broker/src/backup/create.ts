@@ -1,28 +1,39 @@
 /** `seriatim backup create`. */
-import { META_SHARD, type ShardId } from '@seriatim/multiraft';
-import type { ShardPosition, TakeCutResponse } from '@seriatim/protocol';
-import type { TopicRecord } from '../meta/model.ts';
-import { MetaState } from '../meta/state.ts';
+import { randomBytes } from 'node:crypto';
+import { count } from '@seriatim/protocol/words';
+import type { MetaState } from '../meta/state.ts';
 import {
   BackupDirectory,
   BackupError,
-  filesOf,
+  type BackupFileOptions,
+  bytesOf,
   type Manifest,
-  type MetaPosition,
-  otherHistory,
-  type PartitionCopy,
+  nullIfDamaged,
+  OtherHistory,
 } from './backup-directory.ts';
-import { shardNames } from './cut.ts';
+import {
+  type Catalog,
+  type CatalogEntry,
+  commitCatalog,
+  type KeptBackup,
+  manifestOf,
+  nextNumber,
+  readCatalog,
+  readMeta,
+} from './catalog.ts';
+import { type ClusterCopy, type CopyPorts, copyCluster } from './cluster-copy.ts';
+import { unexpired } from './expiry.ts';
+import type { RunId } from './file-names.ts';
+import { type BackupLocation, openStore } from './location.ts';
+import { IDS_SKIPPED } from './restored-meta.ts';
 import { type BackupSource, ShardCopier } from './shard-copier.ts';
-import { withoutTopics } from './without-topics.ts';
+import { removeUnfinished, removeUnused } from './unused-files.ts';
 
-/** Cuts that one run may take. It needs another if retention or a deletion overtakes it. */
-const CUTS_MAX = 10;
-/**
- * In this many cuts, a deletion that overtakes the run leads to a new cut: an application may have
- * moved the topic's messages elsewhere after the old one. Later cuts leave such a topic out.
- */
-const EXACT_CUTS_MAX = 4;
+/** Options of a run. */
+export interface BackupRunOptions extends BackupFileOptions {
+  /** Begins a history, and removes the backups that are older. Without it, a history only grows. */
+  readonly keepMs?: number | undefined;
+}
 
 /** What a run did. */
 export interface CreatedBackup {
@@ -31,59 +42,38 @@ export interface CreatedBackup {
   readonly topics: readonly string[];
   readonly bytes: number;
   readonly transferredBytes: number;
-  /** What was damaged in the earlier backup. The run has copied those shards again. */
+  /** What was damaged in the earlier backup. The run has copied that again. */
   readonly repaired: readonly string[];
   /** Topics that the backup lacks, because they were deleted before the run could copy them. */
   readonly deletedTopics: readonly string[];
+  /** Topics that the earlier backup had, and that this one lacks. A new topic may have the name. */
+  readonly droppedTopics: readonly string[];
+  /** How many backups the location has now, and how many this run has removed. */
+  readonly backups: number;
+  readonly removedBackups: number;
+  /** What happened to dropped topics and to the history, a sentence each. */
+  readonly notes: readonly string[];
 }
 
 /**
- * Brings the backup in a directory up to date. If it rejects, the earlier backup is still valid.
- * It rejects if the directory holds another cluster, or another history of this one.
+ * Makes a backup. If it rejects, all backups that the location lists are still valid. It rejects
+ * if the location holds another cluster, or if it would replace another history of this one.
  * `onPartition` gets the name of each partition before it is copied.
  */
 export async function createBackup(
   source: BackupSource,
-  path: string,
+  location: BackupLocation,
   onPartition: (name: string) => void = () => {},
+  options: BackupRunOptions = {},
 ): Promise<CreatedBackup> {
-  const directory = new BackupDirectory(path);
-  const unlock = await directory.lock();
+  const { keepMs } = options;
+  if (keepMs !== undefined && !(Number.isFinite(keepMs) && keepMs > 0))
+    throw new BackupError(`keepMs is ${keepMs}; it must be a finite number above 0`);
+  const directory = new BackupDirectory(await openStore(location), options);
+  const unlock = await directory.store.lock();
   try {
-    const earlier = await directory.findManifest();
-    const copies = new Map(earlier?.partitions.map((copy) => [copy.shard, copy]));
     const copier = new ShardCopier(source, directory);
-    const requireSameHistory = await historyCheck(directory, earlier, copier.damage);
-    const run = { copier, copies, onPartition, requireSameHistory };
-    let missed = '';
-    for (let cuts = 0; cuts < CUTS_MAX; cuts++) {
-      // The image comes first, so that it is not newer than the cut.
-      const whole = await copier.meta();
-      const cut = await source('TakeCut', {});
-      const { clusterId, timeMs } = cut;
-      const pass = await copyToCut(run, whole, cut, cuts < EXACT_CUTS_MAX);
-      if (pass.type === 'missed') {
-        missed = pass.name;
-        continue;
-      }
-      const state = withoutTopics(whole, [...pass.deleted, ...pass.unfinished]);
-      const meta = await directory.write(META_SHARD, 'image', [...state.image()]);
-      const partitions = [...copies.values()]
-        .filter(({ shard }) => state.shardOwner(shard) !== undefined)
-        .sort((a, b) => a.shard - b.shard);
-      const { history, appliedIndex, nextShard } = state;
-      const metaPosition = { history, appliedIndex, nextShard };
-      const manifest = { clusterId, timeMs, meta, metaPosition, partitions };
-      await directory.commit(manifest);
-      const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
-      const topics = state.topics().map(({ name }) => name);
-      const deletedTopics = pass.deleted.map(({ name }) => name);
-      const { transferredBytes, damage: repaired } = copier;
-      return { timeMs, topics, bytes, transferredBytes, repaired, deletedTopics };
-    }
-    throw new BackupError(
-      `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed}; raise the retention, stop deleting topics, or use a faster link or disk`,
-    );
+    return await backUp({ source, directory, copier, onPartition }, keepMs);
   } catch (error) {
     // On a full disk, the files of this run would leave no space for the next one.
     await directory.discard();
@@ -93,118 +83,120 @@ export async function createBackup(
   }
 }
 
-/**
- * Returns a function that throws unless a meta state continues that of the earlier backup. It finds
- * a recovery or a restore also after retention has removed the entries that would show it. If the
- * earlier meta image is damaged, it adds that to `damage`.
- */
-async function historyCheck(
-  directory: BackupDirectory,
-  earlier: Manifest | null,
-  damage: string[],
-): Promise<(state: MetaState) => void> {
-  if (earlier === null) return () => {};
-  const { path } = directory;
-  const problem = await directory.findDamage([earlier.meta]);
-  if (problem !== null && earlier.metaPosition === undefined) {
-    throw new BackupError(
-      `${problem}. Only that file tells whether the cluster still has the history of this backup; keep the backup, and use another directory`,
-    );
-  }
-  if (problem !== null) damage.push(problem);
-  const before = earlier.metaPosition ?? positionOf(await directory.read(earlier.meta));
-  return ({ clusterId, history, appliedIndex, nextShard }) => {
-    if (clusterId !== earlier.clusterId) {
-      const other = `${path} has a backup of cluster ${earlier.clusterId}, not of ${clusterId}`;
-      throw new BackupError(`${other}; use another directory`);
-    }
-    if (history !== before.history) throw otherHistory(path, 'the cluster was recovered or restored');
-    if (appliedIndex < before.appliedIndex || nextShard < before.nextShard) {
-      throw otherHistory(path, 'the cluster has gone back to an older state');
-    }
+interface Plan {
+  readonly catalog: Catalog;
+  readonly run: RunId;
+  /** Null: the run replaces the earlier backup. */
+  readonly keepMs: number | null;
+  /** A directory without a history keeps the format that older programs read. */
+  readonly isSingle: boolean;
+}
+
+async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promise<CreatedBackup> {
+  const { directory, copier } = ports;
+  const { store } = directory;
+  const catalog = await readCatalog(directory);
+  const { entries } = catalog;
+  const run = `${nextNumber(entries)}-${randomBytes(8).toString('hex')}`;
+  const keepMs = givenKeepMs ?? entries.at(-1)?.keepMs ?? null;
+  const isSingle =
+    keepMs === null && !store.isRemote && entries.every((one) => one === catalog.single?.entry);
+  if (catalog.damage !== null) copier.damage.push(catalog.damage);
+  if (!store.isRemote) await removeUnfinished(store, catalog);
+
+  const { copy, earlier, parent } = await copyAfterEarlier(ports, { catalog, run, keepMs, isSingle });
+  const { manifest, commandTimeMs, deletedTopics } = copy;
+  const { timeMs, clusterId } = manifest;
+  const topics = copy.topics.map(({ name }) => name);
+  const droppedTopics = earlier === null ? [] : await droppedSince(directory, earlier, copy);
+  const summary = { timeMs, bytes: bytesOf(manifest), droppedTopics };
+  const entry = { ...summary, run, parent, commandTimeMs, keepMs, clusterId, topics: topics.length };
+
+  const history = keepMs === null ? [] : entries;
+  const staying = givenKeepMs === undefined ? history : unexpired(history, entry, givenKeepMs);
+  if (isSingle) await directory.commit(manifest);
+  else await commit(directory, catalog, staying, { entry, manifest });
+
+  const notes = droppedTopics.map((topic) => droppedNote(topic, keepMs === null ? null : earlier));
+  if (history.length > 0 && parent === null)
+    notes.push('This run could not continue an earlier backup, so it has made a full copy beside them.');
+  if (history.length > 0) notes.push(...historyNotes(history, staying, givenKeepMs));
+  const { transferredBytes, damage: repaired } = copier;
+  const counts = { backups: staying.length + 1, removedBackups: entries.length - staying.length };
+  return { ...summary, topics, transferredBytes, repaired, deletedTopics, ...counts, notes };
+}
+
+/** Continues the cluster's last backup. If that is impossible, a history gets a full copy. */
+async function copyAfterEarlier(
+  ports: CopyPorts,
+  plan: Plan,
+): Promise<{ readonly copy: ClusterCopy; readonly earlier: Manifest | null; readonly parent: RunId | null }> {
+  const { directory, copier } = ports;
+  const { catalog, run, keepMs, isSingle } = plan;
+  const copyFrom = (state: MetaState, parent: Manifest | null): Promise<ClusterCopy> => {
+    if (!isSingle) directory.beginRun(run, parent);
+    return copyCluster(ports, state, parent);
   };
-}
-
-function positionOf(image: readonly Uint8Array[]): MetaPosition {
-  const state = new MetaState();
-  state.restore(image);
-  return state;
-}
-
-interface Run {
-  readonly copier: ShardCopier;
-  /** The newest copy of each partition. */
-  readonly copies: Map<ShardId, PartitionCopy>;
-  readonly onPartition: (name: string) => void;
-  readonly requireSameHistory: (state: MetaState) => void;
-}
-
-type Pass =
-  | { readonly type: 'missed'; readonly name: string }
-  | {
-      readonly type: 'complete';
-      /** Topics that were deleted after the cut, before they were copied. */
-      readonly deleted: readonly TopicRecord[];
-      /** Topics whose creation was under way at the cut. They have no messages. */
-      readonly unfinished: readonly TopicRecord[];
-    };
-
-/** Brings the meta state and the copies to the cut. With `isExact`, a deletion misses the cut. */
-async function copyToCut(run: Run, state: MetaState, cut: TakeCutResponse, isExact: boolean): Promise<Pass> {
-  const positions = new Map(cut.positions.map((position) => [position.shard, position]));
-  const hasMeta = await run.copier.advanceMeta(state, positions.get(META_SHARD)?.index ?? 0);
-  if (!hasMeta) return { type: 'missed', name: 'the meta shard' };
-  run.requireSameHistory(state);
-  const deleted: TopicRecord[] = [];
-  const unfinished: TopicRecord[] = [];
-  let missed: string | undefined;
-  // The youngest topics come first, because temporary topics are among them.
-  const firstShard = ({ partitions }: TopicRecord): number => partitions[0]?.shard ?? 0;
-  for (const topic of state.placedTopics().toSorted((a, b) => firstShard(b) - firstShard(a))) {
-    if (!topic.ready && topic.partitions.some(({ shard }) => !positions.has(shard))) {
-      unfinished.push(topic);
-      continue;
-    }
-    try {
-      const behind = await copyTopic(run, topic, positions);
-      missed ??= behind[0];
-    } catch (error) {
-      if ((error as { readonly code?: string }).code !== 'UNKNOWN_PARTITION') throw error;
-      deleted.push(topic);
-    }
+  const state = await copier.meta();
+  const entry = earlierEntry(directory.path, plan, state);
+  if (entry === undefined) return { copy: await copyFrom(state, null), earlier: null, parent: null };
+  const reading = manifestOf(directory.store, catalog, entry.run);
+  const earlier = await (keepMs === null ? reading : reading.catch(copier.noteDamage));
+  try {
+    return { copy: await copyFrom(state, earlier), earlier, parent: earlier && entry.run };
+  } catch (error) {
+    if (keepMs === null || !(error instanceof OtherHistory)) throw error;
+    return { copy: await copyFrom(await copier.meta(), null), earlier, parent: null };
   }
-  const leftOut = [...deleted, ...unfinished];
-  const needed =
-    (isExact ? deleted[0] : undefined) ?? leftOut.find((topic) => isEmittedTo(state, topic, leftOut));
-  if (needed !== undefined) missed ??= `topic "${needed.name}"`;
-  return missed === undefined ? { type: 'complete', deleted, unfinished } : { type: 'missed', name: missed };
 }
 
-/** True if a subscription of a topic that stays emits to this topic. */
-function isEmittedTo(state: MetaState, target: TopicRecord, leftOut: readonly TopicRecord[]): boolean {
-  const staying = state.topics().filter(({ id }) => !leftOut.some((topic) => topic.id === id));
-  return staying.some(({ id }) =>
-    state.subscriptions(id).some(({ emitsTo }) => emitsTo?.includes(target.id)),
-  );
+/** Only a restored cluster may join a history: a new, empty one would let all data there expire. */
+function earlierEntry(path: string, { catalog, keepMs }: Plan, state: MetaState): CatalogEntry | undefined {
+  const own = catalog.entries.findLast(({ clusterId }) => clusterId === state.clusterId);
+  const newest = catalog.entries.at(-1);
+  if (own !== undefined || newest === undefined) return own;
+  const wasRestored = state.appliedIndex >= IDS_SKIPPED;
+  if (wasRestored && keepMs !== null) return newest;
+  const other = `${path} has a backup of cluster ${newest.clusterId}, not of ${state.clusterId}`;
+  throw new BackupError(`${other}; use another directory${wasRestored ? ', or --keep to have both' : ''}`);
 }
 
-/**
- * Returns the names of the partitions that missed the cut. Rejects with UNKNOWN_PARTITION if the
- * topic was deleted.
- */
-async function copyTopic(
-  { copier, copies, onPartition }: Run,
-  topic: TopicRecord,
-  positions: ReadonlyMap<number, ShardPosition>,
-): Promise<readonly string[]> {
-  const missed: string[] = [];
-  for (const [shard, name] of shardNames([topic])) {
-    if (shard === META_SHARD) continue;
-    onPartition(name);
-    const position = positions.get(shard);
-    const copy = position && (await copier.partition(position, copies.get(shard)));
-    if (copy) copies.set(shard, copy);
-    if (!copy || copy.index !== position?.index) missed.push(name);
-  }
-  return missed;
+async function droppedSince(directory: BackupDirectory, earlier: Manifest, copy: ClusterCopy) {
+  const before = (await readMeta(directory, earlier).catch(nullIfDamaged))?.topics() ?? [];
+  const names = new Map(copy.topics.map(({ id, name }) => [id, name]));
+  return before.filter(({ id, name }) => names.get(id) !== name).map(({ name }) => name);
+}
+
+async function commit(
+  directory: BackupDirectory,
+  catalog: Catalog,
+  staying: readonly CatalogEntry[],
+  added: KeptBackup,
+): Promise<void> {
+  directory.keepWritten();
+  await commitCatalog(directory.store, catalog, staying, added);
+  await removeUnused(directory.store, catalog, staying, added);
+}
+
+function droppedNote(topic: string, keptIn: Manifest | null): string {
+  const gone = `The cluster no longer has the topic "${topic}" of the earlier backup.`;
+  return keptIn === null
+    ? `${gone} This run has removed its copy. To keep earlier backups, use --keep.`
+    : `${gone} Its last copy is in the backup as of ${new Date(keptIn.timeMs).toISOString()}.`;
+}
+
+function historyNotes(
+  before: readonly CatalogEntry[],
+  staying: readonly CatalogEntry[],
+  keepMs: number | undefined,
+): readonly string[] {
+  const total = `The history has ${count(staying.length + 1, 'backup')}`;
+  if (keepMs === undefined) return [`${total}. Only a run with --keep removes old ones.`];
+  const removed = new Set<RunId | null>(before.map(({ run }) => run));
+  for (const { run } of staying) removed.delete(run);
+  const lost = before.filter(({ parent }) => removed.has(parent)).flatMap((entry) => entry.droppedTopics);
+  return [
+    ...lost.map((topic) => `The last backup before the deletion of topic "${topic}" has expired.`),
+    `${total}; this run has removed ${removed.size}.`,
+  ];
 }

@@ -94,6 +94,6 @@ async function writeInPieces(path: string, bytes: Uint8Array): Promise<void> {
 }
 
 function nullIfMissing(error: NodeJS.ErrnoException): null {
-  if (error.code === 'ENOENT') return null;
+  if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return null;
   throw error;
 }

@@ -1,5 +1,12 @@
+/** Finds the backups of a location, for the commands that only read. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { BackupDirectory, BackupError, type Manifest } from './backup-directory.ts';
-import { type BackupLocation, openStore } from './location.ts';
+import { type CatalogEntry, type ListedBackup, manifestOf, readCatalog } from './catalog.ts';
+import { type BackupLocation, isBucket, openStore } from './location.ts';
+
+/** If the two times of a backup differ by more, one of the clocks was wrong. */
+const CLOCK_DIFFERENCE_MILLISECONDS_MAX = 60_000;
 
 /** Which backup of a location to read. */
 export interface BackupChoice {
@@ -7,6 +14,8 @@ export interface BackupChoice {
   readonly atMs?: number | undefined;
   /** Gets warnings, a sentence each. */
   readonly onNote?: (text: string) => void;
+  /** Gets the bytes that were read so far. */
+  readonly onProgress?: (bytes: number) => void;
 }
 
 /** One backup, and the files of its location. */
@@ -16,9 +25,66 @@ export interface OpenBackup {
 }
 
 /** Picks a backup. Rejects with a {@link BackupError} if there is none. */
-export async function openBackup(location: BackupLocation, { atMs }: BackupChoice = {}): Promise<OpenBackup> {
-  const directory = new BackupDirectory((await openStore(location)).location);
-  const manifest = await directory.manifest();
-  if (atMs !== undefined && manifest.timeMs > atMs) throw new BackupError('the backup is newer than that');
-  return { directory, manifest };
+export async function openBackup(location: BackupLocation, choice: BackupChoice = {}): Promise<OpenBackup> {
+  const { directory, catalog, newest } = await findBackups(location, choice);
+  const { run } = choice.atMs === undefined ? newest : entryAt(catalog.entries, choice.atMs, choice);
+  return { directory, manifest: await manifestOf(directory.store, catalog, run) };
+}
+
+/** The backups in the order in which they were made. Rejects if there is none. */
+export async function listBackups(
+  location: BackupLocation,
+  options: Pick<BackupChoice, 'onNote'> = {},
+): Promise<readonly ListedBackup[]> {
+  const { entries } = (await findBackups(location, options)).catalog;
+  return entries.map(({ timeMs, clusterId, topics, bytes, droppedTopics }) => {
+    return { timeMs, clusterId, topics, bytes, droppedTopics };
+  });
+}
+
+const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+
+function entryAt(entries: readonly CatalogEntry[], atMs: number, { onNote }: BackupChoice): CatalogEntry {
+  const lastBy = (clock: 'timeMs' | 'commandTimeMs'): CatalogEntry | undefined =>
+    entries.toSorted((a, b) => a[clock] - b[clock]).findLast((entry) => entry[clock] <= atMs);
+  const found = lastBy('timeMs');
+  if (found === undefined) {
+    const oldest = entries.reduce((least, { timeMs }) => Math.min(least, timeMs), Infinity);
+    throw new BackupError(`there is no backup at or before ${iso(atMs)}; the oldest is as of ${iso(oldest)}`);
+  }
+  for (const { timeMs, commandTimeMs } of new Set([found, lastBy('commandTimeMs') ?? found])) {
+    if (Math.abs(timeMs - commandTimeMs) <= CLOCK_DIFFERENCE_MILLISECONDS_MAX) continue;
+    onNote?.(
+      `A clock was wrong: the backup as of ${iso(timeMs)} was made at ${iso(commandTimeMs)} by the command's clock. \`seriatim backup list\` shows the true order.`,
+    );
+  }
+  return found;
+}
+
+/**
+ * Released programs took `s3://bucket/shop` for the directory `./s3:/bucket/shop`. The bucket comes
+ * first, because the same schedule now writes there.
+ */
+async function findBackups(location: BackupLocation, choice: BackupChoice) {
+  if (typeof location !== 'string' || !isBucket(location) || !existsSync(join(location, 'manifest')))
+    return readBackups(location, choice);
+  const local = `./${join(location)}`;
+  try {
+    const found = await readBackups(location, choice);
+    choice.onNote?.(`This reads the bucket. The local directory ${local} has a backup too.`);
+    return found;
+  } catch (error) {
+    choice.onNote?.(`This reads the local directory ${local}, not the bucket: ${(error as Error).message}`);
+    return readBackups(local, choice);
+  }
+}
+
+async function readBackups(location: BackupLocation, { onNote, onProgress }: BackupChoice) {
+  const directory = new BackupDirectory(await openStore(location), { onProgress });
+  const catalog = await readCatalog(directory);
+  const newest = catalog.entries.at(-1);
+  if (newest === undefined)
+    throw new BackupError(`${directory.path}/manifest is missing, so this location holds no complete backup`);
+  if (catalog.damage !== null) onNote?.(`${catalog.damage}. The next \`backup create\` replaces it.`);
+  return { directory, catalog, newest };
 }

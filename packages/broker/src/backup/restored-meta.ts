@@ -15,7 +15,7 @@ import { BackupError, sha256 } from './backup-directory.ts';
  */
 export const EPOCHS_SKIPPED = 1_000_000;
 /** The same for producer ids, and for indexes of the meta shard, which are route epochs. */
-const IDS_SKIPPED = 10_000_000_000;
+export const IDS_SKIPPED = 10_000_000_000;
 /** Raise this when a restore writes another state from the same backup. */
 const RESTORE_FORMAT = 3;
 

@@ -5,9 +5,12 @@ import { decodePiece } from '@seriatim/storage';
 import { MetaState } from '../meta/state.ts';
 import { PartitionState } from '../partition/state/partition-state.ts';
 import {
+  BackupDamage,
   type BackupDirectory,
   BackupError,
-  otherHistory,
+  type BackupFile,
+  type BackupSegment,
+  OtherHistory,
   type PartitionCopy,
   sha256,
 } from './backup-directory.ts';
@@ -34,7 +37,7 @@ type CopiedLog = Omit<PartitionCopy, 'image'>;
 export class ShardCopier {
   /** Bytes of entries and images that came from the cluster. */
   transferredBytes = 0;
-  /** Damage in the earlier backup that made this run copy a shard anew. */
+  /** Damage in the earlier backup that made this run copy something again. */
   readonly damage: string[] = [];
   readonly #source: BackupSource;
   readonly #directory: BackupDirectory;
@@ -43,6 +46,13 @@ export class ShardCopier {
     this.#source = source;
     this.#directory = directory;
   }
+
+  /** For `catch`: adds a {@link BackupDamage} to `damage`, and passes other errors on. */
+  readonly noteDamage = (error: unknown): null => {
+    if (!(error instanceof BackupDamage)) throw error;
+    this.damage.push(error.message);
+    return null;
+  };
 
   /** The meta state as it is now. */
   async meta(): Promise<MetaState> {
@@ -75,8 +85,9 @@ export class ShardCopier {
     const empty: CopiedLog = { shard, index: 0, term: 0, segments: [], probe: null };
     const continues = earlier !== undefined && (await this.#continues(earlier, position));
     if (continues && earlier.index === position.index) return earlier;
-    if (continues) state.restore(await this.#directory.read(earlier.image));
-    let log = await this.#extend(continues ? earlier : empty, state, position.index);
+    const start = continues ? await this.#directory.read(earlier.image).catch(this.noteDamage) : null;
+    if (start !== null) state.restore(start);
+    let log = await this.#extend(continues && start !== null ? earlier : empty, state, position.index);
     if (log === null) {
       state.restore(await this.#image(shard));
       const index = Math.max(0, state.firstIndex - 1);
@@ -94,15 +105,40 @@ export class ShardCopier {
   async #continues(copy: PartitionCopy, { index, term }: ShardPosition): Promise<boolean> {
     const { shard, image, segments, probe } = copy;
     const differs = () =>
-      otherHistory(this.#directory.path, `the log of shard ${shard} does not continue the copy`);
+      new OtherHistory(this.#directory.path, `the log of shard ${shard} does not continue the copy`);
     if (copy.index > index || (copy.index === index && copy.term !== term)) throw differs();
     if (probe === null) return false;
     const entry = (await this.#read(shard, probe.index, probe.index))?.entries[0];
     if (entry === undefined) return false;
     if (sha256(entry.data) !== probe.hash) throw differs();
-    const damage = await this.#directory.findDamage([image, ...segments]);
+    let isSound = await this.#isSound(image);
+    for (const [at, segment] of segments.entries()) {
+      if (await this.#isSound(segment)) continue;
+      if (!(await this.#rewrite(shard, segments[at - 1]?.last ?? 0, segment))) isSound = false;
+    }
+    return isSound;
+  }
+
+  async #isSound(file: BackupFile): Promise<boolean> {
+    const damage = await this.#directory.findDamage(file);
     if (damage !== null) this.damage.push(damage);
     return damage === null;
+  }
+
+  /**
+   * Copies a segment that begins after entry `previous` again, which also repairs the older backups
+   * that share it. False: the cluster no longer gives the same bytes.
+   */
+  async #rewrite(shard: ShardId, previous: number, segment: BackupSegment): Promise<boolean> {
+    const pieces: Uint8Array[] = [];
+    for (let index = previous, bytes = 0; index < segment.last; ) {
+      const piece = await this.#read(shard, index + 1, segment.last);
+      if (piece === null || bytes > segment.bytes) return false;
+      pieces.push(piece.bytes);
+      bytes += piece.bytes.length;
+      index += piece.entries.length;
+    }
+    return (await this.#directory.write(shard, 'segment', pieces)).name === segment.name;
   }
 
   /** Adds the entries up to `end`, and applies those that `state` lacks. Null: some are gone. */

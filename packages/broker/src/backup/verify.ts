@@ -1,7 +1,9 @@
 /** `seriatim backup verify`. */
 import { placedPartitions } from '../meta/model.ts';
-import { MetaState } from '../meta/state.ts';
-import { BackupDirectory } from './backup-directory.ts';
+import { BackupUnreachable } from './backup-directory.ts';
+import { readMeta } from './catalog.ts';
+import type { BackupLocation } from './location.ts';
+import { type BackupChoice, openBackup } from './open-backup.ts';
 import { readPartition } from './partition-reading.ts';
 
 /** A topic in a backup. */
@@ -17,12 +19,11 @@ export interface VerifiedTopic {
 
 /** Reads every byte of a backup. Rejects if the manifest or the meta state can't be read. */
 export async function verifyBackup(
-  path: string,
+  location: BackupLocation,
+  choice: BackupChoice = {},
 ): Promise<{ readonly timeMs: number; readonly topics: readonly VerifiedTopic[] }> {
-  const directory = new BackupDirectory(path);
-  const manifest = await directory.manifest();
-  const meta = new MetaState();
-  meta.restore(await directory.read(manifest.meta));
+  const { directory, manifest } = await openBackup(location, choice);
+  const meta = await readMeta(directory, manifest);
   const topics: VerifiedTopic[] = [];
   for (const topic of meta.placedTopics()) {
     const { id, name } = topic;
@@ -34,6 +35,7 @@ export async function verifyBackup(
         for await (const _ of pieces);
         messages += state.nextOffset - state.lowWatermark;
       } catch (error) {
+        if (error instanceof BackupUnreachable) throw error;
         problems.push(`partition ${partition} of topic "${name}": ${(error as Error).message}`);
       }
     }

@@ -12,7 +12,8 @@ import {
   openNodeStore,
   type RecordPiece,
 } from '@seriatim/storage';
-import { BackupDirectory, BackupError } from '../backup/backup-directory.ts';
+import { BackupError } from '../backup/backup-directory.ts';
+import { type OpenBackup, openBackup } from '../backup/open-backup.ts';
 import { readPartition } from '../backup/partition-reading.ts';
 import { EPOCHS_SKIPPED, restoredMeta } from '../backup/restored-meta.ts';
 import { firstMetaConfiguration } from '../control/member/formation.ts';
@@ -37,10 +38,10 @@ export interface RestoredNode {
 
 /**
  * Gives the node of `config` its replicas from a backup. `topics`: empty for all. It never
- * overwrites data, and leaves none if the backup is damaged.
+ * overwrites data, and leaves none if the backup is damaged. A location means its newest backup.
  */
 export async function restoreBackup(
-  path: string,
+  backup: string | OpenBackup,
   config: NodeConfig,
   topics: readonly string[],
   holdTimers: boolean = false,
@@ -48,8 +49,7 @@ export async function restoreBackup(
   const node = config.nodeId as NodeId;
   const nodes = config.peers.map(({ id }) => id as NodeId).sort((a, b) => a - b);
   if (!nodes.includes(node)) throw new BackupError(`\`peers\` must name all new nodes, also node ${node}`);
-  const directory = new BackupDirectory(path);
-  const manifest = await directory.manifest();
+  const { directory, manifest } = typeof backup === 'string' ? await openBackup(backup) : backup;
   // The nodes tell their labels only when they start. Nodes with the same host share a machine.
   const labels = new Map(
     config.peers.map(({ id, address }) => [id as NodeId, { machine: splitAddress(address).host }]),

@@ -1,10 +1,12 @@
-/** `seriatim backup create`, `verify` and `restore`. */
+/** `seriatim backup create`, `list`, `verify` and `restore`. */
 import { readdir } from 'node:fs/promises';
 import {
   type BackupSource,
   createBackup,
+  listBackups,
   loadConfig,
   machineNodes,
+  openBackup,
   restoreBackup,
   verifyBackup,
 } from '@seriatim/broker';
@@ -12,14 +14,24 @@ import { Cluster, SeriatimError } from '@seriatim/client';
 import { count, size } from '@seriatim/protocol/words';
 import { say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
-import { writeTable } from '../output/table.ts';
-import { note, type Terminal, writeJson } from '../output/terminal.ts';
+import { prose, writeTable } from '../output/table.ts';
+import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
 import { commandText } from '../output/text.ts';
 
-/** `verify` and `restore` need no cluster, so they lack the common options. */
+/** `list`, `verify` and `restore` need no cluster, so they lack the common options. */
 interface BackupOptions {
-  readonly directory: string;
+  readonly location: string;
+  /** Milliseconds since 1970. */
+  readonly at?: number;
   readonly json?: boolean;
+}
+
+/** Options of `backup create`. */
+export interface CreateBackupOptions extends CommonOptions {
+  readonly location: string;
+  /** Milliseconds. */
+  readonly keep?: number;
+  readonly repair?: boolean;
 }
 
 /** Options of `backup restore`. */
@@ -30,36 +42,49 @@ interface RestoreOptions extends BackupOptions {
   readonly holdTimers?: boolean;
 }
 
-const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()}`;
+const iso = (timeMs: number): string => new Date(timeMs).toISOString();
+const asOf = (timeMs: number): string => `as of ${iso(timeMs)}`;
 
-export async function create(terminal: Terminal, options: BackupOptions & CommonOptions): Promise<void> {
-  const { directory } = options;
-  if (await isUnrelated(directory))
+export async function create(terminal: Terminal, options: CreateBackupOptions): Promise<void> {
+  const { location, keep: keepMs, repair } = options;
+  if (/^(?!s3:\/\/)[a-z][a-z\d]+:\//i.test(location))
+    note(terminal, `warning: ${location} names a local directory. A bucket begins with s3://.`);
+  if (await isUnrelated(location))
     note(
       terminal,
-      `warning: ${directory} is not empty, and holds no backup. The backup adds "manifest" and "shards" to it, and keeps the other files.`,
+      `warning: ${location} is not empty, and holds no backup. The backup adds "manifest" and "shards" to it, and keeps the other files.`,
     );
+  const progress = new Progress(terminal);
+  let [shard, movedBytes] = ['the meta shard', 0];
+  const show = (): void => progress.show(() => `${size(movedBytes)} done; copying ${shard}`);
+  const onPartition = (name: string): void => {
+    shard = name;
+  };
+  const onProgress = (bytes: number): void => {
+    movedBytes = bytes;
+    show();
+  };
   const created = await withClient(Cluster)(options, (cluster, call) => {
     const source: BackupSource = (name, request) =>
       cluster
         .retrying(name, call, ({ connection, timeoutMilliseconds }) =>
           connection.call(name, request, timeoutMilliseconds),
         )
-        .catch(explainOldNode);
-    return createBackup(source, directory, (name) => {
-      if (terminal.stderr.isTTY === true) note(terminal, `Copying ${name}`);
-    });
-  });
+        .catch(explainOldNode)
+        .finally(show);
+    return createBackup(source, location, onPartition, { keepMs, repair, onProgress });
+  }).finally(() => progress.end());
   const { topics, timeMs, bytes, transferredBytes, repaired, deletedTopics } = created;
   for (const damage of repaired) note(terminal, `${damage}. This run has replaced it.`);
   for (const topic of deletedTopics)
     note(terminal, `The backup lacks topic "${topic}", which was deleted before it could be copied.`);
+  for (const text of created.notes) note(terminal, text);
   const sizes = `The backup has ${size(bytes)}; this run transferred ${size(transferredBytes)}.`;
   await say(
     terminal,
     options,
     created,
-    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: ${commandText('backup verify', [directory])}`,
+    `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: ${commandText('backup verify', [location])}`,
   );
 }
 
@@ -67,7 +92,8 @@ export async function create(terminal: Terminal, options: BackupOptions & Common
 async function isUnrelated(directory: string): Promise<boolean> {
   const names = await readdir(directory).catch((): string[] => []);
   // An interrupted first run leaves `shards`, and a new file system has `lost+found`.
-  return !names.includes('manifest') && names.some((name) => name !== 'shards' && name !== 'lost+found');
+  const expected = ['shards', 'history', 'lost+found'];
+  return !names.includes('manifest') && names.some((name) => !expected.includes(name));
 }
 
 function explainOldNode(error: unknown): never {
@@ -77,9 +103,31 @@ function explainOldNode(error: unknown): never {
   });
 }
 
+const warningsTo = (terminal: Terminal) => (text: string) => note(terminal, `warning: ${text}`);
+
+const choiceOf = (terminal: Terminal, { at }: BackupOptions, progress: Progress) => ({
+  atMs: at,
+  onNote: warningsTo(terminal),
+  onProgress: (bytes: number) => progress.show(() => `Read ${size(bytes)} of the backup`),
+});
+
+export async function list(terminal: Terminal, options: BackupOptions): Promise<void> {
+  const backups = await listBackups(options.location, { onNote: warningsTo(terminal) });
+  if (options.json) return writeJson(terminal, backups);
+  await writeTable(terminal, backups, {
+    Time: ({ timeMs }) => iso(timeMs),
+    Cluster: ({ clusterId }, isTerminal) => (isTerminal ? clusterId.slice(0, 8) : clusterId),
+    Topics: ({ topics }) => topics,
+    Size: ({ bytes }, isTerminal) => (isTerminal ? size(bytes) : bytes),
+    'Dropped topics': ({ droppedTopics }) => prose(droppedTopics.join(', ')),
+  });
+}
+
 /** Resolves with true if the backup is sound. */
 export async function verify(terminal: Terminal, options: BackupOptions): Promise<boolean> {
-  const verified = await verifyBackup(options.directory);
+  const progress = new Progress(terminal);
+  const choice = choiceOf(terminal, options, progress);
+  const verified = await verifyBackup(options.location, choice).finally(() => progress.end());
   const problems = verified.topics.flatMap((topic) => topic.problems);
   if (options.json) await writeJson(terminal, verified);
   else {
@@ -93,7 +141,7 @@ export async function verify(terminal: Terminal, options: BackupOptions): Promis
     const verdict =
       problems.length === 0
         ? 'sound.'
-        : 'damaged. Run `backup create` again to replace the damaged files, or restore only the sound topics.';
+        : 'damaged. Run `backup create --repair` to replace the damaged files, or restore only the sound topics.';
     note(terminal, [...problems, `The backup ${asOf(verified.timeMs)} is ${verdict}`].join('\n'));
   }
   return problems.length === 0;
@@ -112,12 +160,21 @@ export async function restore(terminal: Terminal, options: RestoreOptions): Prom
     },
     onWarning: (warning) => note(terminal, `warning: ${warning}`),
   });
-  for (const node of machineNodes(config)) {
-    const restored = await restoreBackup(options.directory, node, options.topic ?? [], options.holdTimers);
+  const progress = new Progress(terminal);
+  const backup = await openBackup(options.location, choiceOf(terminal, options, progress));
+  const nodes = machineNodes(config);
+  for (const node of nodes) {
+    const restoring = restoreBackup(backup, node, options.topic ?? [], options.holdTimers);
+    const restored = await restoring.finally(() => progress.end());
     const { topics, timeMs, clusterId, notes } = restored;
     const done = `Restored ${count(topics.length, 'topic')} ${asOf(timeMs)} for node ${node.nodeId} of cluster ${clusterId}.`;
     if (options.json) await writeJson(terminal, restored);
     else note(terminal, [...notes, done].join('\n'));
   }
-  if (!options.json) note(terminal, 'Start the nodes when all of them are restored.');
+  if (options.json) return;
+  const { timeMs } = backup.manifest;
+  // A schedule may add a backup before the next node is restored.
+  if (options.at !== timeMs && nodes.some(({ peers }) => peers.length > nodes.length))
+    note(terminal, `To get the same backup on the other nodes, use --at ${iso(timeMs)}`);
+  note(terminal, 'Start the nodes when all of them are restored.');
 }

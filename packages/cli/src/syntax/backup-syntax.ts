@@ -1,4 +1,5 @@
 /** The commands `backup …`, with their options. */
+import { AT_OPTION, keepTime } from '../options/backup-time.ts';
 import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/backup-command.ts');
@@ -6,22 +7,37 @@ const JSON_OPTION = ['--json', 'print the result as JSON'] as const;
 
 /** Adds the commands to the program. */
 export function addBackupCommands({ root, leaf, run }: CommandLine): void {
-  const backup = root.command('backup').description('Create, verify and restore backups.');
+  const backup = root.command('backup').description('Create, list, verify and restore backups.');
   leaf(
     backup,
-    'create <directory>',
-    'Copy a running cluster into a directory. A later run updates the backup: it adds new data, and removes data that the cluster has deleted.',
-  ).action(run(commands, 'create'));
+    'create <location>',
+    'Copy a running cluster into a directory or to s3://BUCKET/PATH. A later run copies only the new data. It replaces the earlier backup, unless --keep has begun a history there.',
+  )
+    .option(
+      '--keep <time>',
+      'keep earlier backups for this long, such as 7d, and remove older ones',
+      keepTime,
+    )
+    .option('--repair', 'in a bucket too, read all files of the last backup, and replace damaged ones')
+    .action(run(commands, 'create'));
   backup
-    .command('verify <directory>')
+    .command('list <location>')
+    .alias('ls')
+    .description('List the backups of a location. The newest comes last.')
+    .option(...JSON_OPTION)
+    .action(run(commands, 'list'));
+  backup
+    .command('verify <location>')
     .description('Read a whole backup, and list its topics. The exit code is 1 if the backup is damaged.')
+    .option(...AT_OPTION)
     .option(...JSON_OPTION)
     .action(run(commands, 'verify'));
   backup
-    .command('restore <directory>')
+    .command('restore <location>')
     .description(
       'Fill the data directory of a new node from a backup. Run it for each node of a new cluster, before you start the nodes.',
     )
+    .option(...AT_OPTION)
     .option('--config <file>', "the node's configuration file; SERIATIM_ variables apply as for the node")
     .option('--processes <n>', 'restore all nodes that seriatim-node starts with this option')
     .option(

@@ -7,6 +7,12 @@ import { Sink } from '../sink.ts';
 import { serveSubscriptions } from './subscription-server.ts';
 
 vi.mock('@seriatim/broker', () => ({
+  async verifyBackup(_location: string, { onProgress }: { onProgress(bytes: number): void }) {
+    const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 6_000);
+    onProgress(1_000);
+    now.mockRestore();
+    return { timeMs: 1, topics: [] };
+  },
   createBackup: async () => ({
     timeMs: 1,
     topics: [],
@@ -14,6 +20,7 @@ vi.mock('@seriatim/broker', () => ({
     transferredBytes: 0,
     repaired: [],
     deletedTopics: [],
+    notes: [],
   }),
 }));
 
@@ -32,4 +39,19 @@ it.each([
   const env = { SERIATIM_ENDPOINTS: endpoint };
   expect(await run(['backup', 'create', directory], { stdout, stderr, env })).toBe(0);
   expect(stderr.text.includes(`warning: ${directory} is not empty`)).toBe(warns);
+});
+
+it.each([
+  ...['7', '0d', '1w', ''].map((time) => ['create', `--keep=${time}`, 'with its unit']),
+  ...['1h', '2027-01-31', '2027-01-31T09:00', '2027-02-30T09:00Z', '2027-13-01T09:00Z'].map((time) => ['verify', `--at=${time}`, 'with its zone']),
+])('refuses backup %s %s', async (command, option, advice) => {
+  const [stdout, stderr] = [new Sink(), new Sink()];
+  expect(await run(['backup', command, 'shop', option], { stdout, stderr, env: {} })).toBe(2);
+  expect(stderr.text).toContain(advice);
+});
+
+it('shows the progress of a long run without a terminal', async () => {
+  const [stdout, stderr] = [new Sink(), new Sink()];
+  expect(await run(['backup', 'verify', 'shop', '--json'], { stdout, stderr, env: {} })).toBe(0);
+  expect(stderr.text).toMatch(/^Read .* of the backup\n$/);
 });

@@ -16,8 +16,7 @@ export async function writeSmallFile(files: FileSystem, path: string, text: stri
   const temporary = `${path}.new`;
   await unlinkIfThere(files, temporary);
   const file = await files.create(temporary);
-  const body = Buffer.from(text, 'utf8');
-  await file.write(0, [Buffer.from(`${checksumOf(body)}\n`), body]);
+  await file.write(0, [encodeSmallFile(text)]);
   await file.sync();
   await file.close();
   await files.rename(temporary, path);
@@ -26,7 +25,17 @@ export async function writeSmallFile(files: FileSystem, path: string, text: stri
 
 /** Reads a file written by {@link writeSmallFile}. */
 export async function readSmallFile(files: FileSystem, path: string): Promise<SmallFile> {
-  const read = await readWholeFile(files, path).catch(ifMissing(null));
+  return decodeSmallFile(await readWholeFile(files, path).catch(ifMissing(null)));
+}
+
+/** The bytes of a small file with this text. */
+export function encodeSmallFile(text: string): Uint8Array {
+  const body = Buffer.from(text, 'utf8');
+  return Buffer.concat([Buffer.from(`${checksumOf(body)}\n`), body]);
+}
+
+/** Checks the bytes of a small file. Null stands for a missing file. */
+export function decodeSmallFile(read: Uint8Array | null): SmallFile {
   if (read === null) return { type: 'missing' };
   const bytes = Buffer.from(read);
   const body = bytes.subarray(9);

@@ -180,6 +180,7 @@ const ROUTES: Trials = {
 
 const OTHERS: Trials = {
   'backup create': { prints: /^Backed up 3 topics/m },
+  'backup list': { prints: /^\S+Z\t\S+\t3\t/m },
   'backup verify': { prints: /^orders\t8\t1\t\d+\tsound$.* is sound/ms },
   'backup restore': {
     async before() {
