@@ -78,11 +78,20 @@ test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS))(
     const directory = mkdtempSync(join(tmpdir(), 'seriatim-release-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     unpack(recorded.data, directory);
-    const { cluster, start } = await newCluster([1]);
-    await start([join(directory, 'backup')]);
+    const backup = join(directory, 'backup');
+    const { cluster, endpoints, start } = await newCluster([1]);
+    await start([backup]);
     await keepEmitsStuck(cluster, recorded.level);
     expect(await contentsOf(cluster, recorded.level)).toEqual(recorded.contents);
     expect(await goOn(cluster, recorded.level)).toEqual(recorded.afterwards);
+
+    // The release's backup becomes the first one of a history.
+    const { stdout: verified } = await seriatim([], 'backup', 'verify', backup, '--json');
+    const created = await seriatim(endpoints, 'backup', 'create', backup, '--keep', '1d');
+    expect(created.code, created.stderr).toBe(0);
+    const at = new Date(JSON.parse(verified).timeMs).toISOString();
+    const again = await seriatim([], 'backup', 'verify', backup, '--json', '--at', at);
+    expect(again).toMatchObject({ code: 0, stdout: verified });
   },
 );
 

@@ -78,7 +78,7 @@ export interface Manifest {
 
 /** How a {@link BackupDirectory} works. */
 export interface BackupFileOptions {
-  /** Reads old files to find damage, even in a bucket. Otherwise it checks only their sizes there. */
+  /** Reads old files to find damage, even in a bucket. Otherwise only their sizes count there. */
   readonly repair?: boolean | undefined;
   /** Gets the bytes of all files that were read or written so far. */
   readonly onProgress?: ((bytes: number) => void) | undefined;

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
@@ -6,18 +6,21 @@ import type { Index } from '@seriatim/raft';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { createBackup } from '../../src/backup/create.ts';
+import { DirectoryStore } from '../../src/backup/directory-store.ts';
+import { listBackups } from '../../src/backup/open-backup.ts';
 import { joinParts } from '../../src/backup/parts.ts';
+import { IDS_SKIPPED } from '../../src/backup/restored-meta.ts';
 import type { BackupSource } from '../../src/backup/shard-copier.ts';
 import { verifyBackup } from '../../src/backup/verify.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
 
 /** A cluster without topics at a meta index. A recovery has set `generationOffset`. */
-function clusterAt(index: number, generationOffset?: number): BackupSource {
-  const tables = Object.assign(new MetaTables(), { clusterId: 'shop', generationOffset });
+function clusterAt(index: number, generationOffset?: number, clusterId = 'shop'): BackupSource {
+  const tables = Object.assign(new MetaTables(), { clusterId, generationOffset });
   const answers: Record<string, unknown> = {
     ReadShardImage: { page: joinParts([Uint8Array.of(1), ...writeImage(tables, index as Index)]) },
-    TakeCut: { clusterId: 'shop', timeMs: 1, positions: [{ shard: META_SHARD, index }] },
+    TakeCut: { clusterId, timeMs: 1, positions: [{ shard: META_SHARD, index }] },
   };
   return async (name) => answers[name] as never;
 }
@@ -82,5 +85,39 @@ it.each([
     };
     await expect(createBackup(refusing, join(parent, target))).rejects.toThrow('refused');
     expect(readdirSync(parent, { recursive: true })).toEqual(left);
+  },
+);
+
+const KEEP = { keepMs: 1_000 };
+
+it('lets a recovered or restored cluster join a history, but not a new one', async () => {
+  const { path, metaFile } = await backupAt50(8);
+  await createBackup(clusterAt(60, 5_000), path, undefined, KEEP);
+  await expect(createBackup(clusterAt(70, 0, 'new'), path, undefined, KEEP)).rejects.toThrow('not of new');
+  await createBackup(clusterAt(IDS_SKIPPED + 50, 0, 'restored'), path);
+  expect((await listBackups(path)).map(({ clusterId }) => clusterId)).toEqual(['shop', 'shop', 'restored']);
+  expect(existsSync(metaFile)).toBe(true);
+});
+
+it.each([0, 1, 2, 3, 4])(
+  'keeps a single backup if write %i of the first run with keepMs fails',
+  async (at) => {
+    const { path, metaFile } = await backupAt50(8);
+    let writes = 0;
+    class FailingStore extends DirectoryStore {
+      override async put(key: string, bytes: Uint8Array): Promise<void> {
+        if (writes++ === at) throw new Error('no space left');
+        await super.put(key, bytes);
+      }
+    }
+    await expect(createBackup(clusterAt(60), new FailingStore(path), undefined, KEEP)).rejects.toThrow(
+      'no space',
+    );
+    expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
+    // Only the catalog was left to write, so the failed run has made a whole backup.
+    const backups = at === 4 ? 3 : 2;
+    expect(await createBackup(clusterAt(70), path, undefined, KEEP)).toMatchObject({ backups });
+    expect(await new DirectoryStore(path).list('shards')).toHaveLength(backups);
+    expect(existsSync(metaFile)).toBe(true);
   },
 );

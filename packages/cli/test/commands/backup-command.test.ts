@@ -43,7 +43,11 @@ it.each([
 
 it.each([
   ...['7', '0d', '1w', ''].map((time) => ['create', `--keep=${time}`, 'with its unit']),
-  ...['1h', '2027-01-31', '2027-01-31T09:00', '2027-02-30T09:00Z', '2027-13-01T09:00Z'].map((time) => ['verify', `--at=${time}`, 'with its zone']),
+  ...['1h', '2027-01-31', '2027-01-31T09:00', '2027-02-30T09:00Z', '2027-13-01T09:00Z'].map((time) => [
+    'verify',
+    `--at=${time}`,
+    'with its zone',
+  ]),
 ])('refuses backup %s %s', async (command, option, advice) => {
   const [stdout, stderr] = [new Sink(), new Sink()];
   expect(await run(['backup', command, 'shop', option], { stdout, stderr, env: {} })).toBe(2);

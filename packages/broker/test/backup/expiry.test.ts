@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest';
+import { unexpired } from '../../src/backup/expiry.ts';
+
+const KEEP = 50;
+const entry = (run: number, nodeError = 0, commandError = 0) => ({
+  run,
+  clusterId: 'shop',
+  keepMs: KEEP,
+  timeMs: 10 * run + nodeError,
+  commandTimeMs: 10 * run + commandError,
+});
+type Entry = ReturnType<typeof entry>;
+const runsOf = (entries: readonly Entry[]): number[] => entries.map(({ run }) => run);
+const firstRuns = (length: number): Entry[] => Array.from({ length }, (_, run) => entry(run));
+
+it('keeps the period, and the last backup before it', () => {
+  expect(runsOf(unexpired(firstRuns(10), entry(10), KEEP))).toEqual([4, 5, 6, 7, 8, 9]);
+});
+
+it('removes nothing because of an outage', () => {
+  expect(unexpired(firstRuns(5), entry(1_000), KEEP)).toHaveLength(5);
+});
+
+it('does not shorten the history of another cluster', () => {
+  const trial = (run: number): Entry => ({ ...entry(run), clusterId: 'trial', keepMs: 1 });
+  expect(runsOf(unexpired([...firstRuns(8), trial(8), trial(9)], trial(10), 1))).toEqual([4, 5, 6, 7, 9]);
+});
+
+const WRONG: Record<string, (run: number) => boolean> = {
+  once: (run) => run === 10,
+  'for a while': (run) => run >= 10 && run < 14,
+  'from then on': (run) => run >= 10,
+  'in every third run': (run) => run % 3 === 0,
+};
+
+it.each(Object.entries(WRONG))('keeps the period and stays short if a clock is wrong %s', (_, isWrong) => {
+  for (const clock of ['node', 'command', 'shared']) {
+    for (const jump of [-1e9, -35, 35, 1e9]) {
+      let history: readonly Entry[] = [];
+      for (let run = 0; run < 40; run++) {
+        const error = isWrong(run) ? jump : 0;
+        const added = entry(run, clock === 'command' ? 0 : error, clock === 'node' ? 0 : error);
+        history = [...unexpired(history, added, KEEP), added];
+        expect(runsOf(history).slice(-6)).toEqual(runsOf(firstRuns(run + 1)).slice(-6));
+        expect(history.length).toBeLessThan(20);
+      }
+    }
+  }
+});
+
+it('removes nothing early if one clock runs much too fast', () => {
+  for (const fast of [(run: number) => entry(run, 1e6 * run), (run: number) => entry(run, 0, 1e6 * run)])
+    expect(unexpired([0, 1, 2, 3].map(fast), fast(4), KEEP)).toHaveLength(4);
+});
