@@ -3,7 +3,7 @@
 const SHARD_FILE = /^(\d+-[0-9a-f]{64})(?:-(\d+-[0-9a-f]{16}))?\.(image|segment)(?:\.new)?$/;
 const MANIFEST_FILE = /^(\d+-[0-9a-f]{16})\.manifest(?:\.new)?$/;
 
-/** Names a run and its backup: a number that counts the backups of a location, and 16 hex digits. */
+/** Names a run and its backup: the backup's number in its location, and 16 hex digits. */
 export type RunId = string;
 
 export const numberOf = (run: RunId): number => Number.parseInt(run, 10);
