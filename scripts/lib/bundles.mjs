@@ -11,14 +11,19 @@ import { root } from './prepare.mjs';
 
 export const SCOPE = '@seriatim/';
 
-/** This dependency is an ES module, and Yarn's Plug'n'Play can't `require` it. So it is bundled. */
-export const INLINED = 'get-east-asian-width';
+/** These dependencies are bundled, and users don't install them. */
+export const INLINED = [
+  // An ES module, which Yarn's Plug'n'Play can't `require`.
+  'get-east-asian-width',
+  // It names its own parts with ranges, whose later versions may refuse our oldest Node.
+  '@aws-sdk/client-s3',
+];
 
 /**
  * The bundled packages of other projects. A node would load about 100 files for each of the last
  * two. They stay dependencies, because our types name them.
  */
-const BUNDLED = [INLINED, 'prom-client', 'zod'];
+const BUNDLED = [...INLINED, 'prom-client', 'zod'];
 
 /**
  * @typedef {object} Manifest
@@ -184,12 +189,22 @@ const foreignFolderOf = (path) =>
  */
 function licensesOf(paths) {
   const folders = new Set(paths.filter(isAbsolute).flatMap((path) => foreignFolderOf(path) ?? []));
-  return [...folders].map((folder) => {
+  return [...folders].flatMap((folder) => {
     const file = readdirSync(join(root, folder)).find((one) => /^licen[cs]e/i.test(one));
+    if (file === undefined && sharesAwsLicense(folder)) return [];
     if (file === undefined) throw new Error(`${folder} has no licence file, so it can't be bundled`);
     const name = folder.replace(/.*node_modules\/@?/, '').replace('/', '-');
-    return [`LICENSE-${name}`, readFileSync(join(root, folder, file), 'utf8')];
+    return [[`LICENSE-${name}`, readFileSync(join(root, folder, file), 'utf8')]];
   });
+}
+
+/**
+ * A few parts of the AWS SDK have no licence file. That of `@aws-sdk/client-s3` has their terms.
+ * @param {string} folder
+ */
+function sharesAwsLicense(folder) {
+  const { name, license } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+  return name.startsWith('@aws-sdk/') && license === 'Apache-2.0';
 }
 
 /**

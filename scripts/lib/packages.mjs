@@ -28,7 +28,7 @@ export const thirdPartyDependenciesOf = (names, field = 'dependencies') =>
   Object.fromEntries(
     names
       .flatMap((name) => Object.entries(manifestOf(name)[field] ?? {}))
-      .filter(([dependency]) => !dependency.startsWith(SCOPE) && dependency !== INLINED),
+      .filter(([dependency]) => !dependency.startsWith(SCOPE) && !INLINED.includes(dependency)),
   );
 
 /** What each entry of `seriatim` exports. */

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { bundled } from '../../../scripts/lib/packages.mjs';
+import { awsVariables } from '../../support/aws-variables.ts';
 import { freePortRange, freePorts } from '../../support/free-ports.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
@@ -152,6 +153,33 @@ describe('the package seriatim in a CommonJS project', () => {
     expect(native(copy)).toEqual(native(original));
   });
 
+  it('has the S3 library in its bundle, with the licence', async () => {
+    const broker = join(project, 'node_modules/seriatim/dist/node_modules/@seriatim/broker');
+    expect(readdirSync(broker)).toContain('LICENSE-aws-sdk-client-s3');
+    expect(readdirSync(join(project, 'node_modules'))).not.toContain('@aws-sdk');
+    const variables = awsVariables(await freePortRange(1));
+    const verified = run(
+      tool('seriatim', project),
+      ['backup', 'verify', 's3://backups/shop'],
+      project,
+      variables,
+    );
+    await expect(verified).rejects.toThrow('ECONNREFUSED');
+  });
+
+  it('loads the S3 library only for a bucket', async () => {
+    const source = `
+      require('./node_modules/seriatim/dist/node_modules/@seriatim/broker/dist/index.js')
+        .verifyBackup(process.argv[1])
+        .catch(() => console.log(Object.keys(require.cache).some((path) => fs.readFileSync(path).includes('x-amz-'))));
+    `;
+    const variables = awsVariables(await freePortRange(1));
+    expect(await run(process.execPath, ['-e', source, 'shop'], project, variables)).toBe('false\n');
+    expect(await run(process.execPath, ['-e', source, 's3://backups/shop'], project, variables)).toBe(
+      'true\n',
+    );
+  });
+
   it('compiles and runs', SLOW, async () => {
     expect(await compileAndRun(project, USE_OF_ALL_ENTRIES)).toBe('UNKNOWN_TOPIC\norder-17 1\n');
   });
@@ -217,7 +245,7 @@ it('installs the client without the broker, to be imported and type-checked', SL
   const project = await install(packed.client);
   const installed = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
   expect(
-    installed.filter((path) => /@seriatim.broker|(?:^|node_modules.)(?:level|ffi-rs)$/.test(path)),
+    installed.filter((path) => /@seriatim.broker|aws-sdk|(?:^|node_modules.)(?:level|ffi-rs)$/.test(path)),
   ).toEqual([]);
   const source = `
     import { Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';

@@ -1,4 +1,3 @@
-import { BackupError } from './backup-directory.ts';
 import { DirectoryStore } from './directory-store.ts';
 import type { BackupStore } from './store.ts';
 
@@ -11,6 +10,8 @@ export const isBucket = (location: string): boolean => /^s3:\/\//i.test(location
 /** Returns the store of a location. It creates nothing there. */
 export async function openStore(location: BackupLocation): Promise<BackupStore> {
   if (typeof location !== 'string') return location;
-  if (isBucket(location)) throw new BackupError(`${location} is a bucket; name a directory`);
-  return new DirectoryStore(location);
+  if (!isBucket(location)) return new DirectoryStore(location);
+  // The S3 library is large, and nodes and most commands don't need it.
+  const { BucketStore } = await import('./s3/bucket-store.ts');
+  return BucketStore.open(location);
 }

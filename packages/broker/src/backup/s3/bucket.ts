@@ -1,0 +1,171 @@
+import { createHash } from 'node:crypto';
+import {
+  AbortMultipartUploadCommand,
+  type CompletedPart,
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListMultipartUploadsCommand,
+  PutObjectCommand,
+  paginateListObjectsV2,
+  type S3Client,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3';
+import { BackupError } from '../backup-directory.ts';
+import type { StoredObject } from '../store.ts';
+import type { BucketAddress } from './address.ts';
+import type { S3Connection } from './connection.ts';
+import { explainFailure, type S3Failure } from './failure.ts';
+
+/** A larger object goes up in parts of this size. A usual segment needs only one request. */
+export const PART_BYTES: number = 32 * 1024 * 1024;
+
+/** An object's content, and the server's name for that content. */
+export interface ObjectVersion {
+  readonly bytes: Uint8Array;
+  readonly etag: string;
+}
+
+/** The requests for the objects under one prefix. Each one rejects with a {@link BackupError}. */
+export class Bucket {
+  readonly url: string;
+  readonly #address: BucketAddress;
+  readonly #client: S3Client;
+  readonly #server: string;
+
+  constructor(address: BucketAddress, { client, server }: S3Connection) {
+    this.url = address.url;
+    this.#address = address;
+    this.#client = client;
+    this.#server = server;
+  }
+
+  /** Null: the object does not exist. */
+  async get(key: string): Promise<ObjectVersion | null> {
+    for (let attempt = 1; ; attempt++) {
+      const answer = await this.#client
+        .send(new GetObjectCommand(this.#object(key)))
+        .catch((error: S3Failure) => (error.name === 'NoSuchKey' ? null : this.#fail('read', key, error)));
+      if (answer === null) return null;
+      try {
+        const bytes = (await answer.Body?.transformToByteArray()) ?? new Uint8Array();
+        return { bytes, etag: answer.ETag ?? '' };
+      } catch (error) {
+        // The library repeats a request only until its answer begins.
+        if (attempt >= (await this.#client.config.maxAttempts())) this.#fail('read', key, error);
+      }
+    }
+  }
+
+  async put(key: string, bytes: Uint8Array): Promise<void> {
+    try {
+      if (bytes.length > PART_BYTES) await this.#putInParts(key, bytes);
+      else await this.#client.send(new PutObjectCommand({ ...this.#object(key), ...bodyOf(bytes) }));
+    } catch (error) {
+      this.#fail('write', key, error);
+    }
+  }
+
+  /**
+   * Writes only if the object still has this `etag` (null: it does not exist). Returns `unknown` if
+   * the server refused a repeated request: an earlier attempt may have succeeded.
+   */
+  async putIf(
+    key: string,
+    bytes: Uint8Array,
+    etag: string | null,
+  ): Promise<'written' | 'refused' | 'unknown'> {
+    const condition = etag === null ? { IfNoneMatch: '*' } : { IfMatch: etag };
+    try {
+      await this.#client.send(new PutObjectCommand({ ...this.#object(key), ...bodyOf(bytes), ...condition }));
+      return 'written';
+    } catch (error) {
+      const { name, $metadata: { httpStatusCode, attempts = 1 } = {} } = error as S3Failure;
+      const isRefused =
+        httpStatusCode === 412 || name === 'ConditionalRequestConflict' || name === 'NoSuchKey';
+      if (!isRefused) this.#fail('write', key, error);
+      if (attempts === 1) return 'refused';
+    }
+    const found = await this.get(key);
+    return found !== null && Buffer.compare(found.bytes, bytes) === 0 ? 'written' : 'unknown';
+  }
+
+  async list(folder: string): Promise<StoredObject[]> {
+    const { Bucket, Key: Prefix } = this.#object(`${folder}/`);
+    const objects: StoredObject[] = [];
+    try {
+      const pages = paginateListObjectsV2({ client: this.#client }, { Bucket, Prefix, Delimiter: '/' });
+      for await (const { Contents = [] } of pages)
+        for (const { Key = '', Size = 0 } of Contents)
+          objects.push({ name: Key.slice(Prefix.length), bytes: Size });
+    } catch (error) {
+      this.#fail('list', folder, error);
+    }
+    // Some tools store an object for the folder itself.
+    return objects.filter(({ name }) => name !== '');
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#client.send(new DeleteObjectCommand(this.#object(key))).catch((error: S3Failure) => {
+      if (error.name !== 'NoSuchKey') this.#fail('delete', key, error);
+    });
+  }
+
+  /** The first 1,000 uploads in a folder that were begun and not finished. Their parts take space. */
+  async uploads(folder: string): Promise<{ readonly key: string; readonly id: string }[]> {
+    const { Bucket, Key: Prefix } = this.#object(`${folder}/`);
+    const { Uploads = [] } = await this.#client
+      .send(new ListMultipartUploadsCommand({ Bucket, Prefix }))
+      .catch((error) => this.#fail('list the uploads in', folder, error));
+    return Uploads.flatMap(({ Key = '', UploadId = '' }) =>
+      Key.startsWith(Prefix) ? { key: Key.slice(this.#address.prefix.length), id: UploadId } : [],
+    );
+  }
+
+  async abortUpload(key: string, id: string): Promise<void> {
+    await this.#client
+      .send(new AbortMultipartUploadCommand({ ...this.#object(key), UploadId: id }))
+      .catch((error) => this.#fail('abort the upload of', key, error));
+  }
+
+  /** Closes the connections. A later request opens a new one. */
+  disconnect(): void {
+    this.#client.destroy();
+  }
+
+  async #putInParts(key: string, bytes: Uint8Array): Promise<void> {
+    const { UploadId = '' } = await this.#client.send(new CreateMultipartUploadCommand(this.#object(key)));
+    const upload = { ...this.#object(key), UploadId };
+    const Parts: CompletedPart[] = [];
+    try {
+      for (let at = 0; at < bytes.length; at += PART_BYTES) {
+        const PartNumber = Parts.length + 1;
+        const body = bodyOf(bytes.subarray(at, at + PART_BYTES));
+        const { ETag } = await this.#client.send(new UploadPartCommand({ ...upload, ...body, PartNumber }));
+        Parts.push({ PartNumber, ETag });
+      }
+      await this.#client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } }));
+    } catch (error) {
+      // If this fails too, the next run aborts the upload.
+      await this.abortUpload(key, UploadId).catch(() => {});
+      throw error;
+    }
+  }
+
+  #object(key: string): { Bucket: string; Key: string } {
+    return { Bucket: this.#address.bucket, Key: this.#address.prefix + key };
+  }
+
+  #fail(action: string, key: string, error: unknown): never {
+    throw new BackupError(
+      `can't ${action} ${this.url}/${key}: ${explainFailure(error as S3Failure, this.#server)}`,
+    );
+  }
+}
+
+/** With the checksum, the server refuses bytes that were damaged on their way. */
+const bodyOf = (bytes: Uint8Array): { Body: Uint8Array; ContentMD5: string } => ({
+  Body: bytes,
+  ContentMD5: createHash('md5').update(bytes).digest('base64'),
+});

@@ -1,0 +1,48 @@
+import { S3Client } from '@aws-sdk/client-s3';
+import { BackupError } from '../backup-directory.ts';
+
+const CONNECT_MS_MAX = 10_000;
+/** A transfer may take any time, as long as bytes move. */
+const SILENCE_MS_MAX = 20_000;
+/** A signature needs a region. Servers that have no regions accept this one. */
+const DEFAULT_REGION = 'us-east-1';
+
+/** A client, and how messages name its server. */
+export interface S3Connection {
+  readonly client: S3Client;
+  readonly server: string;
+}
+
+/** Makes a client from the usual AWS variables and files. It sends no request to S3. */
+export async function connectToS3(silenceMsMax: number = SILENCE_MS_MAX): Promise<S3Connection> {
+  // The warning is about later versions of the library, and our package has its own copy.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ||= 'true';
+  // The AWS command line reads the second variable too, and the library does not.
+  const named = process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'];
+  const { config } = new S3Client(named ? { region: named } : {});
+  const endpoint = config.ignoreConfiguredEndpointUrls
+    ? undefined
+    : await config.serviceConfiguredEndpoint?.();
+  if (endpoint !== undefined && !(/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint)))
+    throw new BackupError('the S3 endpoint is not a URL; set AWS_ENDPOINT_URL to one like https://HOST:PORT');
+  const region = await config.region().catch(({ message }: Error) => {
+    if (endpoint !== undefined) return DEFAULT_REGION;
+    throw new BackupError(
+      `S3 needs a region (${message}); set AWS_REGION, or AWS_ENDPOINT_URL for a server outside AWS`,
+    );
+  });
+  const client = new S3Client({
+    region,
+    ...(endpoint === undefined ? {} : { endpoint }),
+    followRegionRedirects: true,
+    // Other servers rarely have a host name for each bucket.
+    forcePathStyle: endpoint !== undefined,
+    // Not all servers know the newer checksums. Uploads carry an MD5, and files have a SHA-256.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    // With this header, each large upload would open a connection.
+    expectContinueHeader: false,
+    requestHandler: { connectionTimeout: CONNECT_MS_MAX, socketTimeout: silenceMsMax },
+  });
+  return { client, server: endpoint === undefined ? `S3 in ${region}` : new URL(endpoint).origin };
+}

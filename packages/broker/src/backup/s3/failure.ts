@@ -1,0 +1,40 @@
+/** What the S3 library rejects with. */
+export interface S3Failure extends Error {
+  readonly code?: string;
+  readonly $metadata?: { readonly httpStatusCode?: number; readonly attempts?: number };
+}
+
+/** What to do if a server lacks conditional writes. */
+export const NEEDS_CONDITIONS =
+  'backups need conditional writes (If-Match and If-None-Match); upgrade the server, or back up to a directory and copy that';
+
+/** Says why a request failed, and what to do. A server's own text can repeat a token, so it is left out. */
+export function explainFailure({ name, message, code, $metadata }: S3Failure, server: string): string {
+  const status = $metadata?.httpStatusCode;
+  switch (name) {
+    case 'CredentialsProviderError':
+      return `found no credentials (${message.split('\n')[0]}); set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE`;
+    case 'NoSuchBucket':
+      return `${server} has no such bucket; create it first`;
+    case 'InvalidAccessKeyId':
+    case 'SignatureDoesNotMatch':
+    case 'ExpiredToken':
+    case 'InvalidToken':
+      return `${server} refuses the credentials (${name}); check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN`;
+    case 'AuthorizationHeaderMalformed':
+    case 'PermanentRedirect':
+      return `${server} expects another region (${name}); set AWS_REGION to that of the bucket`;
+    case 'RequestTimeTooSkewed':
+      return `the clocks of ${server} and of this machine differ too much; correct them`;
+    case 'InvalidObjectState':
+      return 'the object is archived; move it to a storage class that can be read at once';
+  }
+  if (status === undefined)
+    return `no answer from ${server} (${code ?? (name === 'TimeoutError' ? 'timed out' : message)}); check the server, the network and AWS_ENDPOINT_URL`;
+  if (status === 403)
+    return `${server} denies access (${name}); reading needs s3:ListBucket and s3:GetObject, and writing also s3:PutObject and s3:DeleteObject`;
+  if (status === 501) return `${server} does not support the request, and ${NEEDS_CONDITIONS}`;
+  const advice =
+    status >= 500 || status === 429 ? 'try again later' : "check AWS_ENDPOINT_URL and the server's log";
+  return `${server} answers with status ${status} (${name}); ${advice}`;
+}
