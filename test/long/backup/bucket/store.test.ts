@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { openStore } from '../../../../packages/broker/src/backup/location.ts';
 import { parseBucketAddress } from '../../../../packages/broker/src/backup/s3/address.ts';
-import { Bucket, PART_BYTES } from '../../../../packages/broker/src/backup/s3/bucket.ts';
+import { BucketClient, PART_BYTES } from '../../../../packages/broker/src/backup/s3/bucket-client.ts';
 import { connectToS3 } from '../../../../packages/broker/src/backup/s3/connection.ts';
 import { awsVariables } from '../../../support/aws-variables.ts';
 import { type S3Fault, S3Proxy } from '../../../support/s3-proxy.ts';
@@ -154,7 +154,7 @@ it('tells a missing bucket from a missing object', async () => {
 });
 
 it('gives up on a server that is silent or down', async () => {
-  const bucket = new Bucket(parseBucketAddress(`s3://${BUCKET}`), await connectToS3(50));
+  const bucket = new BucketClient(parseBucketAddress(`s3://${BUCKET}`), await connectToS3(50));
   const message = `no answer from http://127.0.0.1:${proxy.port}`;
   proxy.before = () => new Promise(() => {});
   await expect(bucket.get('manifest')).rejects.toThrow(`${message} (timed out)`);

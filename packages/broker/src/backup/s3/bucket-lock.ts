@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BackupError } from '../backup-directory.ts';
-import type { Bucket, ObjectVersion } from './bucket.ts';
+import type { BucketClient, ObjectVersion } from './bucket-client.ts';
 import { NEEDS_CONDITIONS } from './failure.ts';
 
 const KEY = 'lock';
@@ -14,7 +14,7 @@ const RENEWAL_MS = 2_000;
 const MISSED_RENEWALS_MAX = 7;
 
 /** What the lock needs of a bucket. */
-export type LockBucket = Pick<Bucket, 'url' | 'get' | 'putIf'>;
+export type LockBucket = Pick<BucketClient, 'url' | 'get' | 'putIf'>;
 /** Waits for the time between two renewals. Rejects when the signal aborts. */
 export type RenewalTimer = (signal?: AbortSignal) => Promise<void>;
 

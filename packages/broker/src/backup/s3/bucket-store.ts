@@ -1,7 +1,7 @@
 import { BackupError } from '../backup-directory.ts';
 import type { BackupStore, StoredObject } from '../store.ts';
 import { parseBucketAddress } from './address.ts';
-import { Bucket } from './bucket.ts';
+import { BucketClient } from './bucket-client.ts';
 import { BucketLock } from './bucket-lock.ts';
 import { connectToS3 } from './connection.ts';
 
@@ -14,16 +14,16 @@ const OWN_UPLOAD = /^shards\/[^/]+\.(?:image|segment)$/;
 export class BucketStore implements BackupStore {
   readonly location: string;
   readonly isRemote: boolean = true;
-  readonly #bucket: Bucket;
+  readonly #bucket: BucketClient;
   #lock: BucketLock | undefined;
 
-  constructor(bucket: Bucket) {
+  constructor(bucket: BucketClient) {
     this.location = bucket.url;
     this.#bucket = bucket;
   }
 
   static async open(url: string): Promise<BucketStore> {
-    return new BucketStore(new Bucket(parseBucketAddress(url), await connectToS3()));
+    return new BucketStore(new BucketClient(parseBucketAddress(url), await connectToS3()));
   }
 
   async get(key: string): Promise<Uint8Array | null> {

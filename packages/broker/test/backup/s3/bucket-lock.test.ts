@@ -1,7 +1,7 @@
 import { setImmediate as settle } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { sha256 } from '../../../src/backup/backup-directory.ts';
-import type { ObjectVersion } from '../../../src/backup/s3/bucket.ts';
+import type { ObjectVersion } from '../../../src/backup/s3/bucket-client.ts';
 import { BucketLock, type LockBucket } from '../../../src/backup/s3/bucket-lock.ts';
 
 function memoryBucket(): LockBucket {

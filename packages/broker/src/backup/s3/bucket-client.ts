@@ -28,7 +28,7 @@ export interface ObjectVersion {
 }
 
 /** The requests for the objects under one prefix. Each one rejects with a {@link BackupError}. */
-export class Bucket {
+export class BucketClient {
   readonly url: string;
   readonly #address: BucketAddress;
   readonly #client: S3Client;
