@@ -10,6 +10,7 @@ import { SUITES } from './lib/suites.mjs';
 /** Each of these takes arguments of its own, such as its length or a seed. */
 const PROGRAMS = {
   aging: 'test/long/aging/run.ts',
+  bucket: 'test/long/backup/bucket/run.ts',
   calls: 'test/long/ledger/calls/run.ts',
   chaos: 'test/long/chaos/run.ts',
   compose: 'scripts/compose-test.mjs',
