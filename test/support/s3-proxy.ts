@@ -11,7 +11,7 @@ export interface S3Exchange {
   readonly receivedBytes: number;
 }
 
-/** What happens to a request. A number: the proxy answers with this status instead of the server. */
+/** What happens to a request. A number: the proxy itself answers with this status. */
 export type S3Fault = 'lose the answer' | 'cut the answer' | number | undefined;
 
 /** Stands before an S3 server of this machine. It counts requests, and delays or breaks them. */

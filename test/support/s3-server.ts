@@ -1,5 +1,5 @@
 /** A real S3 server (SeaweedFS) on loopback, with dummy keys and one empty bucket. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { paginateListObjectsV2, S3 } from '@aws-sdk/client-s3';
@@ -7,11 +7,12 @@ import { until } from '../../scripts/lib/node-process.mjs';
 import { awsVariables, DUMMY_SECRET } from './aws-variables.ts';
 import { freePortRange } from './free-ports.ts';
 import { Program, WAIT_MILLISECONDS } from './program.ts';
+import { repository } from './source-files.ts';
 import { findProgram } from './tools.ts';
 
 export const BUCKET = 'backups';
-/** The rights of each access key. */
-const KEYS = { admin: ['Admin'], writer: ['Read', 'List', 'Write'], reader: ['Read', 'List'] };
+/** The access keys `admin`, `writer` and `reader`, in the server's format. */
+const KEYS = join(repository, 'test/support/s3-keys.json');
 const PARTS = ['s3', 'master', 'volume', 'filer'];
 const PORT_FLAGS = PARTS.flatMap((part) => [`${part}.port`, `${part}.port.grpc`]);
 
@@ -49,16 +50,10 @@ export class S3Server {
 
   /** Starts the process, also after `kill`, and waits until it stores objects. */
   async launch(): Promise<void> {
-    const identities = Object.entries(KEYS).map(([name, actions]) => ({
-      name,
-      actions,
-      credentials: [{ accessKey: name, secretKey: DUMMY_SECRET }],
-    }));
-    writeFileSync(join(this.#directory, 'keys.json'), JSON.stringify({ identities }));
     const flags = [
       ...['-dir=.', '-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-master.telemetry=false', '-master.peers=none'],
       ...['-master.electionTimeout=500ms', '-volume.max=100'],
-      ...['-s3', '-s3.config=keys.json', '-s3.port.iceberg=0'],
+      ...['-s3', `-s3.config=${KEYS}`, '-s3.port.iceberg=0'],
       ...['-s3.localSocket=s3.sock', '-filer.localSocket=filer.sock'],
       ...PORT_FLAGS.map((flag, at) => `-${flag}=${this.port + at}`),
     ];

@@ -112,7 +112,7 @@ export class BucketClient {
     });
   }
 
-  /** The first 1,000 uploads in a folder that were begun and not finished. Their parts take space. */
+  /** The first 1,000 unfinished uploads in a folder. Their parts take space. */
   async uploads(folder: string): Promise<{ readonly key: string; readonly id: string }[]> {
     const { Bucket, Key: Prefix } = this.#object(`${folder}/`);
     const { Uploads = [] } = await this.#client

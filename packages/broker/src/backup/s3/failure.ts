@@ -8,7 +8,7 @@ export interface S3Failure extends Error {
 export const NEEDS_CONDITIONS =
   'backups need conditional writes (If-Match and If-None-Match); upgrade the server, or back up to a directory and copy that';
 
-/** Says why a request failed, and what to do. A server's own text can repeat a token, so it is left out. */
+/** Says why a request failed, and what to do. Omits the server's text, which can have a token. */
 export function explainFailure({ name, message, code, $metadata }: S3Failure, server: string): string {
   const status = $metadata?.httpStatusCode;
   switch (name) {
