@@ -1,4 +1,5 @@
 /** The commands `backup …`, with their options. */
+import { AT_OPTION } from '../options/backup-time.ts';
 import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/backup-command.ts');
@@ -32,4 +33,12 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
     .option('--hold-timers', 'let no timer fire until you run `topic alter TOPIC --hold-timers 0`')
     .option(...JSON_OPTION)
     .action(run(commands, 'restore'));
+  leaf(
+    backup,
+    'import <location> <topic>',
+    "Send a topic's messages from a backup into a new topic of a running cluster. It brings no subscriptions, states or pending timers.",
+  )
+    .option('--as <name>', 'the name of the new topic (default: the name in the backup)')
+    .option(...AT_OPTION)
+    .action(run(() => import('../commands/backup-import-command.ts'), 'importTopic'));
 }

@@ -161,6 +161,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'backup restore': [
     ['Restore the data of node 1', 'seriatim backup restore backups/shop --config node-1.json'],
   ],
+  'backup import': [
+    ['Bring a topic back under another name', 'seriatim backup import backups/shop orders --as old-orders'],
+  ],
 
   'token create': [
     [

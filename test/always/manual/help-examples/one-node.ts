@@ -190,6 +190,7 @@ const OTHERS: Trials = {
     prints: /^Restored 3 topics .* for node 1 /m,
     holds: () => readdirSync('restored').length > 0,
   },
+  'backup import': { prints: /^Imported [\d,]+ messages? .* into the new topic "old-orders"/m },
   bench: { prints: /^produce: messages\/s\t\d.*(?<!\d)0 not stored, 0 out of order/ms },
   sqs: {
     adapt: (line) => `${line} --port 0`,

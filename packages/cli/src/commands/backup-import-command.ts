@@ -1,0 +1,75 @@
+/** `seriatim backup import`. */
+import { type BackedUpTopic, findBackedUpTopic, openBackup } from '@seriatim/broker';
+import { Cluster } from '@seriatim/client';
+import { TOPIC_NAME, TOPIC_NAME_LENGTH_MAX, TOPIC_SETTINGS, type TopicSettings } from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import { type ImportedTopic, importBackup } from '../import/backup-import.ts';
+import { say, withClient } from '../options/clients.ts';
+import { type TopicOptions, UsageError } from '../options/usage.ts';
+import { note, Progress, type Terminal } from '../output/terminal.ts';
+import { commandText } from '../output/text.ts';
+
+interface ImportOptions extends TopicOptions {
+  readonly location: string;
+  readonly as?: string;
+  readonly at?: number;
+}
+
+export async function importTopic(terminal: Terminal, options: ImportOptions): Promise<void> {
+  const { location, topic, as: name = topic, at: atMs } = options;
+  if (!TOPIC_NAME.test(name)) {
+    const allowed = `1 to ${TOPIC_NAME_LENGTH_MAX} of the characters A-Z a-z 0-9 . _ -`;
+    throw new UsageError(`topic name ${JSON.stringify(name)}; allowed are ${allowed}`);
+  }
+  const backup = await openBackup(location, { atMs, onNote: (text) => note(terminal, text) });
+  const { timeMs } = backup.manifest;
+  const at = new Date(timeMs).toISOString();
+  const source = await findBackedUpTopic(backup, topic);
+  if (source === null) throw new Error(`the backup as of ${at} has no topic "${topic}"`);
+  const interruption = new AbortController();
+  const stopListening = terminal.onInterrupt?.(() => interruption.abort());
+  const progress = new Progress(terminal);
+  const imported = await withClient(Cluster)(options, (cluster, call) =>
+    importBackup(cluster, { source, name, call, progress, signal: interruption.signal }),
+  ).finally(() => {
+    stopListening?.();
+    progress.end();
+  });
+  const { messages, otherMessages } = imported;
+  const restore = commandText('backup restore', [location], { topic, at, config: 'NODE.json' });
+  const notes = [...omissions(source, messages, restore), ...differences(source, imported)];
+  const done = `Imported ${count(messages.count, 'message')} as of ${at} into the new topic "${name}".`;
+  const result = { topic: name, timeMs, messages: messages.count, otherMessages, notes };
+  await say(terminal, options, result, [done, ...notes].join('\n'));
+}
+
+function* omissions(
+  { subscriptions }: BackedUpTopic,
+  { firedTimers, pendingTimers }: ImportedTopic['messages'],
+  restore: string,
+): Generator<string> {
+  yield 'They are new messages, with new ids, sequences and broker time stamps.';
+  if (firedTimers > 0)
+    yield `They include ${count(firedTimers, 'fired timer')}. Every subscription gets these, and a handler might set them again.`;
+  yield `Not imported: subscriptions (${subscriptions.join(', ') || 'none'}), states, pending timers (${pendingTimers}), unsent emits, replies, and the ids of sends.`;
+  yield `For those, restore the topic into a new cluster: ${restore}`;
+}
+
+function* differences(
+  source: BackedUpTopic,
+  { name, replicas, settings, otherMessages }: ImportedTopic,
+): Generator<string> {
+  if (replicas < source.replicas)
+    yield `The replicas go from ${source.replicas} to ${replicas}, because this cluster has fewer nodes.`;
+  for (const setting of Object.keys(settings) as (keyof TopicSettings)[]) {
+    if (settings[setting] === source.settings[setting]) continue;
+    const [, flag = '', kind] = /^--(\S+) <(.+)>$/.exec(TOPIC_SETTINGS[setting].option) ?? [];
+    const unit = kind === 'time' ? 'ms' : '';
+    const alter = commandText('topic alter', [name], { [flag]: `${source.settings[setting]}${unit}` });
+    yield setting === 'retentionBytes'
+      ? `The topic has no limit of size, because that could remove imported messages at once. To set the old one: ${alter}`
+      : `This cluster lacks a setting of the topic. Set it after the upgrade: ${alter}`;
+  }
+  if (otherMessages > 0)
+    yield `warning: other producers have sent ${count(otherMessages, 'message')} meanwhile, which can be ahead of the imported ones.`;
+}
