@@ -5,8 +5,11 @@ import { join } from 'node:path';
 import { Cluster } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/model.ts';
+import { run } from '../../../packages/cli/src/program.ts';
+import { Sink } from '../../../packages/cli/test/sink.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
+import { groupContents } from '../../support/group-contents.ts';
 import { newCluster } from '../../support/restored-cluster.ts';
 import { unpack } from './archive.ts';
 import { type Contents, contentsOf } from './contents.ts';
@@ -83,6 +86,30 @@ test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS))(
     await keepEmitsStuck(cluster, recorded.level);
     expect(await contentsOf(cluster, recorded.level)).toEqual(recorded.contents);
     expect(await goOn(cluster, recorded.level)).toEqual(recorded.afterwards);
+  },
+);
+
+test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS))(
+  'an import from a backup of $commit has the messages that a restore has',
+  async ({ data }) => {
+    const directory = mkdtempSync(join(tmpdir(), 'seriatim-release-'));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    unpack(data, directory);
+    const backup = join(directory, 'backup');
+    const { admin, cluster, endpoints, start } = await newCluster([1]);
+    await start([backup, '--hold-timers']);
+    // The restored cluster goes on sending emits, so their targets can have more than the backup.
+    const targets = (await admin.subscriptions.list()).flatMap(({ emitsTo = [] }) => emitsTo);
+    const topics = (await admin.topics.list()).filter(({ name }) => !targets.includes(name));
+    expect(topics.length).toBeGreaterThan(1);
+    for (const { name } of topics) {
+      const output = new Sink();
+      const terminal = { stdout: output, stderr: output, env: { SERIATIM_ENDPOINTS: endpoints.join() } };
+      expect(await run(['backup', 'import', backup, name, '--as', `${name}.2`], terminal), output.text).toBe(
+        0,
+      );
+      expect(await groupContents(cluster, `${name}.2`), name).toEqual(await groupContents(cluster, name));
+    }
   },
 );
 
