@@ -22,6 +22,7 @@ export { createBackup } from './backup/create.ts';
 export { listBackups, type OpenBackup, openBackup } from './backup/open-backup.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { type BackedUpTopic, findBackedUpTopic } from './backup/topic/backed-up-topic.ts';
+export { findLastCopy } from './backup/topic/last-copy.ts';
 export type { BackedUpMessage, TopicMessages } from './backup/topic/topic-messages.ts';
 export { verifyBackup } from './backup/verify.ts';
 export { restoreBackup } from './node/restore-backup.ts';

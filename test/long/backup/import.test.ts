@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { type BackedUpTopic, findBackedUpTopic, openBackup } from '@seriatim/broker';
+import { type BackedUpTopic, createBackup, findBackedUpTopic, openBackup } from '@seriatim/broker';
 import { DEFAULT_TOPIC_SETTINGS } from '@seriatim/protocol';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { importBackup } from '../../../packages/cli/src/import/backup-import.ts';
@@ -11,6 +11,7 @@ import { createMarked } from '../../../packages/cli/src/import/backup-target.ts'
 import { seriatim } from '../../support/command.ts';
 import { groupContents } from '../../support/group-contents.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
+import { sourceOf } from '../../support/restored-cluster.ts';
 
 const SOON = { timeout: 30_000 };
 const call = { timeoutMilliseconds: 30_000 };
@@ -27,7 +28,7 @@ const importInto = (nodes: ProcessCluster, ...args: string[]) =>
 
 async function fillOrders({ admin, cluster }: ProcessCluster): Promise<void> {
   const settings = { retention: '30d', retentionBytes: 1e9, idWindow: '1h', groupsMax: 500, compress: 1 };
-  await admin.topics.create({ name: 'orders', partitions: 3, ...settings });
+  await admin.topics.create({ name: 'orders', partitions: 3, cleanupInterval: '1s', ...settings });
   const producer = cluster.producer();
   const headers = ['twice', 'twice', 'seriatim-step'].map((name, at) => ({
     name,
@@ -53,7 +54,7 @@ async function fillOrders({ admin, cluster }: ProcessCluster): Promise<void> {
   await producer.schedule('orders', { group: 'timed', value: 'pending', after: '90d' });
   await producer.close();
   await expect.poll(async () => (await groupContents(cluster, 'orders')).has('timed'), SOON).toBe(true);
-  await admin.topics.alter('orders', { groupTtl: '1s', cleanupInterval: '1s' });
+  await admin.topics.alter('orders', { groupTtl: '1s' });
   await expect.poll(() => admin.routes.get('orders', '__proto__'), SOON).toMatchObject({ asleep: true });
   await admin.subscriptions.create({ topic: 'orders', name: 'billing' });
 }
@@ -116,6 +117,27 @@ it('creates no topic from damaged files, or if a message is too large for the cl
   expect((await importInto(one, backup, 'orders', '--as', 'a b')).code).toBe(2);
   expect(await one.admin.topics.list()).toEqual(before);
   expect((await importInto(three, backup, 'large', '--as', 'fits')).stderr).toContain('Imported 1 message ');
+});
+
+it('leads to the last backup that has a deleted topic, also if a new topic has its name', async () => {
+  const history = join(one.directory, 'history');
+  const backUp = () => createBackup(sourceOf(one.cluster), history, undefined, { keepMs: 3_600_000 });
+  await one.admin.topics.create({ name: 'lost', partitions: 1 });
+  await backUp();
+  await one.cluster.partitionProducer().send('lost', 0, [{ value: 'last' }]);
+  const at = new Date((await backUp()).timeMs).toISOString();
+  await one.admin.topics.delete('lost');
+  await backUp();
+  await backUp();
+  const args = [history, 'lost', '--as', 'found'];
+  expect((await importInto(one, ...args)).stderr).toContain(`backup import ${args.join(' ')} --at ${at}\n`);
+  expect((await importInto(one, ...args, '--at', at)).stderr).toMatch(/^Imported 1 message /);
+  expect((await importInto(one, history, 'never')).stderr).toContain('No other backup there has it');
+
+  await one.admin.topics.create({ name: 'lost', partitions: 1 });
+  await backUp();
+  const { stderr } = await importInto(one, history, 'lost', '--as', 'newer');
+  expect(stderr).toContain(`For the deleted one, add --at ${at}\nImported 0 messages`);
 });
 
 it('gives a name to only one of those who race for it', async () => {

@@ -1,5 +1,5 @@
 /** `seriatim backup import`. */
-import { type BackedUpTopic, findBackedUpTopic, openBackup } from '@seriatim/broker';
+import { type BackedUpTopic, findBackedUpTopic, findLastCopy, openBackup } from '@seriatim/broker';
 import { Cluster } from '@seriatim/client';
 import { TOPIC_NAME, TOPIC_NAME_LENGTH_MAX, TOPIC_SETTINGS, type TopicSettings } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
@@ -25,7 +25,9 @@ export async function importTopic(terminal: Terminal, options: ImportOptions): P
   const { timeMs } = backup.manifest;
   const at = new Date(timeMs).toISOString();
   const source = await findBackedUpTopic(backup, topic);
-  if (source === null) throw new Error(`the backup as of ${at} has no topic "${topic}"`);
+  if (source === null)
+    throw new Error(`the backup as of ${at} has no topic "${topic}". ${await whereToFind(options)}`);
+  if (atMs === undefined) await warnOfEarlierTopic(terminal, options);
   const interruption = new AbortController();
   const stopListening = terminal.onInterrupt?.(() => interruption.abort());
   const progress = new Progress(terminal);
@@ -41,6 +43,23 @@ export async function importTopic(terminal: Terminal, options: ImportOptions): P
   const done = `Imported ${count(messages.count, 'message')} as of ${at} into the new topic "${name}".`;
   const result = { topic: name, timeMs, messages: messages.count, otherMessages, notes };
   await say(terminal, options, result, [done, ...notes].join('\n'));
+}
+
+async function whereToFind({ location, topic, as }: ImportOptions): Promise<string> {
+  const timeMs = await findLastCopy(location, topic);
+  if (timeMs === null)
+    return `No other backup there has it. To list the topics: ${commandText('backup verify', [location])}`;
+  const flags = { ...(as !== undefined && { as }), at: new Date(timeMs).toISOString() };
+  return `To use the last backup that has it: ${commandText('backup import', [location, topic], flags)}`;
+}
+
+/** Applications create their topics when they start, so a deleted one is often replaced. */
+async function warnOfEarlierTopic(terminal: Terminal, { location, topic }: ImportOptions): Promise<void> {
+  // Damage in an older backup must not prevent this import.
+  const timeMs = await findLastCopy(location, topic, { onlyDropped: true }).catch(() => null);
+  if (timeMs === null) return;
+  const advice = `For the deleted one, add --at ${new Date(timeMs).toISOString()}`;
+  note(terminal, `warning: topic "${topic}" was deleted and created again. This imports the new one. ${advice}`);
 }
 
 function* omissions(

@@ -6,20 +6,21 @@ import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { encodeSeal } from '../../../src/partition/state/group-move.ts';
 import { batch, contents } from '../../partition/batches.ts';
 import type { FakeShard } from '../../partition/fake-shard.ts';
-import { replay, setUp } from '../../partition/setup.ts';
+import { replay, settle, setUp } from '../../partition/setup.ts';
 
 /** A log with a1 a2 b1, a3 a4 b3. Its producer has repeated each batch, and sent a wrong one. */
 async function filledShard(): Promise<FakeShard> {
-  const { shard, partition } = await setUp();
+  const { clock, shard, partition } = await setUp();
   shard.leadConfirmed();
   for (const sequence of [1, 1, 9, 3, 3]) {
     const runs = [
       { group: 'a', sequence, values: [`${sequence}`, `${sequence + 1}`] },
       { group: 'b', sequence: (sequence + 1) / 2, values: [`${sequence}`] },
     ];
-    const answer = partition.append(batch(runs, { id: 1, epoch: 1 }), 1_000_000);
+    void partition.append(batch(runs, { id: 1, epoch: 1 }), 1_000_000);
+    clock.turn();
     shard.commit();
-    await answer;
+    await settle();
   }
   return shard;
 }
