@@ -8,12 +8,12 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { importBackup } from '../../../packages/cli/src/import/backup-import.ts';
 import { sendBackup } from '../../../packages/cli/src/import/backup-sender.ts';
 import { createMarked } from '../../../packages/cli/src/import/backup-target.ts';
+import { until } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
 import { groupContents } from '../../support/group-contents.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { sourceOf } from '../../support/restored-cluster.ts';
 
-const SOON = { timeout: 30_000 };
 const call = { timeoutMilliseconds: 30_000 };
 const GROUPS = ['left', 'right', 'deleted', 'again', '\ufeffgrün\n', '__proto__'];
 
@@ -53,9 +53,9 @@ async function fillOrders({ admin, cluster }: ProcessCluster): Promise<void> {
   await producer.schedule('orders', { group: 'timed', value: 'fired', after: '1ms' });
   await producer.schedule('orders', { group: 'timed', value: 'pending', after: '90d' });
   await producer.close();
-  await expect.poll(async () => (await groupContents(cluster, 'orders')).has('timed'), SOON).toBe(true);
+  await until('the timer', 30_000, async () => (await groupContents(cluster, 'orders')).has('timed'));
   await admin.topics.alter('orders', { groupTtl: '1s' });
-  await expect.poll(() => admin.routes.get('orders', '__proto__'), SOON).toMatchObject({ asleep: true });
+  await until('the sleep', 30_000, async () => (await admin.routes.get('orders', '__proto__')).asleep);
   await admin.subscriptions.create({ topic: 'orders', name: 'billing' });
 }
 

@@ -59,7 +59,10 @@ async function warnOfEarlierTopic(terminal: Terminal, { location, topic }: Impor
   const timeMs = await findLastCopy(location, topic, { onlyDropped: true }).catch(() => null);
   if (timeMs === null) return;
   const advice = `For the deleted one, add --at ${new Date(timeMs).toISOString()}`;
-  note(terminal, `warning: topic "${topic}" was deleted and created again. This imports the new one. ${advice}`);
+  note(
+    terminal,
+    `warning: topic "${topic}" was deleted and created again. This imports the new one. ${advice}`,
+  );
 }
 
 function* omissions(
