@@ -48,4 +48,12 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
     .option('--hold-timers', 'let no timer fire until you run `topic alter TOPIC --hold-timers 0`')
     .option(...JSON_OPTION)
     .action(run(commands, 'restore'));
+  leaf(
+    backup,
+    'import <location> <topic>',
+    "Send a topic's messages from a backup into a new topic of a running cluster. It brings no subscriptions, states or pending timers.",
+  )
+    .option('--as <name>', 'the name of the new topic (default: the name in the backup)')
+    .option(...AT_OPTION)
+    .action(run(() => import('../commands/backup-import-command.ts'), 'importTopic'));
 }
