@@ -503,3 +503,12 @@ groups:
         annotations:
           summary: The cluster has used {{ $value | humanizePercentage }} of its producer names.
           runbook_url: docs/operating/runbooks/topics.md#25-producer-names-run-out
+
+      # A node that is cut off hears of no backup, so the best informed node counts.
+      - alert: SeriatimBackupOverdue
+        expr: min by (job, location) (seriatim_backup_overdue_seconds) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup to {{ $labels.location }} is overdue.
+          runbook_url: docs/operating/runbooks/disks.md#32-a-backup-is-overdue

@@ -663,3 +663,27 @@ tests:
             exp_annotations:
               summary: The cluster has used 80% of its producer names.
               runbook_url: docs/operating/runbooks/topics.md#25-producer-names-run-out
+
+  - name: backups that stop until an operator ends them, others that one node misses, and one by hand
+    interval: 1m
+    input_series:
+      - series: 'seriatim_backup_overdue_seconds{job="seriatim", instance="1", location="s3://b/shop"}'
+        values: "0x4 60+60x5 stale"
+      - series: 'seriatim_backup_overdue_seconds{job="seriatim", instance="2", location="s3://b/shop"}'
+        values: "0x4 60+60x5 stale"
+      - series: 'seriatim_backup_overdue_seconds{job="seriatim", instance="1", location="/backups"}'
+        values: "0x15"
+      - series: 'seriatim_backup_overdue_seconds{job="seriatim", instance="2", location="/backups"}'
+        values: "60+60x15"
+      - series: 'seriatim_backup_last_success_timestamp_seconds{job="seriatim", instance="1", location="/once"}'
+        values: "1x15"
+    alert_rule_test:
+      - { alertname: SeriatimBackupOverdue, eval_time: 4m, exp_alerts: [] }
+      - alertname: SeriatimBackupOverdue
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, location: "s3://b/shop" }
+            exp_annotations:
+              summary: The backup to s3://b/shop is overdue.
+              runbook_url: docs/operating/runbooks/disks.md#32-a-backup-is-overdue
+      - { alertname: SeriatimBackupOverdue, eval_time: 13m, exp_alerts: [] }

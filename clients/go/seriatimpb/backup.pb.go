@@ -391,6 +391,203 @@ func (x *ReadShardImageResponse) GetPage() []byte {
 	return nil
 }
 
+type ReportBackupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Where the backups are: 1 to 1024 characters, without control characters. It is only a label.
+	Location string `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// The interval at which further backups follow. 0 leaves the expectation as it is.
+	EveryMs       uint64 `protobuf:"varint,2,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	Succeeded     bool   `protobuf:"varint,3,opt,name=succeeded,proto3" json:"succeeded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportBackupRequest) Reset() {
+	*x = ReportBackupRequest{}
+	mi := &file_seriatim_v1_backup_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportBackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportBackupRequest) ProtoMessage() {}
+
+func (x *ReportBackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_backup_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportBackupRequest.ProtoReflect.Descriptor instead.
+func (*ReportBackupRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_backup_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ReportBackupRequest) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *ReportBackupRequest) GetEveryMs() uint64 {
+	if x != nil {
+		return x.EveryMs
+	}
+	return 0
+}
+
+func (x *ReportBackupRequest) GetSucceeded() bool {
+	if x != nil {
+		return x.Succeeded
+	}
+	return false
+}
+
+type ReportBackupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportBackupResponse) Reset() {
+	*x = ReportBackupResponse{}
+	mi := &file_seriatim_v1_backup_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportBackupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportBackupResponse) ProtoMessage() {}
+
+func (x *ReportBackupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_backup_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportBackupResponse.ProtoReflect.Descriptor instead.
+func (*ReportBackupResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_backup_proto_rawDescGZIP(), []int{8}
+}
+
+type ExpectBackupsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in ReportBackupRequest.
+	Location string `protobuf:"bytes,1,opt,name=location,proto3" json:"location,omitempty"`
+	// 0 ends the expectation.
+	EveryMs       uint64 `protobuf:"varint,2,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectBackupsRequest) Reset() {
+	*x = ExpectBackupsRequest{}
+	mi := &file_seriatim_v1_backup_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectBackupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectBackupsRequest) ProtoMessage() {}
+
+func (x *ExpectBackupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_backup_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectBackupsRequest.ProtoReflect.Descriptor instead.
+func (*ExpectBackupsRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_backup_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ExpectBackupsRequest) GetLocation() string {
+	if x != nil {
+		return x.Location
+	}
+	return ""
+}
+
+func (x *ExpectBackupsRequest) GetEveryMs() uint64 {
+	if x != nil {
+		return x.EveryMs
+	}
+	return 0
+}
+
+type ExpectBackupsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// All locations at which the cluster now expects backups.
+	Locations     []string `protobuf:"bytes,1,rep,name=locations,proto3" json:"locations,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpectBackupsResponse) Reset() {
+	*x = ExpectBackupsResponse{}
+	mi := &file_seriatim_v1_backup_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpectBackupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpectBackupsResponse) ProtoMessage() {}
+
+func (x *ExpectBackupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_backup_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpectBackupsResponse.ProtoReflect.Descriptor instead.
+func (*ExpectBackupsResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_backup_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ExpectBackupsResponse) GetLocations() []string {
+	if x != nil {
+		return x.Locations
+	}
+	return nil
+}
+
 var File_seriatim_v1_backup_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_backup_proto_rawDesc = "" +
@@ -419,11 +616,24 @@ const file_seriatim_v1_backup_proto_rawDesc = "" +
 	"\x06reader\x18\x02 \x01(\tR\x06reader\x12\x12\n" +
 	"\x04page\x18\x03 \x01(\rR\x04page\",\n" +
 	"\x16ReadShardImageResponse\x12\x12\n" +
-	"\x04page\x18\x01 \x01(\fR\x04page2\xfe\x01\n" +
+	"\x04page\x18\x01 \x01(\fR\x04page\"j\n" +
+	"\x13ReportBackupRequest\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x19\n" +
+	"\bevery_ms\x18\x02 \x01(\x04R\aeveryMs\x12\x1c\n" +
+	"\tsucceeded\x18\x03 \x01(\bR\tsucceeded\"\x16\n" +
+	"\x14ReportBackupResponse\"M\n" +
+	"\x14ExpectBackupsRequest\x12\x1a\n" +
+	"\blocation\x18\x01 \x01(\tR\blocation\x12\x19\n" +
+	"\bevery_ms\x18\x02 \x01(\x04R\aeveryMs\"5\n" +
+	"\x15ExpectBackupsResponse\x12\x1c\n" +
+	"\tlocations\x18\x01 \x03(\tR\tlocations2\xfe\x01\n" +
 	"\x06Backup\x12D\n" +
 	"\aTakeCut\x12\x1b.seriatim.v1.TakeCutRequest\x1a\x1c.seriatim.v1.TakeCutResponse\x12S\n" +
 	"\fReadShardLog\x12 .seriatim.v1.ReadShardLogRequest\x1a!.seriatim.v1.ReadShardLogResponse\x12Y\n" +
-	"\x0eReadShardImage\x12\".seriatim.v1.ReadShardImageRequest\x1a#.seriatim.v1.ReadShardImageResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x0eReadShardImage\x12\".seriatim.v1.ReadShardImageRequest\x1a#.seriatim.v1.ReadShardImageResponse2\xba\x01\n" +
+	"\vBackupWatch\x12S\n" +
+	"\fReportBackup\x12 .seriatim.v1.ReportBackupRequest\x1a!.seriatim.v1.ReportBackupResponse\x12V\n" +
+	"\rExpectBackups\x12!.seriatim.v1.ExpectBackupsRequest\x1a\".seriatim.v1.ExpectBackupsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_backup_proto_rawDescOnce sync.Once
@@ -437,7 +647,7 @@ func file_seriatim_v1_backup_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_backup_proto_rawDescData
 }
 
-var file_seriatim_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_seriatim_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_seriatim_v1_backup_proto_goTypes = []any{
 	(*TakeCutRequest)(nil),         // 0: seriatim.v1.TakeCutRequest
 	(*TakeCutResponse)(nil),        // 1: seriatim.v1.TakeCutResponse
@@ -446,20 +656,28 @@ var file_seriatim_v1_backup_proto_goTypes = []any{
 	(*ReadShardLogResponse)(nil),   // 4: seriatim.v1.ReadShardLogResponse
 	(*ReadShardImageRequest)(nil),  // 5: seriatim.v1.ReadShardImageRequest
 	(*ReadShardImageResponse)(nil), // 6: seriatim.v1.ReadShardImageResponse
+	(*ReportBackupRequest)(nil),    // 7: seriatim.v1.ReportBackupRequest
+	(*ReportBackupResponse)(nil),   // 8: seriatim.v1.ReportBackupResponse
+	(*ExpectBackupsRequest)(nil),   // 9: seriatim.v1.ExpectBackupsRequest
+	(*ExpectBackupsResponse)(nil),  // 10: seriatim.v1.ExpectBackupsResponse
 }
 var file_seriatim_v1_backup_proto_depIdxs = []int32{
-	2, // 0: seriatim.v1.TakeCutResponse.positions:type_name -> seriatim.v1.ShardPosition
-	0, // 1: seriatim.v1.Backup.TakeCut:input_type -> seriatim.v1.TakeCutRequest
-	3, // 2: seriatim.v1.Backup.ReadShardLog:input_type -> seriatim.v1.ReadShardLogRequest
-	5, // 3: seriatim.v1.Backup.ReadShardImage:input_type -> seriatim.v1.ReadShardImageRequest
-	1, // 4: seriatim.v1.Backup.TakeCut:output_type -> seriatim.v1.TakeCutResponse
-	4, // 5: seriatim.v1.Backup.ReadShardLog:output_type -> seriatim.v1.ReadShardLogResponse
-	6, // 6: seriatim.v1.Backup.ReadShardImage:output_type -> seriatim.v1.ReadShardImageResponse
-	4, // [4:7] is the sub-list for method output_type
-	1, // [1:4] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	2,  // 0: seriatim.v1.TakeCutResponse.positions:type_name -> seriatim.v1.ShardPosition
+	0,  // 1: seriatim.v1.Backup.TakeCut:input_type -> seriatim.v1.TakeCutRequest
+	3,  // 2: seriatim.v1.Backup.ReadShardLog:input_type -> seriatim.v1.ReadShardLogRequest
+	5,  // 3: seriatim.v1.Backup.ReadShardImage:input_type -> seriatim.v1.ReadShardImageRequest
+	7,  // 4: seriatim.v1.BackupWatch.ReportBackup:input_type -> seriatim.v1.ReportBackupRequest
+	9,  // 5: seriatim.v1.BackupWatch.ExpectBackups:input_type -> seriatim.v1.ExpectBackupsRequest
+	1,  // 6: seriatim.v1.Backup.TakeCut:output_type -> seriatim.v1.TakeCutResponse
+	4,  // 7: seriatim.v1.Backup.ReadShardLog:output_type -> seriatim.v1.ReadShardLogResponse
+	6,  // 8: seriatim.v1.Backup.ReadShardImage:output_type -> seriatim.v1.ReadShardImageResponse
+	8,  // 9: seriatim.v1.BackupWatch.ReportBackup:output_type -> seriatim.v1.ReportBackupResponse
+	10, // 10: seriatim.v1.BackupWatch.ExpectBackups:output_type -> seriatim.v1.ExpectBackupsResponse
+	6,  // [6:11] is the sub-list for method output_type
+	1,  // [1:6] is the sub-list for method input_type
+	1,  // [1:1] is the sub-list for extension type_name
+	1,  // [1:1] is the sub-list for extension extendee
+	0,  // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_backup_proto_init() }
@@ -473,9 +691,9 @@ func file_seriatim_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_backup_proto_rawDesc), len(file_seriatim_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   11,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_seriatim_v1_backup_proto_goTypes,
 		DependencyIndexes: file_seriatim_v1_backup_proto_depIdxs,

@@ -28,7 +28,8 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-// own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+// own formats, which may change with its version. Any node answers. All calls need `backup:*`
+// or `admin:*`.
 type BackupClient interface {
 	// The commit index of every shard at one and the same moment. The nodes delay their writes
 	// meanwhile, for 250 ms at most. Refuses with NO_LEADER while a shard has no leader.
@@ -83,7 +84,8 @@ func (c *backupClient) ReadShardImage(ctx context.Context, in *ReadShardImageReq
 // for forward compatibility.
 //
 // What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-// own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+// own formats, which may change with its version. Any node answers. All calls need `backup:*`
+// or `admin:*`.
 type BackupServer interface {
 	// The commit index of every shard at one and the same moment. The nodes delay their writes
 	// meanwhile, for 250 ms at most. Refuses with NO_LEADER while a shard has no leader.
@@ -205,6 +207,158 @@ var Backup_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReadShardImage",
 			Handler:    _Backup_ReadShardImage_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "seriatim/v1/backup.proto",
+}
+
+const (
+	BackupWatch_ReportBackup_FullMethodName  = "/seriatim.v1.BackupWatch/ReportBackup"
+	BackupWatch_ExpectBackups_FullMethodName = "/seriatim.v1.BackupWatch/ExpectBackups"
+)
+
+// BackupWatchClient is the client API for BackupWatch service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+// UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+type BackupWatchClient interface {
+	// `seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+	// `admin:*`.
+	ReportBackup(ctx context.Context, in *ReportBackupRequest, opts ...grpc.CallOption) (*ReportBackupResponse, error)
+	// Sets or ends the interval at which the cluster expects backups. It needs `admin:*`.
+	ExpectBackups(ctx context.Context, in *ExpectBackupsRequest, opts ...grpc.CallOption) (*ExpectBackupsResponse, error)
+}
+
+type backupWatchClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewBackupWatchClient(cc grpc.ClientConnInterface) BackupWatchClient {
+	return &backupWatchClient{cc}
+}
+
+func (c *backupWatchClient) ReportBackup(ctx context.Context, in *ReportBackupRequest, opts ...grpc.CallOption) (*ReportBackupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportBackupResponse)
+	err := c.cc.Invoke(ctx, BackupWatch_ReportBackup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backupWatchClient) ExpectBackups(ctx context.Context, in *ExpectBackupsRequest, opts ...grpc.CallOption) (*ExpectBackupsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExpectBackupsResponse)
+	err := c.cc.Invoke(ctx, BackupWatch_ExpectBackups_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// BackupWatchServer is the server API for BackupWatch service.
+// All implementations must embed UnimplementedBackupWatchServer
+// for forward compatibility.
+//
+// The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+// UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+type BackupWatchServer interface {
+	// `seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+	// `admin:*`.
+	ReportBackup(context.Context, *ReportBackupRequest) (*ReportBackupResponse, error)
+	// Sets or ends the interval at which the cluster expects backups. It needs `admin:*`.
+	ExpectBackups(context.Context, *ExpectBackupsRequest) (*ExpectBackupsResponse, error)
+	mustEmbedUnimplementedBackupWatchServer()
+}
+
+// UnimplementedBackupWatchServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedBackupWatchServer struct{}
+
+func (UnimplementedBackupWatchServer) ReportBackup(context.Context, *ReportBackupRequest) (*ReportBackupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportBackup not implemented")
+}
+func (UnimplementedBackupWatchServer) ExpectBackups(context.Context, *ExpectBackupsRequest) (*ExpectBackupsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ExpectBackups not implemented")
+}
+func (UnimplementedBackupWatchServer) mustEmbedUnimplementedBackupWatchServer() {}
+func (UnimplementedBackupWatchServer) testEmbeddedByValue()                     {}
+
+// UnsafeBackupWatchServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to BackupWatchServer will
+// result in compilation errors.
+type UnsafeBackupWatchServer interface {
+	mustEmbedUnimplementedBackupWatchServer()
+}
+
+func RegisterBackupWatchServer(s grpc.ServiceRegistrar, srv BackupWatchServer) {
+	// If the following call panics, it indicates UnimplementedBackupWatchServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&BackupWatch_ServiceDesc, srv)
+}
+
+func _BackupWatch_ReportBackup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportBackupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackupWatchServer).ReportBackup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackupWatch_ReportBackup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackupWatchServer).ReportBackup(ctx, req.(*ReportBackupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _BackupWatch_ExpectBackups_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExpectBackupsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackupWatchServer).ExpectBackups(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackupWatch_ExpectBackups_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackupWatchServer).ExpectBackups(ctx, req.(*ExpectBackupsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// BackupWatch_ServiceDesc is the grpc.ServiceDesc for BackupWatch service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var BackupWatch_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "seriatim.v1.BackupWatch",
+	HandlerType: (*BackupWatchServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ReportBackup",
+			Handler:    _BackupWatch_ReportBackup_Handler,
+		},
+		{
+			MethodName: "ExpectBackups",
+			Handler:    _BackupWatch_ExpectBackups_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

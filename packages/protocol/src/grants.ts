@@ -4,12 +4,15 @@
 export const RIGHTS = ['produce', 'read', 'consume', 'resolve', 'admin'] as const;
 export type Right = (typeof RIGHTS)[number];
 
-/** Pattern of a grant. */
+/** Allows only backups. It is no right on a topic, so it shows none. `admin:*` includes it. */
+export const BACKUP_GRANT = 'backup:*';
+
+/** Pattern of a grant on topics. */
 export const GRANT: RegExp = new RegExp(`^(?:${RIGHTS.join('|')}):(?:[A-Za-z0-9._-]{1,128}\\*?|\\*)$`);
 
 /** What a call needs: one of the rights, on a topic. */
 export interface Need {
-  readonly rights: readonly Right[];
+  readonly rights: readonly (Right | 'backup')[];
   /** `*`: on all topics. Null: on at least one. */
   readonly topic: string | null;
 }
@@ -24,5 +27,5 @@ export function allows(grants: readonly string[], { rights, topic }: Need): bool
   });
 }
 
-const includes = (granted: string | undefined, needed: Right): boolean =>
+const includes = (granted: string | undefined, needed: Right | 'backup'): boolean =>
   granted === needed || granted === 'admin' || (granted === 'consume' && needed === 'read');

@@ -124,11 +124,12 @@ function isAllowed(name: MethodName, grant: string): boolean {
   if (rule === undefined) throw new Error(`docs/operating/security.md has no rule for ${name}`);
   const [right = '', topic] = grant.split(':');
   if (rule === 'valid credentials' || grant === 'admin:*') return true;
-  if (rule === '`admin:*`' || (topic === 'order' && !rule.includes('on any topic'))) return false;
+  if (grant === 'backup:*') return rule.includes('`backup:*`');
+  if (rule.endsWith('`admin:*`') || (topic === 'order' && !rule.includes('on any topic'))) return false;
   // Only `admin` is two rights in one grant.
   if (rule.includes('and also')) return right === 'admin';
   const [ofOneGrant = ''] = rule.split(', or both');
-  return right === 'admin' || rule === 'any right' || ofOneGrant.includes(`\`${right}\``);
+  return right === 'admin' || rule === 'any right on the topic' || ofOneGrant.includes(`\`${right}\``);
 }
 
 test.each([
@@ -136,6 +137,7 @@ test.each([
   'read:orders',
   'consume:ord*',
   'resolve:*',
+  'backup:*',
   'admin:order',
   'admin:orders',
   'admin:*',

@@ -8,6 +8,7 @@ import {
 import { type Need, RIGHTS, type Right } from '@seriatim/protocol/grants';
 import type { MetaView } from '../contracts/cluster.ts';
 import {
+  BACKUP_WATCH_LEVEL,
   DELETE_GROUP_LEVEL,
   LASTING_SLEEP_LEVEL,
   RELAY_LEVEL,
@@ -88,6 +89,7 @@ const onNamedTopic =
     need(name, ...rights);
 const nothing = (): Need[] => [];
 const clusterAdmin = (): Need[] => need('*', 'admin');
+const backupRight = (): Need[] => [{ rights: ['admin', 'backup'], topic: '*' }];
 
 /** The broker writes to the dead-letter topic and to the targets of emits for the caller. */
 function subscriptionAdmin(request: CreateSubscriptionRequest | null): Need[] {
@@ -185,9 +187,12 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   DescribeCaller: harmless(nothing),
   ListAuditEvents: harmless(clusterAdmin, { freshness: 'list' }),
 
-  TakeCut: harmless(clusterAdmin, { audited: true, work: 'backup' }),
-  ReadShardLog: harmless(clusterAdmin, { work: 'backup' }),
-  ReadShardImage: harmless(clusterAdmin, { work: 'backup' }),
+  TakeCut: harmless(backupRight, { audited: true, work: 'backup' }),
+  ReadShardLog: harmless(backupRight, { work: 'backup' }),
+  ReadShardImage: harmless(backupRight, { work: 'backup' }),
+  // The audit log has each run already, as TakeCut.
+  ReportBackup: action(backupRight, { level: BACKUP_WATCH_LEVEL, audited: false }),
+  ExpectBackups: action(clusterAdmin, { level: BACKUP_WATCH_LEVEL }),
 };
 
 const typeNameOf = (call: string): string => call.replace(/\B[A-Z]/g, '_$&').toUpperCase();

@@ -7,6 +7,7 @@ import type { BackupAnswers } from '../backup/service.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { type ActionControls, runAction, runRecovery } from './action.ts';
+import { BACKUP_WATCH_HANDLERS } from './admin/backup-watch.ts';
 import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
 import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
@@ -175,6 +176,9 @@ const HANDLERS: Handlers<
     return { featureLevel };
   },
   RecoverCluster: ({ nodes }, request, deadline) => nodes.recover(request, deadline),
+
+  // The service BackupWatch.
+  ...BACKUP_WATCH_HANDLERS,
 
   // The service Access.
   CreateIdentity: ({ access }, request, deadline) => access.create(request, deadline).then(() => ({})),

@@ -1,6 +1,7 @@
 /** The meta state of a restored cluster. It is pure, so that every node computes the same one. */
 import type { NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
+import { isExpected } from '../meta/backup-record.ts';
 import { form } from '../meta/commands/nodes.ts';
 import { readImage } from '../meta/image.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
@@ -82,6 +83,9 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   for (const [name, writer] of old.writers) {
     tables.putWriter(name, { ...writer, epoch: writer.epoch + EPOCHS_SKIPPED, instance: '' });
   }
+  // The new cluster may be a drill, and the old backups say nothing of its own data.
+  for (const { location } of old.backups.filter(isExpected))
+    notes.push(`The old cluster expected backups to ${location}. This one expects none until you schedule them.`);
   tables.generationOffset = old.generationOffset;
   tables.isRestored = true;
   tables.access = old.access;

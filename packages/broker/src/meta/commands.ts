@@ -8,6 +8,7 @@
  */
 
 export * from './commands/access.ts';
+export * from './commands/backups.ts';
 export * from './commands/fences.ts';
 export * from './commands/members.ts';
 export * from './commands/missed-deletions.ts';

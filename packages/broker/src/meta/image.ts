@@ -115,6 +115,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     repairs: [...tables.repairs.values()],
     // Absent below feature level 10.
     missedDeletions: tables.missedDeletions.size === 0 ? undefined : [...tables.missedDeletions],
+    backups: tables.backups.length === 0 ? undefined : tables.backups,
     nodes: [...nodes.values()],
     // With their defaults, the image equals that of a node from before these settings.
     topics: [...topics.values()].map(({ holdTimers, idWindowMs, compress, ...rest }) => ({
@@ -159,6 +160,7 @@ function readDocument(document: Document): MetaTables {
   tables.membership = document.membership ?? null;
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
   for (const [id, missed] of document.missedDeletions ?? []) tables.missedDeletions.set(id, missed);
+  tables.backups = document.backups ?? [];
   tables.access = new AccessTable(document.access);
   tables.fences = new FenceTable(document.fences);
   Object.assign(tables.next, document.next);

@@ -4,6 +4,7 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { ReplicaPlacement, TopicId } from '../contracts/cluster.ts';
 import { AccessTable } from './access-table.ts';
+import type { BackupRecord } from './backup-record.ts';
 import { FenceTable } from './fence-table.ts';
 import type { Member, Membership } from './membership.ts';
 import {
@@ -100,6 +101,7 @@ export class MetaTables {
   readonly repairs: Map<number, Repair> = new Map();
   /** By the index of their commands. */
   readonly missedDeletions: Map<number, MissedDeletion> = new Map();
+  backups: readonly BackupRecord[] = [];
   access: AccessTable = new AccessTable();
   fences: FenceTable = new FenceTable();
 

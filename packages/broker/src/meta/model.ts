@@ -98,6 +98,8 @@ export const RETRY_FOR_LEVEL = 10;
 export const FORGET_REASONS_LEVEL = 10;
 /** A handler's timer can be shared with the other subscriptions. */
 export const SHARED_TIMERS_LEVEL = 10;
+/** The cluster remembers its backups, and every node knows the right `backup`. */
+export const BACKUP_WATCH_LEVEL = 10;
 /** A topic can have home nodes, and each node can gather leaders. */
 export const HOME_LEVEL = 10;
 /** Most partitions that one node gathers. All of them elect new leaders when that node fails. */

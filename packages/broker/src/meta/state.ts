@@ -10,6 +10,7 @@ import type {
   TimerClearing,
 } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
+import type { BackupRecord } from './backup-record.ts';
 import { decodeCommand } from './command-codec.ts';
 import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
 import type { FenceTable } from './fence-table.ts';
@@ -335,6 +336,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   get missedDeletions(): ReadonlyMap<number, MissedDeletion> {
     return this.#tables.missedDeletions;
+  }
+  get backups(): readonly BackupRecord[] {
+    return this.#tables.backups;
   }
   /** Like {@link topics}, with the deleted topics whose shards still send their outboxes. */
   placedTopics(): readonly TopicRecord[] {

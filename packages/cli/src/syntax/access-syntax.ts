@@ -54,7 +54,7 @@ const withRights = (command: Command): Command =>
     .requiredOption('--name <name>', 'the name of the application or person')
     .option(
       '--allow <right:topic>',
-      'a right (produce, read, consume, resolve or admin) on a topic, or on a prefix such as `orders-*`; repeat it for each right',
+      'a right (produce, read, consume, resolve or admin) on a topic, or on a prefix such as `orders-*`; or `backup:*`; repeat it for each right',
       collect,
     )
     .optionsGroup('Limits, which each node counts separately:')

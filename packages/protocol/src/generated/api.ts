@@ -607,7 +607,8 @@ export const BACKUP_SERVICE_NAME = 'seriatim.v1.Backup';
 
 /**
  * What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
- * own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+ * own formats, which may change with its version. Any node answers. All calls need `backup:*` or
+ * `admin:*`.
  */
 export interface BackupService extends ServiceDefinition {
   /**
@@ -632,6 +633,32 @@ export const backupService: BackupService = {
   TakeCut: smallMethod(BACKUP_SERVICE_NAME, 'TakeCut'),
   ReadShardLog: smallMethod(BACKUP_SERVICE_NAME, 'ReadShardLog'),
   ReadShardImage: smallMethod(BACKUP_SERVICE_NAME, 'ReadShardImage'),
+};
+
+/** Fully qualified name of the service, as health checks ask for it. */
+export const BACKUPWATCH_SERVICE_NAME = 'seriatim.v1.BackupWatch';
+
+/**
+ * The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+ * UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+ */
+export interface BackupWatchService extends ServiceDefinition {
+  /**
+   * `seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+   * `admin:*`.
+   */
+  readonly ReportBackup: MethodDefinition<ReportBackupRequest, ReportBackupResponse>;
+  /** Sets or ends the interval at which the cluster expects backups. It needs `admin:*`. */
+  readonly ExpectBackups: MethodDefinition<ExpectBackupsRequest, ExpectBackupsResponse>;
+}
+
+/** Any RPC of BackupWatch. */
+export type BackupWatchMethod = 'ReportBackup' | 'ExpectBackups';
+
+/** For clients, and for `server.addService`. */
+export const backupWatchService: BackupWatchService = {
+  ReportBackup: smallMethod(BACKUPWATCH_SERVICE_NAME, 'ReportBackup'),
+  ExpectBackups: smallMethod(BACKUPWATCH_SERVICE_NAME, 'ExpectBackups'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -726,9 +753,9 @@ export const testingService: TestingService = {
 };
 
 /** The definition of every RPC, by its name. */
-export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<WorkersService, WorkersMethod>;
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<BackupWatchService, BackupWatchMethod> & Pick<WorkersService, WorkersMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService, ...workersService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService, ...backupwatchService, ...workersService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
@@ -792,6 +819,8 @@ export interface SmallCalls {
   readonly TakeCut: [TakeCutRequest, TakeCutResponse];
   readonly ReadShardLog: [ReadShardLogRequest, ReadShardLogResponse];
   readonly ReadShardImage: [ReadShardImageRequest, ReadShardImageResponse];
+  readonly ReportBackup: [ReportBackupRequest, ReportBackupResponse];
+  readonly ExpectBackups: [ExpectBackupsRequest, ExpectBackupsResponse];
 }
 
 /**
@@ -3315,7 +3344,8 @@ export interface CreateIdentityRequest {
   readonly name: string;
   /**
    * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
-   * resolve or admin. TOPIC is a name, or a prefix with `*` at its end.
+   * resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*` allows
+   * only backups.
    */
   readonly grants: readonly string[];
   readonly limits: IdentityLimits | null;
@@ -3913,6 +3943,30 @@ export interface ReadShardImageRequest {
 export interface ReadShardImageResponse {
   /** Empty if the leader does not have this page: begin again with page 0. */
   readonly page: Uint8Array;
+}
+
+export interface ReportBackupRequest {
+  /**
+   * Where the backups are: 1 to 1024 characters, without control characters. It is only a label.
+   */
+  readonly location: string;
+  /** The interval at which further backups follow. 0 leaves the expectation as it is. */
+  readonly everyMs: number;
+  readonly succeeded: boolean;
+}
+
+export type ReportBackupResponse = Record<never, never>;
+
+export interface ExpectBackupsRequest {
+  /** As in ReportBackupRequest. */
+  readonly location: string;
+  /** 0 ends the expectation. */
+  readonly everyMs: number;
+}
+
+export interface ExpectBackupsResponse {
+  /** All locations at which the cluster now expects backups. */
+  readonly locations: readonly string[];
 }
 
 /**

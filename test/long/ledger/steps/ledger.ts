@@ -28,15 +28,7 @@ export interface LedgerResult {
 export function ledger(transfers: number, report: (line: string) => void = () => {}): Promise<LedgerResult> {
   return StepCluster.run({ settings: SETTINGS }, async (steps) => {
     const { nodes } = steps;
-    const accounts = nodes.cluster.topic(TOPIC, { schema: Entry });
-    await accounts.create({ partitions: PARTITIONS });
-    // The kill of a worker can count as a failure, and must not park a group.
-    await accounts.createSubscription(SUBSCRIPTION, {
-      steps: true,
-      emitsTo: [TOPIC],
-      maxDeliveries: 1_000,
-      backoff: 10,
-    });
+    await createLedger(steps, TOPIC);
     for (let count = 0; count < WORKERS; count++) steps.startWorker('ledger', TOPIC);
     const kills = Math.max(VICTIMS.length, Math.ceil(transfers / ROUND_TRANSFERS_MAX));
     const firstOf = (round: number): number => Math.floor((round * transfers) / kills);
@@ -60,11 +52,23 @@ export function ledger(transfers: number, report: (line: string) => void = () =>
     await until('the end of the moves', PATIENCE_MILLISECONDS, async () =>
       (await nodes.admin.operations.list()).every(({ endedMs }) => endedMs > 0),
     );
-    return { ...(await readBooks(steps)), kills, killsDuringWork };
+    return { ...(await readBooks(steps, TOPIC)), kills, killsDuringWork };
   });
 }
 
-function messageOf(id: number): { group: string; value: string } {
+export async function createLedger({ nodes }: StepCluster, topic: string): Promise<void> {
+    const accounts = nodes.cluster.topic(topic, { schema: Entry });
+    await accounts.create({ partitions: PARTITIONS });
+    // The kill of a worker can count as a failure, and must not park a group.
+    await accounts.createSubscription(SUBSCRIPTION, {
+      steps: true,
+      emitsTo: [topic],
+      maxDeliveries: 1_000,
+      backoff: 10,
+    });
+}
+
+export function messageOf(id: number): { group: string; value: string } {
   const { group, value } = transferOf(id);
   return { group, value: JSON.stringify(value) };
 }
@@ -90,20 +94,20 @@ async function kill(steps: StepCluster, victim: (typeof VICTIMS)[number]): Promi
   await nodes.startAll();
 }
 
-async function readBooks(steps: StepCluster): Promise<Pick<LedgerResult, 'books' | 'moved'>> {
+export async function readBooks(steps: StepCluster, topic: string): Promise<Pick<LedgerResult, 'books' | 'moved'>> {
   const groups = Array.from({ length: ACCOUNTS }, (_, number) => nameOf(number));
   const logs = new Map(
     groups.map((group) => [group, { entries: [] as Entry[], partitions: new Set<number>() }]),
   );
   const reader = new Reader({ cluster: steps.nodes.cluster });
-  for await (const { group, partition, sequence, value } of reader.read({ topic: TOPIC, untilEnd: true })) {
+  for await (const { group, partition, sequence, value } of reader.read({ topic, untilEnd: true })) {
     const log = logs.get(group);
     if (log === undefined) throw new Error(`${group} is no account`);
     if (log.entries[sequence - 1] !== undefined) throw new Error(`${group} has sequence ${sequence} twice`);
     log.entries[sequence - 1] = Entry.parse(JSON.parse(`${value}`));
     log.partitions.add(partition);
   }
-  const states = await steps.states(TOPIC, groups);
+  const states = await steps.states(topic, groups);
   const books = [...logs].map(([group, { entries }], at) => {
     if (Object.keys(entries).length < entries.length) throw new Error(`${group} lacks a sequence`);
     return {

@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18seriatim/v1/backup.proto\x12\x0bseriatim.v1\"\x10\n\x0eTakeCutRequest\"e\n\x0fTakeCutResponse\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x0f\n\x07time_ms\x18\x02 \x01(\x04\x12-\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.seriatim.v1.ShardPosition\";\n\rShardPosition\x12\r\n\x05shard\x18\x01 \x01(\r\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x0c\n\x04term\x18\x03 \x01(\x04\"M\n\x13ReadShardLogRequest\x12\r\n\x05shard\x18\x01 \x01(\r\x12\x13\n\x0b\x66irst_index\x18\x02 \x01(\x04\x12\x12\n\nlast_index\x18\x03 \x01(\x04\"%\n\x14ReadShardLogResponse\x12\r\n\x05piece\x18\x01 \x01(\x0c\"D\n\x15ReadShardImageRequest\x12\r\n\x05shard\x18\x01 \x01(\r\x12\x0e\n\x06reader\x18\x02 \x01(\t\x12\x0c\n\x04page\x18\x03 \x01(\r\"&\n\x16ReadShardImageResponse\x12\x0c\n\x04page\x18\x01 \x01(\x0c\x32\xfe\x01\n\x06\x42\x61\x63kup\x12\x44\n\x07TakeCut\x12\x1b.seriatim.v1.TakeCutRequest\x1a\x1c.seriatim.v1.TakeCutResponse\x12S\n\x0cReadShardLog\x12 .seriatim.v1.ReadShardLogRequest\x1a!.seriatim.v1.ReadShardLogResponse\x12Y\n\x0eReadShardImage\x12\".seriatim.v1.ReadShardImageRequest\x1a#.seriatim.v1.ReadShardImageResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18seriatim/v1/backup.proto\x12\x0bseriatim.v1\"\x10\n\x0eTakeCutRequest\"e\n\x0fTakeCutResponse\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x0f\n\x07time_ms\x18\x02 \x01(\x04\x12-\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.seriatim.v1.ShardPosition\";\n\rShardPosition\x12\r\n\x05shard\x18\x01 \x01(\r\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x0c\n\x04term\x18\x03 \x01(\x04\"M\n\x13ReadShardLogRequest\x12\r\n\x05shard\x18\x01 \x01(\r\x12\x13\n\x0b\x66irst_index\x18\x02 \x01(\x04\x12\x12\n\nlast_index\x18\x03 \x01(\x04\"%\n\x14ReadShardLogResponse\x12\r\n\x05piece\x18\x01 \x01(\x0c\"D\n\x15ReadShardImageRequest\x12\r\n\x05shard\x18\x01 \x01(\r\x12\x0e\n\x06reader\x18\x02 \x01(\t\x12\x0c\n\x04page\x18\x03 \x01(\r\"&\n\x16ReadShardImageResponse\x12\x0c\n\x04page\x18\x01 \x01(\x0c\"L\n\x13ReportBackupRequest\x12\x10\n\x08location\x18\x01 \x01(\t\x12\x10\n\x08\x65very_ms\x18\x02 \x01(\x04\x12\x11\n\tsucceeded\x18\x03 \x01(\x08\"\x16\n\x14ReportBackupResponse\":\n\x14\x45xpectBackupsRequest\x12\x10\n\x08location\x18\x01 \x01(\t\x12\x10\n\x08\x65very_ms\x18\x02 \x01(\x04\"*\n\x15\x45xpectBackupsResponse\x12\x11\n\tlocations\x18\x01 \x03(\t2\xfe\x01\n\x06\x42\x61\x63kup\x12\x44\n\x07TakeCut\x12\x1b.seriatim.v1.TakeCutRequest\x1a\x1c.seriatim.v1.TakeCutResponse\x12S\n\x0cReadShardLog\x12 .seriatim.v1.ReadShardLogRequest\x1a!.seriatim.v1.ReadShardLogResponse\x12Y\n\x0eReadShardImage\x12\".seriatim.v1.ReadShardImageRequest\x1a#.seriatim.v1.ReadShardImageResponse2\xba\x01\n\x0b\x42\x61\x63kupWatch\x12S\n\x0cReportBackup\x12 .seriatim.v1.ReportBackupRequest\x1a!.seriatim.v1.ReportBackupResponse\x12V\n\rExpectBackups\x12!.seriatim.v1.ExpectBackupsRequest\x1a\".seriatim.v1.ExpectBackupsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -36,6 +36,16 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_READSHARDIMAGEREQUEST']._serialized_end=409
   _globals['_READSHARDIMAGERESPONSE']._serialized_start=411
   _globals['_READSHARDIMAGERESPONSE']._serialized_end=449
-  _globals['_BACKUP']._serialized_start=452
-  _globals['_BACKUP']._serialized_end=706
+  _globals['_REPORTBACKUPREQUEST']._serialized_start=451
+  _globals['_REPORTBACKUPREQUEST']._serialized_end=527
+  _globals['_REPORTBACKUPRESPONSE']._serialized_start=529
+  _globals['_REPORTBACKUPRESPONSE']._serialized_end=551
+  _globals['_EXPECTBACKUPSREQUEST']._serialized_start=553
+  _globals['_EXPECTBACKUPSREQUEST']._serialized_end=611
+  _globals['_EXPECTBACKUPSRESPONSE']._serialized_start=613
+  _globals['_EXPECTBACKUPSRESPONSE']._serialized_end=655
+  _globals['_BACKUP']._serialized_start=658
+  _globals['_BACKUP']._serialized_end=912
+  _globals['_BACKUPWATCH']._serialized_start=915
+  _globals['_BACKUPWATCH']._serialized_end=1101
 # @@protoc_insertion_point(module_scope)

@@ -144,3 +144,74 @@ class ReadShardImageResponse(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["page", b"page"]) -> None: ...
 
 global___ReadShardImageResponse = ReadShardImageResponse
+
+@typing.final
+class ReportBackupRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    LOCATION_FIELD_NUMBER: builtins.int
+    EVERY_MS_FIELD_NUMBER: builtins.int
+    SUCCEEDED_FIELD_NUMBER: builtins.int
+    location: builtins.str
+    """Where the backups are: 1 to 1024 characters, without control characters. It is only a label."""
+    every_ms: builtins.int
+    """The interval at which further backups follow. 0 leaves the expectation as it is."""
+    succeeded: builtins.bool
+    def __init__(
+        self,
+        *,
+        location: builtins.str = ...,
+        every_ms: builtins.int = ...,
+        succeeded: builtins.bool = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["every_ms", b"every_ms", "location", b"location", "succeeded", b"succeeded"]) -> None: ...
+
+global___ReportBackupRequest = ReportBackupRequest
+
+@typing.final
+class ReportBackupResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+
+global___ReportBackupResponse = ReportBackupResponse
+
+@typing.final
+class ExpectBackupsRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    LOCATION_FIELD_NUMBER: builtins.int
+    EVERY_MS_FIELD_NUMBER: builtins.int
+    location: builtins.str
+    """As in ReportBackupRequest."""
+    every_ms: builtins.int
+    """0 ends the expectation."""
+    def __init__(
+        self,
+        *,
+        location: builtins.str = ...,
+        every_ms: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["every_ms", b"every_ms", "location", b"location"]) -> None: ...
+
+global___ExpectBackupsRequest = ExpectBackupsRequest
+
+@typing.final
+class ExpectBackupsResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    LOCATIONS_FIELD_NUMBER: builtins.int
+    @property
+    def locations(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """All locations at which the cluster now expects backups."""
+
+    def __init__(
+        self,
+        *,
+        locations: collections.abc.Iterable[builtins.str] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["locations", b"locations"]) -> None: ...
+
+global___ExpectBackupsResponse = ExpectBackupsResponse

@@ -7,7 +7,8 @@ from seriatim.v1 import backup_pb2 as seriatim_dot_v1_dot_backup__pb2
 
 class BackupStub(object):
     """What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-    own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+    own formats, which may change with its version. Any node answers. All calls need `backup:*`
+    or `admin:*`.
     """
 
     def __init__(self, channel):
@@ -35,7 +36,8 @@ class BackupStub(object):
 
 class BackupServicer(object):
     """What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-    own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+    own formats, which may change with its version. Any node answers. All calls need `backup:*`
+    or `admin:*`.
     """
 
     def TakeCut(self, request, context):
@@ -88,7 +90,8 @@ def add_BackupServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class Backup(object):
     """What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-    own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+    own formats, which may change with its version. Any node answers. All calls need `backup:*`
+    or `admin:*`.
     """
 
     @staticmethod
@@ -139,5 +142,108 @@ class Backup(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Backup/ReadShardImage',
             seriatim_dot_v1_dot_backup__pb2.ReadShardImageRequest.SerializeToString,
             seriatim_dot_v1_dot_backup__pb2.ReadShardImageResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+
+class BackupWatchStub(object):
+    """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ReportBackup = channel.unary_unary(
+                '/seriatim.v1.BackupWatch/ReportBackup',
+                request_serializer=seriatim_dot_v1_dot_backup__pb2.ReportBackupRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_backup__pb2.ReportBackupResponse.FromString,
+                )
+        self.ExpectBackups = channel.unary_unary(
+                '/seriatim.v1.BackupWatch/ExpectBackups',
+                request_serializer=seriatim_dot_v1_dot_backup__pb2.ExpectBackupsRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_backup__pb2.ExpectBackupsResponse.FromString,
+                )
+
+
+class BackupWatchServicer(object):
+    """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    """
+
+    def ReportBackup(self, request, context):
+        """`seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+        `admin:*`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ExpectBackups(self, request, context):
+        """Sets or ends the interval at which the cluster expects backups. It needs `admin:*`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_BackupWatchServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ReportBackup': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportBackup,
+                    request_deserializer=seriatim_dot_v1_dot_backup__pb2.ReportBackupRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_backup__pb2.ReportBackupResponse.SerializeToString,
+            ),
+            'ExpectBackups': grpc.unary_unary_rpc_method_handler(
+                    servicer.ExpectBackups,
+                    request_deserializer=seriatim_dot_v1_dot_backup__pb2.ExpectBackupsRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_backup__pb2.ExpectBackupsResponse.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'seriatim.v1.BackupWatch', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+
+
+ # This class is part of an EXPERIMENTAL API.
+class BackupWatch(object):
+    """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    """
+
+    @staticmethod
+    def ReportBackup(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.BackupWatch/ReportBackup',
+            seriatim_dot_v1_dot_backup__pb2.ReportBackupRequest.SerializeToString,
+            seriatim_dot_v1_dot_backup__pb2.ReportBackupResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ExpectBackups(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.BackupWatch/ExpectBackups',
+            seriatim_dot_v1_dot_backup__pb2.ExpectBackupsRequest.SerializeToString,
+            seriatim_dot_v1_dot_backup__pb2.ExpectBackupsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

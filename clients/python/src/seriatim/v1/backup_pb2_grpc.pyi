@@ -19,7 +19,8 @@ class _ServicerContext(grpc.ServicerContext, grpc.aio.ServicerContext):  # type:
 
 class BackupStub:
     """What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-    own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+    own formats, which may change with its version. Any node answers. All calls need `backup:*`
+    or `admin:*`.
     """
 
     def __init__(self, channel: typing.Union[grpc.Channel, grpc.aio.Channel]) -> None: ...
@@ -47,7 +48,8 @@ class BackupStub:
 
 class BackupAsyncStub:
     """What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-    own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+    own formats, which may change with its version. Any node answers. All calls need `backup:*`
+    or `admin:*`.
     """
 
     TakeCut: grpc.aio.UnaryUnaryMultiCallable[
@@ -74,7 +76,8 @@ class BackupAsyncStub:
 
 class BackupServicer(metaclass=abc.ABCMeta):
     """What `seriatim backup create` reads from a running cluster. Entries and images have the broker's
-    own formats, which may change with its version. Any node answers. All calls need `admin:*`.
+    own formats, which may change with its version. Any node answers. All calls need `backup:*`
+    or `admin:*`.
     """
 
     @abc.abstractmethod
@@ -106,3 +109,67 @@ class BackupServicer(metaclass=abc.ABCMeta):
         """The state of a shard, page by page."""
 
 def add_BackupServicer_to_server(servicer: BackupServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...
+
+class BackupWatchStub:
+    """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    """
+
+    def __init__(self, channel: typing.Union[grpc.Channel, grpc.aio.Channel]) -> None: ...
+    ReportBackup: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.backup_pb2.ReportBackupRequest,
+        seriatim.v1.backup_pb2.ReportBackupResponse,
+    ]
+    """`seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+    `admin:*`.
+    """
+
+    ExpectBackups: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.backup_pb2.ExpectBackupsRequest,
+        seriatim.v1.backup_pb2.ExpectBackupsResponse,
+    ]
+    """Sets or ends the interval at which the cluster expects backups. It needs `admin:*`."""
+
+class BackupWatchAsyncStub:
+    """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    """
+
+    ReportBackup: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.backup_pb2.ReportBackupRequest,
+        seriatim.v1.backup_pb2.ReportBackupResponse,
+    ]
+    """`seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+    `admin:*`.
+    """
+
+    ExpectBackups: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.backup_pb2.ExpectBackupsRequest,
+        seriatim.v1.backup_pb2.ExpectBackupsResponse,
+    ]
+    """Sets or ends the interval at which the cluster expects backups. It needs `admin:*`."""
+
+class BackupWatchServicer(metaclass=abc.ABCMeta):
+    """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
+    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    """
+
+    @abc.abstractmethod
+    def ReportBackup(
+        self,
+        request: seriatim.v1.backup_pb2.ReportBackupRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.backup_pb2.ReportBackupResponse, collections.abc.Awaitable[seriatim.v1.backup_pb2.ReportBackupResponse]]:
+        """`seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
+        `admin:*`.
+        """
+
+    @abc.abstractmethod
+    def ExpectBackups(
+        self,
+        request: seriatim.v1.backup_pb2.ExpectBackupsRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.backup_pb2.ExpectBackupsResponse, collections.abc.Awaitable[seriatim.v1.backup_pb2.ExpectBackupsResponse]]:
+        """Sets or ends the interval at which the cluster expects backups. It needs `admin:*`."""
+
+def add_BackupWatchServicer_to_server(servicer: BackupWatchServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -13,6 +13,7 @@ import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { authorityFindings } from './authority-findings.ts';
+import { backupFindings } from './backup-findings.ts';
 import {
   clusterFindings,
   nodeFindings,
@@ -129,6 +130,7 @@ export function overviewOf(
   // Scripts take any finding for a fault, but an ordinary import can cause a stall.
   notes.push(...reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls)));
   notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
+  notes.push(...backupFindings(state.backups, timeMs));
   const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
   notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
   notes.push(...reports.flatMap((report) => authorityFindings(report, timeMs)));

@@ -5,10 +5,10 @@ import {
   NO_LIMITS,
   RefusalError,
 } from '@seriatim/protocol';
-import { GRANT, RIGHTS } from '@seriatim/protocol/grants';
+import { BACKUP_GRANT, GRANT, RIGHTS } from '@seriatim/protocol/grants';
 import { BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
-import { ACCESS_LEVEL, FOLLOWING_LEVEL } from '../../meta/model.ts';
+import { ACCESS_LEVEL, BACKUP_WATCH_LEVEL, FOLLOWING_LEVEL } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 
 const GRANTS_MAX = 64;
@@ -31,13 +31,15 @@ export class MetaAccessAdmin {
   async create({ name, grants, limits, tokenHash }: CreateIdentityRequest, deadline: number): Promise<void> {
     checkName(name);
     if (grants.length > GRANTS_MAX) throw invalid(`${grants.length} grants, the limit is ${GRANTS_MAX}`);
-    const wrong = grants.find((grant) => !GRANT.test(grant));
+    const wrong = grants.find((grant) => !GRANT.test(grant) && grant !== BACKUP_GRANT);
+    if (wrong?.startsWith('backup:')) throw invalid(`a backup has all topics, so its grant is ${BACKUP_GRANT}`);
     if (wrong !== undefined) {
       const rule = `RIGHT is one of ${RIGHTS.join(', ')}; TOPIC is a name, or a prefix with * at its end`;
       throw invalid(`the grant ${JSON.stringify(wrong.slice(0, 150))} is not RIGHT:TOPIC. ${rule}`);
     }
     if (!/^(?:[0-9a-f]{64})?$/.test(tokenHash)) throw invalid('token_hash must be 64 of [0-9a-f], or empty');
-    if (grants.some((grant) => grant.startsWith('read:'))) await this.#requireReadRight(deadline);
+    if (grants.some((grant) => grant.startsWith('read:'))) await this.#requireRight('read', FOLLOWING_LEVEL, deadline);
+    if (grants.includes(BACKUP_GRANT)) await this.#requireRight('backup', BACKUP_WATCH_LEVEL, deadline);
     const identity = { name, grants, tokenHash, limits: limits ?? NO_LIMITS };
     await this.#submit(
       { type: 'createIdentity', ...identity, createdMs: this.#context.clock.wallTime() },
@@ -67,15 +69,15 @@ export class MetaAccessAdmin {
     );
   }
 
-  /** An older node would refuse every read of an identity that has only this right. */
-  async #requireReadRight(deadline: number): Promise<void> {
+  /** An older node would refuse every call of an identity that has only this right. */
+  async #requireRight(right: string, level: number, deadline: number): Promise<void> {
     const { catchUp, state, waits } = this.#context;
     await waits.untilEveryNodeKnows('identities', ACCESS_LEVEL, deadline);
-    if (state.featureLevel < FOLLOWING_LEVEL) await catchUp(deadline);
-    if (state.featureLevel >= FOLLOWING_LEVEL) return;
+    if (state.featureLevel < level) await catchUp(deadline);
+    if (state.featureLevel >= level) return;
     throw new RefusalError(
       'UNSUPPORTED',
-      `the right "read" needs feature level ${FOLLOWING_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
+      `the right "${right}" needs feature level ${level}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
     );
   }
 

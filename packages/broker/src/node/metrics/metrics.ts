@@ -17,6 +17,7 @@ import { VERSION } from '../../runtime/version.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
 import type { OpenNode } from '../wiring.ts';
+import { backupMetrics } from './backup-metrics.ts';
 import { Durations } from './durations.ts';
 import { memoryMetrics } from './memory-metrics.ts';
 import {
@@ -84,6 +85,7 @@ export class NodeMetrics {
       ...stallMetrics(sources),
       ...timerMetrics(sources),
       ...idMetrics(sources),
+      ...backupMetrics(sources.state, sources.clock),
       ...trafficMetrics(sources),
       ...peerMetrics(sources),
       ...accessMetrics(sources.security, clock),

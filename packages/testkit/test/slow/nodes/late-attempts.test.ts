@@ -25,6 +25,7 @@ const HANDLED = { ...SUBSCRIPTION, group: 'g' };
 const NEW_TOPIC = { name: 'n', partitions: 1 };
 const NEW_NODE = { id: 4, peerAddress: 'broker4:7201' };
 const IDENTITY = { name: 'ann', grants: ['produce:t'] };
+const SCHEDULE = { location: '/backups', everyMs: 60_000 };
 const REPAIR = { ...SUBSCRIPTION, cause: causeOf('bad', 'g').id, resolution: GROUP_RESOLUTION_SKIP };
 const message = { messageGroup: 'g', value: btoa('late') };
 const SEND = { topic: 't', messages: [message] };
@@ -127,6 +128,8 @@ const CASES: Partial<Record<MethodName, Case>> = {
   },
   CreateIdentity: { fields: IDENTITY, again: call('RevokeIdentity', { name: 'ann' }) },
   RevokeIdentity: undoing({ name: 'ann' }, call('CreateIdentity', IDENTITY)),
+  ReportBackup: { fields: SCHEDULE, again: call('ExpectBackups', { ...SCHEDULE, everyMs: 0 }) },
+  ExpectBackups: undoing({ ...SCHEDULE, everyMs: 0 }, call('ReportBackup', SCHEDULE)),
 };
 
 const CHANGES = (Object.keys(CALL_TABLE) as MethodName[]).filter((name) =>

@@ -149,6 +149,7 @@ export class LateScene {
       identities: state.access.document(),
       members: state.membership,
       repairs: state.repairs,
+      backups: state.backups,
       entries: partitions.get(this.shard).state.appliedIndex.toString(),
     });
   }
