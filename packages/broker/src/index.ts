@@ -10,7 +10,7 @@ export { serveTestNode } from './node/program/test-program.ts';
 export { type RunningNode, startNode } from './node/start.ts';
 export { keptData, temporaryData } from './node/testing/test-data.ts';
 export type { NodeOptions } from './node/wiring.ts';
-export type { ClusterSecret } from './peer/cluster-secret.ts';
+export type { ClusterSecret, ClusterSecrets } from './peer/cluster-secret.ts';
 export { defaultPeerLimits, type PeerLimits } from './peer/peer-limits.ts';
 export { PeerLinks, type PeerLinksOptions } from './peer/peer-links.ts';
 export { type Logger, openLog } from './runtime/log.ts';

@@ -4,6 +4,7 @@ import type { Clock } from '@seriatim/multiraft';
 import { CLUSTER_HEADER, hashToken, IDENTITY_NAME, NO_LIMITS, RefusalError } from '@seriatim/protocol';
 import type { AuditLog } from './audit-log.ts';
 import { type AdmitRelayed, Caller, type Origin } from './caller.ts';
+import { ClientCertificates } from './client-certificates.ts';
 import { BOOTSTRAP_NAME, type Identities, type Identity } from './identity.ts';
 import { Quota } from './quota.ts';
 
@@ -27,8 +28,10 @@ export interface GuardOptions {
   readonly audit: AuditLog;
   /** False: nobody needs credentials. */
   readonly secured: boolean;
-  /** Hash of the token in `adminTokenFile`; null: there is none. */
-  readonly bootstrapHash: () => string | null;
+  /** Hashes of the token in `adminTokenFile`, and of its successor during a change. */
+  readonly bootstrapHashes: () => readonly string[];
+  /** When the authority of a client's certificate expires, if the node knows that. */
+  readonly authorityEndOf?: (certificate: Buffer) => number | undefined;
 }
 
 /** Where the guard looks identities up. */
@@ -52,7 +55,7 @@ export interface OwnCluster {
 /** What a caller has shown. `fault` says why it can't be valid. */
 type Credentials =
   | { readonly type: 'token'; readonly hash: string }
-  | { readonly type: 'certificate'; readonly name: string; readonly expiresAt: number }
+  | { readonly type: 'certificate'; readonly name: string; readonly expiresAt: number; readonly raw: Buffer }
   | { readonly type: 'none'; readonly fault: string };
 
 interface Admission {
@@ -69,6 +72,7 @@ interface Admission {
 export class Guard {
   /** It is set before the node serves its first call. */
   cluster: OwnCluster | null = null;
+  readonly clientCertificates: ClientCertificates;
   readonly #options: GuardOptions;
   /** The callers of each connection, by their header `authorization`. A proxy may have several. */
   readonly #admitted = new Map<Socket, Map<string, Admission>>();
@@ -82,6 +86,7 @@ export class Guard {
 
   constructor(options: GuardOptions) {
     this.#options = options;
+    this.clientCertificates = new ClientCertificates(options.clock);
     if (options.secured) this.#look();
   }
 
@@ -188,7 +193,13 @@ export class Guard {
     const quota = this.#quotaOf(identity);
     if (!this.#retired.has(socket) && quota.refusal('connections') !== null) this.#dismissRetired(identity);
     const caller = new Caller(identity, socket.remoteAddress ?? '', quota, this.#options.audit);
-    admissions.set(header, { caller, credentials, release: caller.hold(action, 'connections') });
+    const releaseQuota = caller.hold(action, 'connections');
+    const releaseCertificate = this.#noteCertificate(credentials);
+    const release = (): void => {
+      releaseQuota();
+      releaseCertificate?.();
+    };
+    admissions.set(header, { caller, credentials, release });
     if (this.#admitted.has(socket)) return caller;
     this.#admitted.set(socket, admissions);
     socket.once('close', () => {
@@ -197,6 +208,13 @@ export class Guard {
       for (const { release } of admissions.values()) release();
     });
     return caller;
+  }
+
+  #noteCertificate(credentials: Credentials): (() => void) | undefined {
+    if (credentials.type !== 'certificate') return undefined;
+    const { name, expiresAt, raw } = credentials;
+    const authorityEnd = this.#options.authorityEndOf?.(raw) ?? expiresAt;
+    return this.clientCertificates.use(name, Math.min(expiresAt, authorityEnd));
   }
 
   #dismissRetired(identity: Identity): void {
@@ -223,7 +241,7 @@ export class Guard {
     switch (credentials.type) {
       case 'token': {
         const { hash } = credentials;
-        if (hash === this.#options.bootstrapHash())
+        if (this.#options.bootstrapHashes().includes(hash))
           return { ...ANYBODY, name: BOOTSTRAP_NAME, tokenHash: hash };
         return identities?.withToken(hash);
       }
@@ -254,7 +272,7 @@ export class Guard {
 
   #exists(identity: Identity): boolean {
     if (!this.secured) return true;
-    if (identity.name === BOOTSTRAP_NAME) return identity.tokenHash === this.#options.bootstrapHash();
+    if (identity.name === BOOTSTRAP_NAME) return this.#options.bootstrapHashes().includes(identity.tokenHash);
     return isSame(identity, this.#source?.identities().named(identity.name));
   }
 
@@ -278,6 +296,7 @@ export class Guard {
       end(new RefusalError('UNAUTHENTICATED', `the identity "${origin.name}" was revoked`));
     }
     for (const [name, { identity }] of this.#quotas) if (!this.#exists(identity)) this.#quotas.delete(name);
+    this.clientCertificates.prune((name) => this.#source?.identities().named(name)?.tokenHash === '');
     this.#cancelLook = this.#options.clock.after(LOOK_MILLISECONDS, () => this.#look());
   }
 }
@@ -313,5 +332,5 @@ function certificateOf(socket: Socket): Credentials {
   if (typeof name !== 'string' || !IDENTITY_NAME.test(name)) {
     return none('the client certificate needs one common name of the characters A-Z a-z 0-9 . _ @ -');
   }
-  return { type: 'certificate', name, expiresAt: Date.parse(certificate.valid_to) };
+  return { type: 'certificate', name, expiresAt: Date.parse(certificate.valid_to), raw: certificate.raw };
 }

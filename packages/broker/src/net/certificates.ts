@@ -12,6 +12,12 @@ export interface Certificates {
   readonly authorityExpiresAt: number;
 }
 
+/** {@link Certificates} as a node has read them from its files. */
+export interface NodeCertificates extends Certificates {
+  /** When the authority of a certificate in DER expires. Undefined: it is not in the node's files. */
+  readonly authorityEndOf: (certificate: Buffer) => number | undefined;
+}
+
 /** The fastest first. */
 const CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
 const HAS_ML_KEM = process.versions.openssl.localeCompare('3.5', 'en', { numeric: true }) >= 0;
@@ -23,7 +29,7 @@ export function parseCertificates(
   node: number,
   [cert = '', key = '', ca = '']: readonly string[],
   now: number,
-): Certificates {
+): NodeCertificates {
   const chain = certificatesIn(cert, 'certificate');
   const [own] = chain;
   if (own === undefined) throw new Error('the certificate file holds no certificate');
@@ -48,8 +54,14 @@ export function parseCertificates(
     ciphers: CIPHERS,
     ecdhCurve: GROUPS,
   };
-  const authorityExpiresAt = trustedUntil(own, [...chain.slice(1), ...trusted], trusted) ?? expiresAt;
-  return { options, context: createSecureContext(options), expiresAt, authorityExpiresAt };
+  const authorities = [...chain.slice(1), ...trusted];
+  return {
+    options,
+    context: createSecureContext(options),
+    expiresAt,
+    authorityExpiresAt: trustedUntil(own, authorities, trusted) ?? expiresAt,
+    authorityEndOf: (certificate) => trustedUntil(new X509Certificate(certificate), authorities, trusted),
+  };
 }
 
 /**

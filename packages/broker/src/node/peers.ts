@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { NodeId, PeerTransport } from '@seriatim/multiraft';
 import { formationAnswer } from '../control/member/formation.ts';
 import { encodeFormationAnswer } from '../control/member/forming.ts';
-import { openClusterSecret, SECRET_FILE } from '../peer/cluster-secret.ts';
+import { SECRET_FILE } from '../peer/cluster-secret.ts';
 import { defaultPeerLimits } from '../peer/peer-limits.ts';
 import { PeerLinks } from '../peer/peer-links.ts';
 import { descriptorLimits, openFilesMax } from '../runtime/descriptors.ts';
@@ -24,8 +24,11 @@ export async function openPeerLinks(
   config: NodeConfig,
   storage: NodeStorage,
   log: Logger,
-  { tls }: Security,
+  { tls, watchClusterSecret }: Security,
 ): Promise<PeerLinks> {
+  const secrets = await watchClusterSecret(
+    resolve(config.clusterSecretFile ?? join(config.dataDirectory, SECRET_FILE)),
+  );
   const links = new PeerLinks({
     node: config.nodeId as NodeId,
     bootNumber: () => storage.bootNumber,
@@ -37,9 +40,8 @@ export async function openPeerLinks(
         descriptorMax: descriptorLimits(openFilesMax()).peer,
       },
     },
-    secret: await openClusterSecret(
-      resolve(config.clusterSecretFile ?? join(config.dataDirectory, SECRET_FILE)),
-    ),
+    secret: secrets()[0],
+    secrets,
     tls: tls ?? undefined,
     admit: (peer, bootNumber) => admit(storage, peer, bootNumber),
     onStatus: (peer) => statusFor(storage, peer),

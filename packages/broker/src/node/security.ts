@@ -1,17 +1,17 @@
 import { BlockList, isIPv6 } from 'node:net';
 import type { Clock } from '@seriatim/multiraft';
-import { decodePem, hashToken } from '@seriatim/protocol';
-import { decodeText } from '@seriatim/protocol/text';
+import { decodePem } from '@seriatim/protocol';
 import { AuditLog } from '../access/audit-log.ts';
 import { Guard } from '../access/guard.ts';
+import type { CredentialReport } from '../contracts/credentials.ts';
 import { parseCertificates } from '../net/certificates.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
-import { watchFiles } from '../net/watched-files.ts';
-import { SECRET_CHARACTERS_MIN } from '../peer/cluster-secret.ts';
+import { WatchedFiles } from '../net/watched-files.ts';
 import { openFilesMax } from '../runtime/descriptors.ts';
 import type { Logger } from '../runtime/log.ts';
 import type { StopList } from '../runtime/stop-list.ts';
 import type { NodeConfig } from './config/config.ts';
+import { NodeSecrets } from './node-secrets.ts';
 
 /** What protects the ports of a node. */
 export interface Security {
@@ -19,6 +19,9 @@ export interface Security {
   readonly guard: Guard;
   /** Null: all ports speak plain text. */
   readonly tls: TlsOptions | null;
+  /** Call it when the data directory is open, because the secret may be created there. */
+  readonly watchClusterSecret: NodeSecrets['watchClusterSecret'];
+  readonly credentialReport: () => CredentialReport;
 }
 
 /** Reads the node's certificates and bootstrap token, and keeps them up to date. */
@@ -26,21 +29,11 @@ export async function openSecurity(
   { config, clock, log }: { readonly config: NodeConfig; readonly clock: Clock; readonly log: Logger },
   stops: StopList,
 ): Promise<Security> {
-  const watch = async <Value>(
-    setting: string,
-    paths: readonly string[],
-    parse: (contents: readonly Buffer[]) => Value,
-  ) => {
-    const onChange = (reason: string | null): void => {
-      if (reason === null) log.info({ paths }, 'new credentials are in use');
-      else log.warn({ paths, reason }, 'the new credentials are not valid; the old ones stay in use');
-    };
-    const watched = await watchFiles({ clock, paths, parse, onChange }).catch((cause: unknown) => {
-      throw new Error(`${setting}: can't use ${paths.join(', ')}`, { cause });
-    });
-    stops.add('credentials', watched.stop);
-    return watched.current;
-  };
+  const watched = new WatchedFiles(clock, (paths, reason) => {
+    if (reason === null) log.info({ paths }, 'new credentials are in use');
+    else log.warn({ paths, reason }, 'the new credentials are not valid; the old ones stay in use');
+  });
+  stops.add('credentials', () => watched.stop());
   const { adminTokenFile, nodeId, tls: files } = config;
   const audit = new AuditLog(nodeId, clock, ({ timeMs: _time, node: _node, ...event }) =>
     // The level of the log must not switch the audit off.
@@ -49,13 +42,21 @@ export async function openSecurity(
   stops.add('audit', () => audit.stop());
   const certificates =
     files &&
-    (await watch('tls', [files.certificateFile, files.keyFile, files.authorityFile], (contents) =>
-      parseCertificates(nodeId, contents.map(decodePem), clock.wallTime()),
-    ));
-  const bootstrapHash =
-    adminTokenFile === undefined ? () => null : await watch('adminTokenFile', [adminTokenFile], parseToken);
+    (await watched.require({
+      setting: 'tls',
+      paths: [files.certificateFile, files.keyFile, files.authorityFile],
+      parse: (contents) => parseCertificates(nodeId, contents.map(decodePem), clock.wallTime()),
+    }));
+  const secrets = new NodeSecrets(watched);
+  if (adminTokenFile !== undefined) await secrets.watchAdminToken(adminTokenFile);
   const secured = files !== undefined || adminTokenFile !== undefined;
-  const guard = new Guard({ clock, audit, secured, bootstrapHash });
+  const guard = new Guard({
+    clock,
+    audit,
+    secured,
+    bootstrapHashes: () => secrets.adminHashes(),
+    authorityEndOf: (certificate) => certificates?.().authorityEndOf(certificate),
+  });
   stops.add('guard', () => guard.stop());
   if (config.insecure && files === undefined) {
     const risk = secured
@@ -66,6 +67,13 @@ export async function openSecurity(
   return {
     audit,
     guard,
+    watchClusterSecret: (file) => secrets.watchClusterSecret(file),
+    credentialReport: () => ({
+      refused: watched.refused,
+      secrets: secrets.fingerprints,
+      hasNextAdminToken: secrets.adminHashes().length > 1,
+      clients: guard.clientCertificates.soonest(),
+    }),
     tls:
       certificates === undefined
         ? null
@@ -87,12 +95,4 @@ function isWithin(networks: string | undefined): (address: string) => boolean {
     list.addSubnet(address, Number(prefix), familyOf(address));
   }
   return (address) => list.check(address, familyOf(address));
-}
-
-/** An empty file switches the bootstrap token off. */
-function parseToken([bytes = Buffer.alloc(0)]: readonly Buffer[]): string | null {
-  const token = decodeText(bytes).trim();
-  if (token === '') return null;
-  if (token.length >= SECRET_CHARACTERS_MIN && /^[!-~]+$/.test(token)) return hashToken(token);
-  throw new Error(`a token needs at least ${SECRET_CHARACTERS_MIN} ASCII characters, without spaces`);
 }

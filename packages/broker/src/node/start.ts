@@ -123,6 +123,7 @@ async function openMachine(
     token: randomUUID,
     processToken: randomUUID(),
     tls: security.tls,
+    credentialReport: security.credentialReport,
     admitRelayed: security.guard.admitRelayed,
     gauge,
     busyMilliseconds,

@@ -80,6 +80,7 @@ export interface Machine extends PartitionPorts {
   /** Without it, the node has no memory budget. */
   readonly gauge?: MemoryGauge | undefined;
   readonly tls?: Security['tls'];
+  readonly credentialReport?: Security['credentialReport'];
   /** A simulation lets the node register with the feature level of an earlier release. */
   readonly olderLevel?: number | undefined;
   /** Without it, the caller of a relayed stream has all rights. */
@@ -149,6 +150,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     clockTrusted: () => clock.isAgreed,
     health: () => ({
       ...nodeHealth(config, storage, { tls }),
+      credentials: machine.credentialReport?.(),
       clock: clock.health(),
       isDiskStalled: base.fitness.trouble === 'stalled-disk',
       memory: budget?.report(),

@@ -2,7 +2,7 @@
  * The secret by which the nodes of a cluster know each other: a file with the same text on all of
  * them.
  */
-import { randomBytes } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import { fsyncSync } from 'node:fs';
 import { link, mkdir, open, readFile, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -20,6 +20,13 @@ export interface ClusterSecret {
   /** Only for messages: the path, and a remark if the file is in UTF-16. */
   readonly file: string;
 }
+
+/** The secret of a node. During a change, the next one follows it. */
+export type ClusterSecrets = readonly [ClusterSecret, ...ClusterSecret[]];
+
+/** Lets nodes compare their secrets. It tells no more than a recorded handshake. */
+export const fingerprintOf = ({ key }: ClusterSecret): string =>
+  createHmac('sha256', key).update('fingerprint').digest('hex').slice(0, 16);
 
 /**
  * Reads the secret, or creates one if the file does not exist. Processes that create the same
@@ -49,6 +56,11 @@ async function readSecret(file: string): Promise<ClusterSecret | null> {
     if (codeOf(error) === 'ENOENT') return null;
     throw error;
   }
+  return parseClusterSecret(bytes, file);
+}
+
+/** The whole file is one secret, even if it has several lines. Throws if it is too short. */
+export function parseClusterSecret(bytes: Buffer, file: string): ClusterSecret {
   // All releases must derive the same key from the same file, even from random bytes or UTF-16. So
   // the key does not come from `decodeText`. `trim` also removes the byte order mark of UTF-8.
   const text = bytes.toString('utf8').trim();

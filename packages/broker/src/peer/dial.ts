@@ -25,6 +25,8 @@ import { proveBeforeTls } from './tls-prelude.ts';
 export interface LinkIdentity extends Omit<LinkRequest, 'body'> {
   readonly node: NodeId;
   readonly secret: ClusterSecret;
+  /** Called if the other side seems to know another secret. */
+  readonly onSecretRefused: () => void;
   /** With these, the link uses mutual TLS. */
   readonly certificates?: Certificates | undefined;
 }
@@ -83,7 +85,10 @@ export function dial(options: DialOptions, events: DialEvents): Socket {
   return tcp.on('connect', async () => {
     if (certificates === undefined) return begin(tcp);
     reason = `node ${to} uses no TLS, or knows another cluster secret than ${secret.file}`;
+    // The connection may be reported as closed before the proof ends, so this listens first.
+    tcp.prependListener('close', identity.onSecretRefused);
     if (!(await proveBeforeTls(tcp, 'dialling', secret.key, to)) || tcp.destroyed) return void tcp.destroy();
+    tcp.off('close', identity.onSecretRefused);
     reason = 'closed by the peer';
     const secure = startTls(tcp, to, certificates);
     secure.on('error', failed).on('secureConnect', () => begin(secure));
@@ -107,7 +112,7 @@ function greet(socket: Socket, options: DialOptions, events: Omit<DialEvents, 'c
       const request = encodeLinkRequest({ ...identity, body: options.body });
       socket.write(framed(sign(identity.secret.key, 'dialling', hellos, request)));
     } else {
-      const answer = readAnswer(frame, hellos, to, identity.secret);
+      const answer = readAnswer(frame, hellos, to, identity);
       if (typeof answer === 'string') return void socket.destroy(new Error(answer));
       accepted = true;
       events.accepted(answer, socket);
@@ -145,10 +150,11 @@ function readAnswer(
   frame: Uint8Array,
   hellos: Hellos,
   to: NodeId,
-  secret: ClusterSecret,
+  { secret, onSecretRefused }: LinkIdentity,
 ): Uint8Array | string {
   const content = verify(secret.key, 'accepting', hellos, frame);
   if (content === null) {
+    onSecretRefused();
     return `node ${to} knows another cluster secret than this node (${secret.file}): copy the running cluster's secret to the new node, and restart it`;
   }
   const answer = decodeLinkAnswer(content);

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
-import type { Channel } from '@seriatim/multiraft';
+import type { Channel, NodeId } from '@seriatim/multiraft';
 import { runningTimeout } from '../runtime/running-timeout.ts';
-import type { LinkIdentity } from './dial.ts';
+import type { ClusterSecrets } from './cluster-secret.ts';
 import { FrameReader, framed } from './frame-reader.ts';
 import {
   decodeHello,
@@ -39,6 +39,12 @@ export interface IncomingLinkEvents {
   readonly closed: (caller: Caller | null, reason: string | null) => void;
 }
 
+/** The node that was dialled. A caller may prove any of its secrets. */
+interface Acceptor {
+  readonly node: NodeId;
+  readonly secrets: () => ClusterSecrets;
+}
+
 /** How far a connection has come. */
 type Phase =
   | { readonly type: 'hello' | 'deciding' | 'closing' }
@@ -56,7 +62,7 @@ export class IncomingLink {
   readonly #socket: Socket;
   readonly #events: IncomingLinkEvents;
   readonly #limits: PeerLimits;
-  readonly #identity: Pick<LinkIdentity, 'node' | 'secret'>;
+  readonly #identity: Acceptor;
   readonly #reader: FrameReader;
   readonly #endTimeout: () => void;
   #phase: Phase = { type: 'hello' };
@@ -66,12 +72,7 @@ export class IncomingLink {
   #receivedSinceLook = false;
   #reason: string | null = null;
 
-  constructor(
-    socket: Socket,
-    limits: PeerLimits,
-    identity: Pick<LinkIdentity, 'node' | 'secret'>,
-    events: IncomingLinkEvents,
-  ) {
+  constructor(socket: Socket, limits: PeerLimits, identity: Acceptor, events: IncomingLinkEvents) {
     this.#socket = socket;
     this.#events = events;
     this.#limits = limits;
@@ -142,22 +143,23 @@ export class IncomingLink {
   }
 
   #check(frame: Uint8Array, hello: Hello, hellos: Hellos): void {
-    const { secret } = this.#identity;
-    const content = verify(secret.key, 'dialling', hellos, frame);
-    const request = content === null ? null : decodeLinkRequest(content);
-    if (request === null) {
-      const reason = `it calls itself node ${hello.node} and does not know the secret in ${secret.file}`;
-      this.#end(NOT_PROVED, reason);
+    const secrets = this.#identity.secrets();
+    for (const { key } of secrets) {
+      const content = verify(key, 'dialling', hellos, frame);
+      const request = content === null ? null : decodeLinkRequest(content);
+      if (request === null) continue;
+      this.#phase = { type: 'deciding' };
+      void this.#answer({ ...hello, ...request }, hellos, key);
       return;
     }
-    this.#phase = { type: 'deciding' };
-    void this.#answer({ ...hello, ...request }, hellos);
+    const reason = `it calls itself node ${hello.node} and does not know the secret in ${secrets[0].file}`;
+    this.#end(NOT_PROVED, reason);
   }
 
-  async #answer(caller: Caller, hellos: Hellos): Promise<void> {
+  async #answer(caller: Caller, hellos: Hellos, key: Uint8Array): Promise<void> {
     const answer = await this.#events.decide(caller);
     if (this.#phase.type !== 'deciding' || this.#socket.destroyed) return;
-    const signed = sign(this.#identity.secret.key, 'accepting', hellos, encodeLinkAnswer(answer));
+    const signed = sign(key, 'accepting', hellos, encodeLinkAnswer(answer));
     if (answer.type === 'refused' || !isChannel(caller)) {
       this.#end(signed, null);
     } else {

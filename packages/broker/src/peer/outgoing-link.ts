@@ -18,7 +18,7 @@ export interface OutgoingLinkOptions {
   readonly limits: PeerLimits;
   /** host:port to dial, asked anew before each attempt. */
   readonly address: () => HostPort;
-  readonly identity: () => LinkIdentity;
+  readonly identity: (address: HostPort) => LinkIdentity;
   /** The link's state changed, or the reason why it is not up; that is for the log. */
   readonly onState: (state: PeerState, reason: string) => void;
 }
@@ -131,14 +131,15 @@ export class OutgoingLink {
   }
 
   #dial(): void {
-    const { limits, identity, to, channel, address } = this.#options;
+    const { limits, identity, to, channel } = this.#options;
+    const address = this.#options.address();
     const { connectMilliseconds } = limits;
     let socket = dial(
       {
         to,
         purpose: channel,
-        address: address(),
-        identity: identity(),
+        address,
+        identity: identity(address),
         body: new Uint8Array(0),
         connectMilliseconds,
       },

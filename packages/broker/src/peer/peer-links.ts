@@ -8,12 +8,13 @@ import { ConnectionTable } from '../net/connection-table.ts';
 import { TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import type { LogFields } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
-import type { ClusterSecret } from './cluster-secret.ts';
+import type { ClusterSecret, ClusterSecrets } from './cluster-secret.ts';
 import { dial, type LinkIdentity } from './dial.ts';
 import { drawProcess, type LinkAnswer } from './handshake.ts';
 import { type Caller, IncomingLink } from './incoming-link.ts';
 import { OutgoingLink } from './outgoing-link.ts';
 import type { PeerLimits } from './peer-limits.ts';
+import { SecretChoice } from './secret-choice.ts';
 import { proveBeforeTls } from './tls-prelude.ts';
 
 const PORT_NAME = 'peer port';
@@ -28,6 +29,8 @@ export interface PeerLinksOptions {
   readonly limits: PeerLimits;
   /** A node that does not know it is refused. */
   readonly secret: ClusterSecret;
+  /** For secrets that change. It is asked for each connection, and replaces `secret`. */
+  readonly secrets?: (() => ClusterSecrets) | undefined;
   /** With this, a node also needs a certificate with its name. */
   readonly tls?: TlsOptions | undefined;
   /**
@@ -67,6 +70,7 @@ export class PeerLinks implements PeerTransport {
   readonly #unopened = new Set<IncomingLink>();
   readonly #table: ConnectionTable;
   readonly #repeats: RepeatLog;
+  readonly #secrets: SecretChoice;
   readonly #process = drawProcess();
   readonly #frameHandlers: ((from: NodeId, channel: Channel, frame: Uint8Array) => void)[] = [];
   readonly #stateHandlers: ((node: NodeId, state: PeerState) => void)[] = [];
@@ -78,6 +82,7 @@ export class PeerLinks implements PeerTransport {
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
+    this.#secrets = new SecretChoice(options.secrets ?? (() => [options.secret]));
     this.#repeats = new RepeatLog(options.log);
     this.#table = new ConnectionTable(options.limits.connections);
     this.#gate =
@@ -128,7 +133,7 @@ export class PeerLinks implements PeerTransport {
         channel,
         limits: this.#options.limits,
         address: () => (dials++ % 2 === 0 ? peer.address : address),
-        identity: () => this.#identity(),
+        identity: (dialled) => this.#identity(dialled),
         onState: (state, reason) => {
           // After a break, the link first tries the address that worked.
           if (state === 'up') dials--;
@@ -186,9 +191,18 @@ export class PeerLinks implements PeerTransport {
    * rejects.
    */
   async status(to: NodeId, address: HostPort, body: Uint8Array): Promise<StatusAnswer> {
+    let answer = await this.#askStatus(to, address, body);
+    // The node may know only our other secret.
+    if (answer.type === 'none' && this.#secrets.known().length > 1)
+      answer = await this.#askStatus(to, address, body);
+    if (answer.type === 'none') this.#notReached(to, answer.reason);
+    return answer;
+  }
+
+  #askStatus(to: NodeId, address: HostPort, body: Uint8Array): Promise<StatusAnswer> {
     const { connectMilliseconds } = this.#options.limits;
-    const options = { purpose: 'status', to, address, identity: this.#identity(), body } as const;
-    const answer = await new Promise<StatusAnswer>((resolve) => {
+    const options = { purpose: 'status', to, address, identity: this.#identity(address), body } as const;
+    return new Promise((resolve) => {
       const socket = dial(
         { ...options, connectMilliseconds },
         {
@@ -201,8 +215,6 @@ export class PeerLinks implements PeerTransport {
         },
       );
     });
-    if (answer.type === 'none') this.#notReached(to, answer.reason);
-    return answer;
   }
 
   /**
@@ -234,11 +246,13 @@ export class PeerLinks implements PeerTransport {
     await closed;
   }
 
-  #identity(): LinkIdentity {
-    const { node, secret, bootNumber, tls } = this.#options;
+  #identity(address: HostPort): LinkIdentity {
+    const { node, bootNumber, tls } = this.#options;
+    const secret = this.#secrets.choose(address);
     return {
       node,
       secret,
+      onSecretRefused: () => this.#secrets.refused(address, secret),
       bootNumber: bootNumber(),
       process: this.#process,
       clusterId: this.#clusterId,
@@ -252,7 +266,8 @@ export class PeerLinks implements PeerTransport {
 
   async #prove(socket: Socket): Promise<boolean> {
     const { remoteAddress } = socket;
-    const isProved = await proveBeforeTls(socket, 'accepting', this.#options.secret.key, this.#options.node);
+    const [current, next] = this.#secrets.known();
+    const isProved = await proveBeforeTls(socket, 'accepting', current.key, this.#options.node, next?.key);
     if (!isProved) this.#audit(remoteAddress, 'it did not prove the cluster secret, or uses no TLS');
     return isProved;
   }
@@ -282,8 +297,9 @@ export class PeerLinks implements PeerTransport {
       return;
     }
     if (!this.#table.take(socket)) return;
-    const { limits } = this.#options;
-    const link: IncomingLink = new IncomingLink(socket, limits, this.#options, {
+    const { limits, node } = this.#options;
+    const acceptor = { node, secrets: this.#secrets.known };
+    const link: IncomingLink = new IncomingLink(socket, limits, acceptor, {
       decide: async (caller) => {
         if (certificate !== null && !namesNode(certificate, caller.node)) {
           const reason = `the certificate is not that of node ${caller.node}`;

@@ -12,12 +12,16 @@ import { type Hellos, sign } from './handshake.ts';
 /** Bytes of a challenge, and of a signature. */
 const PART_BYTES = 32;
 
-/** Resolves with true if the other side knows the secret, and with false if not or on a close. */
+/**
+ * Resolves with true if the other side knows the secret, and with false if not or on a close. The
+ * accepting side also takes a proof of `nextSecret`, and then answers with that one.
+ */
 export async function proveBeforeTls(
   socket: Socket,
   side: keyof Hellos,
   secret: Uint8Array,
   acceptingNode: number,
+  nextSecret?: Uint8Array,
 ): Promise<boolean> {
   const dials = side === 'dialling';
   const own = randomBytes(PART_BYTES);
@@ -26,12 +30,16 @@ export async function proveBeforeTls(
   if (other === null) return false;
   const challenges = dials ? { dialling: own, accepting: other } : { dialling: other, accepting: own };
   // This signs fewer bytes than two hellos have, so it is of no use in the later handshake.
-  const signature = (of: keyof Hellos): Uint8Array =>
-    sign(secret, of, challenges, Buffer.from(String(acceptingNode))).subarray(0, PART_BYTES);
-  socket.write(dials ? signature(side) : own);
+  const signature = (key: Uint8Array, of: keyof Hellos): Uint8Array =>
+    sign(key, of, challenges, Buffer.from(String(acceptingNode))).subarray(0, PART_BYTES);
+  socket.write(dials ? signature(secret, side) : own);
   const given = await readPart(socket);
-  if (given === null || !timingSafeEqual(given, signature(dials ? 'accepting' : 'dialling'))) return false;
-  if (!dials) socket.write(signature(side));
+  if (given === null) return false;
+  const proved = [secret, nextSecret].find(
+    (key) => key !== undefined && timingSafeEqual(given, signature(key, dials ? 'accepting' : 'dialling')),
+  );
+  if (proved === undefined) return false;
+  if (!dials) socket.write(signature(proved, side));
   return true;
 }
 

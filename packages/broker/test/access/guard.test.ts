@@ -13,7 +13,7 @@ function guarded() {
   const clock = new ManualClock();
   const identities = new Map([['a', IDENTITY]]);
   const audit = new AuditLog(1, clock, () => {});
-  const guard = new Guard({ clock, audit, secured: true, bootstrapHash: () => null });
+  const guard = new Guard({ clock, audit, secured: true, bootstrapHashes: () => [] });
   const withToken = (hash: string) => [...identities.values()].find(({ tokenHash }) => tokenHash === hash);
   const table = { named: identities.get.bind(identities), withToken, revokedName: () => '' };
   guard.lookUpIn({ identities: () => table, catchUp: async () => {} });

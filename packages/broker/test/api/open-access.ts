@@ -5,9 +5,9 @@ import type { Api } from '../../src/api/api.ts';
 import type { Security } from '../../src/node/security.ts';
 
 /** The security of a node that asks for no credentials. */
-export function noSecurity(clock: Clock): Security {
+export function noSecurity(clock: Clock): Pick<Security, 'audit' | 'guard' | 'tls'> {
   const audit = new AuditLog(1, clock, () => {});
-  return { audit, guard: new Guard({ clock, audit, secured: false, bootstrapHash: () => null }), tls: null };
+  return { audit, guard: new Guard({ clock, audit, secured: false, bootstrapHashes: () => [] }), tls: null };
 }
 
 /** What a gRPC server needs to serve a node's API to everybody. */

@@ -12,7 +12,7 @@ import type { MetaState } from '../../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
 
 const SLOW_SYNC_MILLISECONDS = 500;
-const CERTIFICATE_MILLISECONDS: number = 14 * 24 * 60 * 60_000;
+export const CERTIFICATE_MILLISECONDS: number = 14 * 24 * 60 * 60_000;
 const OVERDUE_TIMER_MILLISECONDS = 60_000;
 /** A disk is nearly full with this many times the free space that the node needs. */
 const DISK_FACTOR = 4;

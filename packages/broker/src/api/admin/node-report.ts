@@ -2,6 +2,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { BACKLOG_STATES, type OldestMessages, renewSurveys } from '../../contracts/backlog-survey.ts';
 import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { PathReport } from '../../contracts/cluster.ts';
+import type { CredentialReport } from '../../contracts/credentials.ts';
 import type { MemoryReport } from '../../contracts/memory.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { IdHolder } from '../../contracts/partition.ts';
@@ -36,6 +37,8 @@ export interface NodeHealth {
   readonly certificateExpiresAt: number | null;
   /** Nodes without TLS, and those of earlier releases, do not report it. */
   readonly authorityExpiresAt?: number | undefined;
+  /** Nodes of earlier releases do not report it. */
+  readonly credentials?: CredentialReport | undefined;
   /** Nodes of earlier releases do not report it. */
   readonly clock?: ClockHealth;
   /** Nodes of earlier releases do not report it. */

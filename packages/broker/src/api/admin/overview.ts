@@ -12,7 +12,7 @@ import type { SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
-import { authorityFindings } from './authority-findings.ts';
+import { credentialFindings } from './credential-findings.ts';
 import {
   clusterFindings,
   nodeFindings,
@@ -131,7 +131,8 @@ export function overviewOf(
   notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
   const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
   notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
-  notes.push(...reports.flatMap((report) => authorityFindings(report, timeMs)));
+  const nodeIds = nodes.map(({ id }) => id);
+  notes.push(...credentialFindings(reports, nodeIds, timeMs));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes, retryingCauses };
 }
 

@@ -12,7 +12,7 @@ const KEYS = [...new Set(SETTINGS.flatMap(({ path, setting }) => [...path.slice(
 
 /** Variables of the command `seriatim` and of the tests. They often share a shell with a node. */
 const OF_OTHER_PROGRAMS =
-  /^SERIATIM_(BIN|ENDPOINTS|TOKEN|YES|TLS(_AUTHORITY|_CERTIFICATE|_KEY)?|TOOLS|REAL_INPUT)$/;
+  /^SERIATIM_(BIN|ENDPOINTS|TOKEN(_FILE)?|YES|TLS(_AUTHORITY|_CERTIFICATE|_KEY)?|TOOLS|REAL_INPUT)$/;
 /** Kubernetes sets these for each service whose name begins with `seriatim`. */
 const OF_A_SERVICE = /_SERVICE_(HOST|PORT)|_PORT_\d+_|_PORT=tcp:/;
 

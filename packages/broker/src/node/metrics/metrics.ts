@@ -17,6 +17,7 @@ import { VERSION } from '../../runtime/version.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
 import type { OpenNode } from '../wiring.ts';
+import { credentialMetrics } from './credential-metrics.ts';
 import { Durations } from './durations.ts';
 import { memoryMetrics } from './memory-metrics.ts';
 import {
@@ -86,7 +87,8 @@ export class NodeMetrics {
       ...idMetrics(sources),
       ...trafficMetrics(sources),
       ...peerMetrics(sources),
-      ...accessMetrics(sources.security, clock),
+      accessMetric(sources.security),
+      ...credentialMetrics(sources.security, clock),
       ...timeMetrics(sources),
       ...subscriptionMetrics(sources),
     ];
@@ -390,24 +392,12 @@ const peerMetrics = ({ links, members, paths }: MetricSources): PulledMetric[] =
   ),
 ];
 
-function accessMetrics({ audit, tls }: Security, clock: Clock): PulledMetric[] {
-  const refused = counter(
+function accessMetric({ audit }: Security): PulledMetric {
+  return counter(
     'seriatim_refused_access_total',
     'Calls and connections that were refused for their credentials, rights or limits.',
     by(['action', 'code'], () => [...audit.counts.values()].map(({ count, ...labels }) => [labels, count])),
   );
-  if (tls === null) return [refused];
-  const remaining = gauge(
-    'seriatim_certificate_remaining_seconds',
-    'Time until the certificate of this node expires.',
-    () => Math.floor((tls.certificates().expiresAt - clock.wallTime()) / 1_000),
-  );
-  const authority = gauge(
-    'seriatim_authority_remaining_seconds',
-    "Time until the authority of this node's certificate expires.",
-    () => Math.floor((tls.certificates().authorityExpiresAt - clock.wallTime()) / 1_000),
-  );
-  return [refused, remaining, authority];
 }
 
 const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] => [

@@ -1,0 +1,29 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { expect, test } from 'vitest';
+import { credentialFindings } from '../../../src/api/admin/credential-findings.ts';
+import type { CredentialReport } from '../../../src/contracts/credentials.ts';
+
+const CALM: CredentialReport = { refused: [], secrets: ['a'], hasNextAdminToken: false, clients: [] };
+const CHANGING = { secrets: ['a', 'b'] };
+const shop = (days: number) => ({ clients: [{ name: 'shop', expiresAt: days * 86_400_000 }] });
+
+test.each<[string, (Partial<CredentialReport> | undefined)[], string[]]>([
+  ['nothing to renew', [shop(14), undefined], []],
+  ['one client on two nodes', [shop(3), shop(13)], ['client shop expires in 3 days']],
+  ['bad files', [{}, { refused: ['tls'] }], ['Node 2 refuses the files of its setting tls']],
+  ['the same next secret', [CHANGING, CHANGING], ['All nodes accept']],
+  ['one rename', [{ secrets: ['b'] }, CHANGING], ['All nodes accept']],
+  ['a missing next secret', [CHANGING, {}], ['not confirmed by node 2']],
+  ['different next secrets', [CHANGING, { secrets: ['a', 'c'] }], ['not confirmed by node 2']],
+  ['a silent node', [CHANGING], ['not confirmed by node 2']],
+  ['an earlier release', [CHANGING, undefined], ['not confirmed by node 2']],
+  ['an early rename', [{ secrets: ['b'] }, {}], ['Nodes 1 and 2 share no cluster secret']],
+  ['one next admin token', [{ hasNextAdminToken: true }, {}], ['except node 2']],
+])('the notes for %s', (_name, parts, expected) => {
+  const reports = parts.map((part, at) => ({
+    node: (at + 1) as NodeId,
+    credentials: part && { ...CALM, ...part },
+  }));
+  const problems = credentialFindings(reports, [1, 2], 0).map(({ problem }) => problem);
+  expect(problems).toEqual(expected.map((text) => expect.stringContaining(text)));
+});
