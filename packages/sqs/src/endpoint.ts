@@ -86,6 +86,7 @@ export async function startSqsEndpoint(options: SqsEndpointOptions): Promise<Sqs
   const catalog = new QueueCatalog(cluster, options);
   const queues = new OpenQueues(cluster, catalog, limits, options.log);
   const monitor = new Monitor(cluster);
+  if (tls !== undefined) monitor.serves(tls.certificate);
   const settings = { limits, scheme, insecure, strict: options.strict ?? false };
   const handler = new RequestHandler({ catalog, queues, clock, monitor, ...settings }, keys);
   server.on('request', (request, response) => void handler.handle(request, response));
@@ -104,9 +105,12 @@ export async function startSqsEndpoint(options: SqsEndpointOptions): Promise<Sqs
   return {
     url: `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
     replace: ({ accessKeys, tls }) => {
-      if (accessKeys !== undefined) handler.keys = keyTable(accessKeys, clock, grantsOf);
-      if (tls && server instanceof TlsServer)
+      const newKeys = accessKeys && keyTable(accessKeys, clock, grantsOf);
+      if (tls && server instanceof TlsServer) {
         server.setSecureContext({ cert: tls.certificate, key: tls.key });
+        monitor.serves(tls.certificate);
+      }
+      if (newKeys !== undefined) handler.keys = newKeys;
     },
     close: ({ drainMilliseconds = DEFAULT_DRAIN_MILLISECONDS } = {}) => {
       closing ??= close(drainMilliseconds);

@@ -1,5 +1,6 @@
 /** `seriatim sqs` before a secured cluster: rights, new keys, health and metrics. */
 
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:tls';
@@ -7,7 +8,8 @@ import type { SQS } from '@aws-sdk/client-sqs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { EndpointProcess } from '../../support/endpoint-process.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { sqsClient, TestQueue } from '../../support/sqs-client.ts';
+import { callHttp } from '../../support/security-probe.ts';
+import { bodies, sqsClient, TestQueue } from '../../support/sqs-client.ts';
 import { TestSecurity } from '../../support/test-security.ts';
 
 const PATIENCE = { timeout: 30_000 };
@@ -116,6 +118,34 @@ it('loads a new certificate, and keeps the old one until the key fits', async ()
   expect(await name()).toBe('seriatim-node-2');
   copy(3, 'key');
   await expect.poll(name, PATIENCE).toBe('seriatim-node-3');
+  const { text } = await callHttp(Number(new URL(served.url).port), security.admin, '/metrics');
+  const expiry = Date.parse(new X509Certificate(security.read('node-3.pem')).validTo) / 1000;
+  expect(text).toContain(`\nsqs_certificate_expiry_timestamp_seconds ${expiry}\n`);
+});
+
+it('follows its own token while clients send and receive', async () => {
+  const { identities } = nodes.admin;
+  const file = security.file('sqs.token');
+  writeFileSync(file, await identities.create({ name: 'sqs-1', allow: ['admin:*'] }));
+  const served = await start('--token-file', file);
+  onTestFinished(async () => void (await served.end('SIGKILL')));
+  const queue = await TestQueue.create(sqsClient(served.url, { maxAttempts: 1 }));
+  let sent = 0;
+  const exchange = async (): Promise<void> => {
+    await queue.send('g', String(++sent));
+    const messages = await queue.receive();
+    expect(bodies(messages)).toEqual([String(sent)]);
+    await queue.delete(messages[0]);
+  };
+  // The endpoint reads the file, and the node ends the streams of a revoked token, within a second.
+  const exchangeForASecond = async (): Promise<void> => {
+    for (const end = Date.now() + 1_000; Date.now() < end; ) await exchange();
+    await exchange();
+  };
+  await exchange();
+  writeFileSync(file, await identities.create({ name: 'sqs-2', allow: ['admin:*'] }));
+  await exchangeForASecond();
+  await Promise.all([identities.delete('sqs-1'), exchangeForASecond()]);
 });
 
 it('refuses the Query protocol in XML', async () => {

@@ -1,7 +1,7 @@
 import type { Cluster, OrderedProducer } from '@seriatim/client';
 import type { NodeInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
-import { clusterOf } from '../options/clients.ts';
+import { lastingClusterOf } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { note, Progress, type Terminal } from '../output/terminal.ts';
 import { readBack } from './bench-check.ts';
@@ -70,7 +70,7 @@ export class BenchRun {
   constructor(run: BenchRunOptions) {
     const { client, options, terminal } = run;
     const { topic = `bench-${Date.now().toString(36)}`, rate, consume } = options;
-    const cluster = new client.Cluster(clusterOf(options));
+    const cluster = new client.Cluster(lastingClusterOf(options));
     this.#run = run;
     this.#cluster = cluster;
     this.#admin = benchAdmin(client, cluster);

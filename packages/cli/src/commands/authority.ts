@@ -45,6 +45,12 @@ export function issue(authority: KeyPair, subject: Subject): Promise<KeyPair> {
   ]);
 }
 
+/** The host names and IP addresses in a certificate. */
+export function hostsOf(certificate: string): string[] {
+  const extension = new x509.X509Certificate(certificate).getExtension(x509.SubjectAlternativeNameExtension);
+  return extension?.names.items.map(({ value }) => value) ?? [];
+}
+
 /** Without an authority, the certificate signs itself. */
 async function sign(
   authority: KeyPair | null,

@@ -1,11 +1,13 @@
-import { randomBytes, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { decodePem, drawToken, IDENTITY_NAME, nodeCertificateName } from '@seriatim/protocol';
 import { UsageError } from '../options/usage.ts';
+import { type NewFile, replaceFiles } from '../output/replace-files.ts';
 import { note, type Terminal } from '../output/terminal.ts';
-import { createAuthority, DAY_MILLISECONDS, issue, type KeyPair, type Subject } from './authority.ts';
+import { createAuthority, hostsOf, issue, type KeyPair, type Subject } from './authority.ts';
+import { signingAuthority } from './signing-authority.ts';
 
 /** Options of `certificates create`. */
 export interface CertificateOptions {
@@ -21,19 +23,17 @@ type Wanted = Omit<Subject, 'days'> & { readonly stem: string };
 const SECRET = 0o600;
 const PUBLIC = 0o644;
 
-/** `certificates create`. It replaces certificates, but never the authority or a secret. */
+/**
+ * `certificates create`. It replaces certificates, but never the authority or a secret. If it
+ * fails, it changes no file.
+ */
 export async function createCertificates(terminal: Terminal, options: CertificateOptions): Promise<void> {
   const { node = [], client = [], out, days } = options;
   const wanted = [...node.map(nodeOf), ...client.map(clientOf)];
   if (wanted.length === 0) throw new UsageError('give --node 1=HOST for each node, or --client NAME');
   mkdirSync(out, { recursive: true });
-  const save = (name: string, text: string, mode: number): void => {
-    // A running node must never read half a file.
-    const draft = join(out, `.${name}.${process.pid}`);
-    writeFileSync(draft, text, { mode, flag: 'wx', flush: true });
-    renameSync(draft, join(out, name));
-    note(terminal, `Wrote ${join(out, name)}`);
-  };
+  const files = new Map<string, NewFile>();
+  const save = (name: string, text: string, mode: number): void => void files.set(name, { text, mode });
   const savePair = (stem: string, { certificate, key }: KeyPair): void => {
     save(`${stem}.key`, key, SECRET);
     save(`${stem}.pem`, certificate, PUBLIC);
@@ -43,31 +43,47 @@ export async function createCertificates(terminal: Terminal, options: Certificat
   if (has('authority.pem') !== has('authority.key')) {
     throw new UsageError(`${out} must have both authority.pem and authority.key, or neither`);
   }
-  if (has('authority.pem')) warnOfExpiry(terminal, read('authority.pem'), days);
-  else {
+  let authority: KeyPair;
+  if (has('authority.pem')) {
+    const found = signingAuthority(
+      { certificate: read('authority.pem'), key: read('authority.key') },
+      out,
+      days,
+    );
+    for (const warning of found.warnings) note(terminal, `Warning: ${warning}`);
+    authority = found;
+  } else {
     note(
       terminal,
       `The folder ${out} has no authority, so this creates a new one. An existing cluster won't trust it.`,
     );
     if (!has('cluster-secret')) save('cluster-secret', `${randomBytes(32).toString('hex')}\n`, SECRET);
     if (!has('admin-token')) save('admin-token', `${drawToken()}\n`, SECRET);
-    savePair('authority', await createAuthority());
+    authority = await createAuthority();
+    savePair('authority', authority);
   }
-  const authority = { certificate: read('authority.pem'), key: read('authority.key') };
-  for (const one of wanted) savePair(one.stem, await issue(authority, { ...one, days }));
+  for (const one of wanted) {
+    const lost = lostHosts(join(out, `${one.stem}.pem`), one.hosts);
+    if (lost.length > 0)
+      note(terminal, `Warning: the new ${one.stem}.pem is no longer valid for ${lost.join(', ')}.`);
+    savePair(one.stem, await issue(authority, { ...one, days }));
+  }
+  replaceFiles(out, files);
+  for (const name of files.keys()) note(terminal, `Wrote ${join(out, name)}`);
   note(
     terminal,
     'Keep authority.key away from nodes and clients. In the repository of Seriatim, docs/operating/install.md says where each file goes.',
   );
 }
 
-function warnOfExpiry(terminal: Terminal, authority: string, days: number): void {
-  const { validTo } = new X509Certificate(authority);
-  if (Date.parse(validTo) >= Date.now() + days * DAY_MILLISECONDS) return;
-  note(
-    terminal,
-    `Warning: the authority is valid only until ${validTo}, and so are these certificates. docs/operating/security.md says how to replace it.`,
-  );
+/** The hosts of the certificate in `file` that are not among `hosts`. */
+function lostHosts(file: string, hosts: readonly string[]): string[] {
+  try {
+    return hostsOf(decodePem(readFileSync(file))).filter((host) => !hosts.includes(host));
+  } catch {
+    // A missing or damaged certificate has nothing to lose.
+    return [];
+  }
 }
 
 function nodeOf(text: string): Wanted {

@@ -4,7 +4,7 @@ import { Cluster, SeriatimError } from '@seriatim/client';
 import { decodePem } from '@seriatim/protocol';
 import { readTextFile } from '@seriatim/protocol/text';
 import { type SqsEndpointOptions, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
-import { callOf, clusterOf, say } from '../options/clients.ts';
+import { callOf, clusterOf, lastingClusterOf, say } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { note, type Terminal } from '../output/terminal.ts';
 
@@ -35,7 +35,7 @@ export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): P
     tls: tlsOf(options),
     grantsOf: grantsOf.bind(null, options),
   };
-  const cluster = new Cluster(clusterOf(options));
+  const cluster = new Cluster(lastingClusterOf(options));
   try {
     const settings = { cluster, port, host, limits, redrive, strict, log };
     const endpoint = await startSqsEndpoint({ ...settings, ...security }).catch(asUsageError);

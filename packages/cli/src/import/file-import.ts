@@ -2,7 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { Cluster, type OrderedProducer } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { Input, type InputRecord } from '../input/records.ts';
-import { clusterOf } from '../options/clients.ts';
+import { lastingClusterOf } from '../options/clients.ts';
 import { note, Progress, percent, type Terminal } from '../output/terminal.ts';
 import { safe } from '../output/text.ts';
 import { checkedBatches, type Line, unlessAborted } from './checked-batches.ts';
@@ -48,7 +48,7 @@ export class FileImport {
     this.#options = options;
     this.#progress = new Progress(terminal);
     this.#input = new Input(options, (text) => this.#note(text));
-    this.#cluster = new Cluster(clusterOf(options));
+    this.#cluster = new Cluster(lastingClusterOf(options));
     // With the prefix and the topic in its name, the import fences no application and no import
     // into another topic. A producer without a name keeps the high default of `lanesMax`: it takes
     // a new id whenever it reaches that limit, and many ids would evict named producers from

@@ -1,6 +1,6 @@
 /** What commands need to call the cluster. */
 import { userInfo } from 'node:os';
-import { Cluster, type ClusterAdmin, type ClusterOptions } from '@seriatim/client';
+import { Cluster, type ClusterAdmin, type ClusterOptions, type TokenSupplier } from '@seriatim/client';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
 import { type CommonOptions, usesTls } from './usage.ts';
 
@@ -15,10 +15,10 @@ export type Call = { readonly timeoutMilliseconds: number };
 
 /** Makes a {@link WithClient} for a class of the SDK. */
 export function withClient<Client extends { close(): void }>(
-  Kind: new (options: ClusterOptions) => Client,
+  Kind: new (options: LastingOptions) => Client,
 ): WithClient<Client> {
   return async (options, task) => {
-    const client = new Kind(clusterOf(options));
+    const client = new Kind(lastingClusterOf(options));
     try {
       return await task(client, callOf(options));
     } finally {
@@ -35,18 +35,25 @@ export const withAdmin: WithClient<ClusterAdmin> = (options, task) =>
 export function clusterOf(options: CommonOptions): ClusterOptions {
   const {
     endpoints,
-    token,
     tlsAuthority: authorityFile,
     tlsCertificate: certificateFile,
     tlsKey: keyFile,
   } = options;
   return {
     endpoints,
-    token,
+    token: options.tokenFile?.() ?? options.token,
     tls: usesTls(options) && { authorityFile, certificateFile, keyFile },
     quiet: true,
   };
 }
+
+type LastingOptions = Omit<ClusterOptions, 'token'> & { readonly token: string | TokenSupplier | undefined };
+
+/** Like {@link clusterOf}, for a connection that follows the changes of `--token-file`. */
+export const lastingClusterOf = (options: CommonOptions): LastingOptions => ({
+  ...clusterOf(options),
+  token: options.tokenFile ?? options.token,
+});
 
 /** Options of a call. */
 export const callOf = (options: CommonOptions): Call => ({ timeoutMilliseconds: options.timeout });

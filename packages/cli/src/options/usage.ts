@@ -1,6 +1,7 @@
 import { readTimeOption } from '@seriatim/protocol/settings';
 import { readSize } from '@seriatim/protocol/words';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { tokenFile } from './token-file.ts';
 
 /** Wrong usage that commander does not detect. The exit code is 2. */
 export class UsageError extends Error {}
@@ -22,6 +23,8 @@ export interface CommonOptions {
   /** Milliseconds. */
   readonly timeout: number;
   readonly token?: string;
+  /** Gives the newest token of `--token-file`. It takes precedence over `token`. */
+  readonly tokenFile?: (() => string) | undefined;
   readonly tls?: boolean;
   readonly tlsAuthority?: string;
   readonly tlsCertificate?: string;
@@ -126,7 +129,17 @@ export function withCommonOptions(
     if (value && value !== 'false')
       command.setOptionValue(option.attributeName(), option.required ? value : true);
   }
-  return command;
+  return withTokenFile(command, env['SERIATIM_TOKEN'] ? undefined : env['SERIATIM_TOKEN_FILE']);
+}
+
+/** Each of the two options for a token takes precedence over both variables. */
+function withTokenFile(command: Command, preset: string | undefined): Command {
+  const help = 'a file with your token, which may change while the command runs; or set SERIATIM_TOKEN_FILE';
+  command.addOption(
+    new Option('--token-file <file>', help).helpGroup(CONNECTION_HEADING).argParser(tokenFile),
+  );
+  if (preset) command.setOptionValue('tokenFile', tokenFile(preset));
+  return command.on('option:token', () => command.setOptionValue('tokenFile', undefined));
 }
 
 /** The option `--why` of commands that change something. The broker stores who did it and why. */

@@ -1,5 +1,5 @@
 import 'reflect-metadata';
-import { KeyObject, webcrypto } from 'node:crypto';
+import { KeyObject, webcrypto, X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,8 +49,9 @@ it.each([
 ])('a node knows when the trust in it ends, with %s', async (_what, chain, trusted, year) => {
   const key = KeyObject.from(KEYS[NODE].privateKey).export({ type: 'pkcs8', format: 'pem' });
   const files = [(await Promise.all(chain)).join(''), `${key}`, (await Promise.all(trusted)).join('')];
-  const { expiresAt, authorityExpiresAt } = parseCertificates(1, files, Date.UTC(2030));
+  const { expiresAt, authorityExpiresAt, authorityEndOf } = parseCertificates(1, files, Date.UTC(2030));
   expect([expiresAt, authorityExpiresAt]).toEqual([Date.UTC(2040), Date.UTC(year)]);
+  expect(authorityEndOf(new X509Certificate(files[0] ?? '').raw)).toBe(Date.UTC(year));
 });
 
 it('certificates create warns if a renewed certificate would outlast its authority', async () => {

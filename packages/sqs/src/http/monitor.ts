@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import type { Cluster } from '@seriatim/client';
 import type { ClientClock } from '@seriatim/client/internal';
 import { SqsError } from '../sqs-error.ts';
@@ -10,6 +11,7 @@ export class Monitor {
   /** By labels. Actions and errors come from fixed lists, so they limit its size. */
   readonly #requests = new Map<string, { count: number; sum: number }>();
   readonly #probe: () => Promise<unknown>;
+  #certificateExpiresAt: number | null = null;
 
   constructor({ clock, admin }: Cluster) {
     const options = { timeoutMilliseconds: PROBE_MILLISECONDS };
@@ -24,6 +26,13 @@ export class Monitor {
     });
   }
 
+  /** Notes the certificate chain that the endpoint serves from now on. */
+  serves(certificate: string | Buffer): void {
+    // A server without a certificate starts, and fails each handshake.
+    this.#certificateExpiresAt =
+      certificate.length === 0 ? 0 : Date.parse(new X509Certificate(certificate).validTo);
+  }
+
   record(action: string, code: string, milliseconds: number): void {
     const labels = `{action="${action}",code="${code}"}`;
     const { count = 0, sum = 0 } = this.#requests.get(labels) ?? {};
@@ -31,7 +40,10 @@ export class Monitor {
   }
 
   /** The requests and these gauges, in the text format of Prometheus. */
-  metrics(gauges: Readonly<Record<string, number>>): string {
+  metrics(given: Readonly<Record<string, number>>): string {
+    const gauges = { ...given };
+    if (this.#certificateExpiresAt !== null)
+      gauges['sqs_certificate_expiry_timestamp_seconds'] = this.#certificateExpiresAt / 1000;
     const name = 'sqs_request_seconds';
     let text = `# TYPE ${name} summary\n`;
     for (const [labels, { count, sum }] of this.#requests) {
