@@ -85,6 +85,9 @@ services:
         copy() { install -o 10001 -g 10001 -m 0400 "$$1" "$$2.new"; mv "$$2.new" "$$2"; }
         for id in 1 2 3; do
           for file in authority.pem admin-token cluster-secret; do copy $$file /nodes/$$id/$$file; done
+          for file in admin-token.next cluster-secret.next; do
+            if [ -f $$file ]; then copy $$file /nodes/$$id/$$file; else rm -f /nodes/$$id/$$file; fi
+          done
           for kind in key pem; do copy node-$$id.$$kind /nodes/$$id/node.$$kind; done
         done
     volumes:

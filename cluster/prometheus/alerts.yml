@@ -435,6 +435,36 @@ groups:
           summary: The certificate authority of node {{ $labels.instance }} has less than 90 days left.
           runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
 
+      - alert: SeriatimClientCertificateExpiring
+        expr: min by (job, identity) (seriatim_client_certificate_remaining_seconds) < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of client {{ $labels.identity }} has less than 14 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+
+      - alert: SeriatimSqsCertificateExpiring
+        expr: sqs_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of the SQS endpoint {{ $labels.instance }} has less than 14 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+
+      - alert: SeriatimCredentialsRefused
+        expr: seriatim_credentials_refused > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} refuses its new credentials, and might not start again.
+          runbook_url: docs/operating/runbooks/nodes.md#33-a-renewal-is-not-finished
+
+      - alert: SeriatimRenewalUnfinished
+        expr: seriatim_next_secrets > 0
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} has accepted an old and a new secret for a day.
+          runbook_url: docs/operating/runbooks/nodes.md#33-a-renewal-is-not-finished
+
       - alert: SeriatimClockWrong
         expr: >-
           abs(seriatim_clock_offset_seconds) > 10

@@ -525,6 +525,72 @@ tests:
               summary: The certificate authority of node 1 has less than 90 days left.
               runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
 
+  - name: a client's certificate that two nodes see, and that is renewed after 20 minutes
+    interval: 1m
+    input_series:
+      - series: 'seriatim_client_certificate_remaining_seconds{job="seriatim", instance="1", identity="shipping"}'
+        values: "1210200-60x20 31536000-60x10"
+      - series: 'seriatim_client_certificate_remaining_seconds{job="seriatim", instance="2", identity="shipping"}'
+        values: "1210200-60x20 31536000-60x10"
+    alert_rule_test:
+      - { alertname: SeriatimClientCertificateExpiring, eval_time: 10m, exp_alerts: [] }
+      - alertname: SeriatimClientCertificateExpiring
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, identity: shipping }
+            exp_annotations:
+              summary: The certificate of client shipping has less than 14 days left.
+              runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - { alertname: SeriatimClientCertificateExpiring, eval_time: 21m, exp_alerts: [] }
+
+  - name: a certificate of the SQS endpoint that is renewed after 20 minutes
+    interval: 1m
+    input_series:
+      - series: 'sqs_certificate_expiry_timestamp_seconds{job="seriatim", instance="1"}'
+        values: "1210200x20 31536000x10"
+    alert_rule_test:
+      - { alertname: SeriatimSqsCertificateExpiring, eval_time: 10m, exp_alerts: [] }
+      - alertname: SeriatimSqsCertificateExpiring
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: The certificate of the SQS endpoint 1 has less than 14 days left.
+              runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - { alertname: SeriatimSqsCertificateExpiring, eval_time: 21m, exp_alerts: [] }
+
+  - name: a key that comes a minute late, and one that does not come for 10 minutes
+    interval: 1m
+    input_series:
+      - series: 'seriatim_credentials_refused{job="seriatim", instance="1"}'
+        values: "0 1 0 1x10 0x5"
+    alert_rule_test:
+      - { alertname: SeriatimCredentialsRefused, eval_time: 7m, exp_alerts: [] }
+      - alertname: SeriatimCredentialsRefused
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: Node 1 refuses its new credentials, and might not start again.
+              runbook_url: docs/operating/runbooks/nodes.md#33-a-renewal-is-not-finished
+      - { alertname: SeriatimCredentialsRefused, eval_time: 15m, exp_alerts: [] }
+
+  - name: a next secret that is renamed after 25 hours
+    interval: 4m
+    input_series:
+      - series: 'seriatim_next_secrets{job="seriatim", instance="1"}'
+        values: "1x375 0x20"
+    alert_rule_test:
+      - { alertname: SeriatimRenewalUnfinished, eval_time: 23h, exp_alerts: [] }
+      - alertname: SeriatimRenewalUnfinished
+        eval_time: 1441m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1" }
+            exp_annotations:
+              summary: Node 1 has accepted an old and a new secret for a day.
+              runbook_url: docs/operating/runbooks/nodes.md#33-a-renewal-is-not-finished
+      - { alertname: SeriatimRenewalUnfinished, eval_time: 1510m, exp_alerts: [] }
+
   - name: a clock that is behind, one without a majority, and one that jumped
     interval: 1m
     input_series:
