@@ -19,6 +19,7 @@ export { RealClock } from './runtime/real-clock.ts';
 // For `seriatim backup`.
 
 export { createBackup } from './backup/create.ts';
+export { openStore } from './backup/location.ts';
 export { listBackups, type OpenBackup, openBackup } from './backup/open-backup.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
 export { type BackedUpTopic, findBackedUpTopic } from './backup/topic/backed-up-topic.ts';

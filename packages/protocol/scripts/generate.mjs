@@ -245,7 +245,7 @@ function serviceOf(service) {
     (method) =>
       `${comment(method.comment, '  ')}  readonly ${method.name}: MethodDefinition<${typesOf(method)}>;\n`,
   );
-  const constant = `${name[0]?.toLowerCase()}${name.slice(1)}Service`;
+  const constant = serviceConstant(name);
   return [
     `/** Fully qualified name of the service, as health checks ask for it. */
 export const ${name.toUpperCase()}_SERVICE_NAME = '${PACKAGE}.${name}';
@@ -256,13 +256,18 @@ export const ${name.toUpperCase()}_SERVICE_NAME = '${PACKAGE}.${name}';
   ].join('\n');
 }
 
+/** @param {string} name */
+function serviceConstant(name) {
+  return `${name[0]?.toLowerCase()}${name.slice(1)}Service`;
+}
+
 /** The calls of all services together. Their names are unique. */
 function methodTable() {
   const names = services.map(({ name }) => name);
   return `/** The definition of every RPC, by its name. */
 export type Methods = ${names.map((name) => `Pick<${name}Service, ${name}Method>`).join(' & ')};
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ${names.map((name) => `...${name.toLowerCase()}Service`).join(', ')} };\n`;
+export const METHODS: Methods = { ${names.map((name) => `...${serviceConstant(name)}`).join(', ')} };\n`;
 }
 
 /** Calls with one request and one response that nobody keeps as bytes. */

@@ -87,7 +87,10 @@ async function deleteAndImport(steps: StepCluster, schedule: Program): Promise<v
 }
 
 const backupsOf = ({ stdout }: Program): Backup[] =>
-  stdout.split('\n').slice(0, -1).map((line) => JSON.parse(line));
+  stdout
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line));
 
 /** Waits for the first backup whose time is later than now. */
 async function nextBackup(schedule: Program): Promise<Backup> {
@@ -146,17 +149,27 @@ it('brings the deleted topic back into the running cluster', () => {
 });
 
 it.each([
-  ['before the deletion', async (steps) => expect((await readBooks(steps, DELETED)).books).toEqual(deletedBooks)],
-  ['without the topic', async ({ nodes }) => expect(await nodes.admin.topics.list()).toMatchObject([{ name: RUNNING }])],
+  [
+    'before the deletion',
+    async (steps) => expect((await readBooks(steps, DELETED)).books).toEqual(deletedBooks),
+  ],
+  [
+    'without the topic',
+    async ({ nodes }) => expect(await nodes.admin.topics.list()).toMatchObject([{ name: RUNNING }]),
+  ],
   ['after the import', async (steps) => expect(await withImportedEntries(steps)).toEqual(deletedBooks)],
-] as const)('restores a consistent ledger from the backup %s', async (name, checkDeleted) => {
-  await StepCluster.run({ keptIn: await restore(backups[name]) }, async (steps) => {
-    const transfers = await completeLastBatch(steps, backups[name]);
-    const { unsettled } = await steps.progress(RUNNING);
-    steps.startWorker('ledger', RUNNING);
-    await steps.drained(RUNNING);
-    expect(audit((await readBooks(steps, RUNNING)).books, transfers).problems).toEqual([]);
-    await checkDeleted(steps);
-    console.log(`${name}: ${transfers} transfers, ${unsettled} messages still to handle`);
-  });
-}, 120_000);
+] as const)(
+  'restores a consistent ledger from the backup %s',
+  async (name, checkDeleted) => {
+    await StepCluster.run({ keptIn: await restore(backups[name]) }, async (steps) => {
+      const transfers = await completeLastBatch(steps, backups[name]);
+      const { unsettled } = await steps.progress(RUNNING);
+      steps.startWorker('ledger', RUNNING);
+      await steps.drained(RUNNING);
+      expect(audit((await readBooks(steps, RUNNING)).books, transfers).problems).toEqual([]);
+      await checkDeleted(steps);
+      console.log(`${name}: ${transfers} transfers, ${unsettled} messages still to handle`);
+    });
+  },
+  120_000,
+);

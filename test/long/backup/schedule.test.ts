@@ -24,7 +24,15 @@ afterAll(async () => {
 
 function schedule(location: string, ...credentials: string[]): Program {
   vi.stubEnv('SERIATIM_TLS_AUTHORITY', security.tls.authorityFile);
-  const program = startSeriatim(nodes.endpoints, 'backup', 'create', location, '--every', '1s', ...credentials);
+  const program = startSeriatim(
+    nodes.endpoints,
+    'backup',
+    'create',
+    location,
+    '--every',
+    '1s',
+    ...credentials,
+  );
   onTestFinished(async () => void (await program.end('SIGKILL')));
   return program;
 }
@@ -61,7 +69,15 @@ it('goes on after failures, reads a new token, and is expected until an operator
   await nodes.startAll();
   expect(Number(await metric('last_success_timestamp', location))).toBeGreaterThan(renewedAt / 1_000);
   expect(await metric('overdue', location)).toBe('0');
-  const ended = await seriatim(nodes.endpoints, 'backup', 'expect', `${location}/`, 'never', '--token', security.admin.token);
+  const ended = await seriatim(
+    nodes.endpoints,
+    'backup',
+    'expect',
+    `${location}/`,
+    'never',
+    '--token',
+    security.admin.token,
+  );
   expect(ended.stderr).toContain(`expects no backups to ${location}.`);
   expect(await metric('overdue', location)).toBeUndefined();
 });
@@ -70,7 +86,15 @@ it('reads a renewed certificate, and ends on SIGTERM while it waits for the clus
   const location = security.file('by-certificate');
   await nodes.admin.identities.createForCertificate({ name: 'backup', allow });
   const { certificateFile, keyFile } = await security.client('backup', { days: -0.5 });
-  const program = schedule(location, '--tls-certificate', certificateFile, '--tls-key', keyFile, '--timeout', '1h');
+  const program = schedule(
+    location,
+    '--tls-certificate',
+    certificateFile,
+    '--tls-key',
+    keyFile,
+    '--timeout',
+    '1h',
+  );
   await program.printed('CERT_HAS_EXPIRED');
   const renewed = await security.client('backup');
   copyFileSync(renewed.certificateFile, certificateFile);

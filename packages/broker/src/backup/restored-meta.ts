@@ -85,7 +85,9 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   }
   // The new cluster may be a drill, and the old backups say nothing of its own data.
   for (const { location } of old.backups.filter(isExpected))
-    notes.push(`The old cluster expected backups to ${location}. This one expects none until you schedule them.`);
+    notes.push(
+      `The old cluster expected backups to ${location}. This one expects none until you schedule them.`,
+    );
   tables.generationOffset = old.generationOffset;
   tables.isRestored = true;
   tables.access = old.access;

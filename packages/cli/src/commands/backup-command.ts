@@ -32,6 +32,8 @@ export interface CreateBackupOptions extends CommonOptions {
   /** Milliseconds. */
   readonly keep?: number;
   readonly repair?: boolean;
+  /** Ends the run early. The earlier backups stay valid. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Options of `backup restore`. */
@@ -46,7 +48,7 @@ const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 const asOf = (timeMs: number): string => `as of ${iso(timeMs)}`;
 
 export async function create(terminal: Terminal, options: CreateBackupOptions): Promise<void> {
-  const { location, keep: keepMs, repair } = options;
+  const { location, keep: keepMs, repair, signal } = options;
   if (/^(?!s3:\/\/)[a-z][a-z\d]+:\//i.test(location))
     note(terminal, `warning: ${location} names a local directory. A bucket begins with s3://.`);
   if (await isUnrelated(location))
@@ -58,6 +60,7 @@ export async function create(terminal: Terminal, options: CreateBackupOptions): 
   let [shard, movedBytes] = ['the meta shard', 0];
   const show = (): void => progress.show(() => `${size(movedBytes)} done; copying ${shard}`);
   const onPartition = (name: string): void => {
+    signal?.throwIfAborted();
     shard = name;
   };
   const onProgress = (bytes: number): void => {
@@ -67,8 +70,8 @@ export async function create(terminal: Terminal, options: CreateBackupOptions): 
   const created = await withClient(Cluster)(options, (cluster, call) => {
     const source: BackupSource = (name, request) =>
       cluster
-        .retrying(name, call, ({ connection, timeoutMilliseconds }) =>
-          connection.call(name, request, timeoutMilliseconds),
+        .retrying(name, { ...call, signal }, ({ connection, timeoutMilliseconds }) =>
+          connection.call(name, request, timeoutMilliseconds, signal),
         )
         .catch(explainOldNode)
         .finally(show);

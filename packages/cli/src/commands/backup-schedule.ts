@@ -4,11 +4,11 @@ import { span } from '@seriatim/protocol/words';
 import { errorText } from '../output/error-text.ts';
 import { note, type Terminal } from '../output/terminal.ts';
 import { commandText } from '../output/text.ts';
-import { create } from './backup-command.ts';
+import { type CreateBackupOptions, create } from './backup-command.ts';
 import { reportBackup, TOO_OLD } from './backup-watch.ts';
 import { repeat } from './repeat.ts';
 
-type Options = Parameters<typeof create>[1] & { readonly every?: number };
+type Options = CreateBackupOptions & { readonly every?: number };
 
 export function backUp(terminal: Terminal, options: Options): Promise<void> {
   return options.every === undefined ? once(terminal, options) : scheduled(terminal, options, options.every);
@@ -17,7 +17,10 @@ export function backUp(terminal: Terminal, options: Options): Promise<void> {
 async function once(terminal: Terminal, options: Options, signal?: AbortSignal): Promise<void> {
   await create(terminal, { ...options, signal });
   await reportBackup(options, 'succeeded').catch((error: Error) =>
-    note(terminal, `warning: the backup is complete, but the cluster's metrics may not show it: ${error.message}`),
+    note(
+      terminal,
+      `warning: the backup is complete, but the cluster's metrics may not show it: ${error.message}`,
+    ),
   );
 }
 
@@ -42,5 +45,8 @@ async function scheduled(terminal: Terminal, options: Options, everyMilliseconds
   };
   await repeat(run, { everyMilliseconds, signal, onFailure }).finally(callOff);
   const ending = commandText('backup expect', [options.location, 'never']);
-  note(terminal, isWatched ? `Stopped. The cluster still expects these backups. To end that: ${ending}` : 'Stopped.');
+  note(
+    terminal,
+    isWatched ? `Stopped. The cluster still expects these backups. To end that: ${ending}` : 'Stopped.',
+  );
 }

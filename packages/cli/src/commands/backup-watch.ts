@@ -26,7 +26,9 @@ export async function expectBackups(
   const [location, everyMs] = [labelOf(options.location), options.interval];
   const { locations } = await ask(options, 'ExpectBackups', { location, everyMs });
   const own = everyMs === 0 ? `no backups to ${location}` : `a backup to ${location} every ${span(everyMs)}`;
-  const others = locations.filter((one) => one !== location).map((one) => `It still expects backups to ${one}.`);
+  const others = locations
+    .filter((one) => one !== location)
+    .map((one) => `It still expects backups to ${one}.`);
   const text = [`The cluster expects ${own}.`, ...others].join('\n');
   await say(terminal, options, { location, everyMs, locations }, text);
 }
@@ -37,7 +39,11 @@ export async function reportBackup(
   stage: 'begun' | 'succeeded',
 ): Promise<boolean> {
   const timeout = Math.min(options.timeout, REPORT_MILLISECONDS_MAX);
-  const request = { location: labelOf(options.location), everyMs: options.every ?? 0, succeeded: stage === 'succeeded' };
+  const request = {
+    location: labelOf(options.location),
+    everyMs: options.every ?? 0,
+    succeeded: stage === 'succeeded',
+  };
   try {
     await ask({ ...options, timeout }, 'ReportBackup', request);
     return true;
@@ -55,7 +61,8 @@ function labelOf(location: string): string {
   return `s3://${path.split('/').filter(Boolean).join('/')}`;
 }
 
-const isUnsupported = (error: unknown): boolean => error instanceof SeriatimError && error.code === 'UNSUPPORTED';
+const isUnsupported = (error: unknown): boolean =>
+  error instanceof SeriatimError && error.code === 'UNSUPPORTED';
 
 async function ask<Name extends BackupWatchMethod>(
   options: WatchOptions,

@@ -1,8 +1,11 @@
 /** The commands `backup …`, with their options. */
+import { backupInterval, expectedInterval } from '../options/backup-interval.ts';
 import { AT_OPTION, keepTime } from '../options/backup-time.ts';
 import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/backup-command.ts');
+const schedule = () => import('../commands/backup-schedule.ts');
+const watch = () => import('../commands/backup-watch.ts');
 const JSON_OPTION = ['--json', 'print the result as JSON'] as const;
 
 /** Adds the commands to the program. */
@@ -18,8 +21,20 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
       'keep earlier backups for this long, such as 7d, and remove older ones',
       keepTime,
     )
+    .option(
+      '--every <time>',
+      'back up now and then at this interval, such as 5m, until Ctrl-C or SIGTERM; the cluster warns when these backups stop',
+      backupInterval,
+    )
     .option('--repair', 'in a bucket too, read all files of the last backup, and replace damaged ones')
-    .action(run(commands, 'create'));
+    .action(run(schedule, 'backUp'));
+  leaf(
+    backup,
+    'expect <location>',
+    'Set how often the cluster expects a backup. An alert and `doctor` report one that is overdue. This command neither makes nor removes backups.',
+  )
+    .argument('<interval>', 'a time such as 1d, or `never`', expectedInterval)
+    .action(run(watch, 'expectBackups'));
   backup
     .command('list <location>')
     .alias('ls')

@@ -157,6 +157,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'operation list': [['See how far the cluster is with a change', 'seriatim operation list']],
 
   'backup create': [['Make or update a backup', 'seriatim backup create backups/shop']],
+  'backup expect': [['End the alert for a location', 'seriatim backup expect backups/shop never']],
   'backup list': [['List the backups', 'seriatim backup list backups/shop']],
   'backup verify': [['Check a backup', 'seriatim backup verify backups/shop']],
   'backup restore': [

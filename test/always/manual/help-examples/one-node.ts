@@ -180,6 +180,7 @@ const ROUTES: Trials = {
 
 const OTHERS: Trials = {
   'backup create': { prints: /^Backed up 3 topics/m },
+  'backup expect': { prints: /^The cluster expects no backups to \S+backups.shop\.$/m },
   'backup list': { prints: /^\S+Z\t\S+\t3\t/m },
   'backup verify': { prints: /^orders\t8\t1\t\d+\tsound$.* is sound/ms },
   'backup restore': {

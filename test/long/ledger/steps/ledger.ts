@@ -57,15 +57,15 @@ export function ledger(transfers: number, report: (line: string) => void = () =>
 }
 
 export async function createLedger({ nodes }: StepCluster, topic: string): Promise<void> {
-    const accounts = nodes.cluster.topic(topic, { schema: Entry });
-    await accounts.create({ partitions: PARTITIONS });
-    // The kill of a worker can count as a failure, and must not park a group.
-    await accounts.createSubscription(SUBSCRIPTION, {
-      steps: true,
-      emitsTo: [topic],
-      maxDeliveries: 1_000,
-      backoff: 10,
-    });
+  const accounts = nodes.cluster.topic(topic, { schema: Entry });
+  await accounts.create({ partitions: PARTITIONS });
+  // The kill of a worker can count as a failure, and must not park a group.
+  await accounts.createSubscription(SUBSCRIPTION, {
+    steps: true,
+    emitsTo: [topic],
+    maxDeliveries: 1_000,
+    backoff: 10,
+  });
 }
 
 export function messageOf(id: number): { group: string; value: string } {
@@ -94,7 +94,10 @@ async function kill(steps: StepCluster, victim: (typeof VICTIMS)[number]): Promi
   await nodes.startAll();
 }
 
-export async function readBooks(steps: StepCluster, topic: string): Promise<Pick<LedgerResult, 'books' | 'moved'>> {
+export async function readBooks(
+  steps: StepCluster,
+  topic: string,
+): Promise<Pick<LedgerResult, 'books' | 'moved'>> {
   const groups = Array.from({ length: ACCOUNTS }, (_, number) => nameOf(number));
   const logs = new Map(
     groups.map((group) => [group, { entries: [] as Entry[], partitions: new Set<number>() }]),

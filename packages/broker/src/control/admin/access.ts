@@ -32,13 +32,15 @@ export class MetaAccessAdmin {
     checkName(name);
     if (grants.length > GRANTS_MAX) throw invalid(`${grants.length} grants, the limit is ${GRANTS_MAX}`);
     const wrong = grants.find((grant) => !GRANT.test(grant) && grant !== BACKUP_GRANT);
-    if (wrong?.startsWith('backup:')) throw invalid(`a backup has all topics, so its grant is ${BACKUP_GRANT}`);
+    if (wrong?.startsWith('backup:'))
+      throw invalid(`a backup has all topics, so its grant is ${BACKUP_GRANT}`);
     if (wrong !== undefined) {
       const rule = `RIGHT is one of ${RIGHTS.join(', ')}; TOPIC is a name, or a prefix with * at its end`;
       throw invalid(`the grant ${JSON.stringify(wrong.slice(0, 150))} is not RIGHT:TOPIC. ${rule}`);
     }
     if (!/^(?:[0-9a-f]{64})?$/.test(tokenHash)) throw invalid('token_hash must be 64 of [0-9a-f], or empty');
-    if (grants.some((grant) => grant.startsWith('read:'))) await this.#requireRight('read', FOLLOWING_LEVEL, deadline);
+    if (grants.some((grant) => grant.startsWith('read:')))
+      await this.#requireRight('read', FOLLOWING_LEVEL, deadline);
     if (grants.includes(BACKUP_GRANT)) await this.#requireRight('backup', BACKUP_WATCH_LEVEL, deadline);
     const identity = { name, grants, tokenHash, limits: limits ?? NO_LIMITS };
     await this.#submit(

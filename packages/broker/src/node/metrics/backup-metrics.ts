@@ -4,7 +4,10 @@ import type { Time } from '../../runtime/time.ts';
 import { by, gauge, type PulledMetric, type Sample } from './pulled-metrics.ts';
 
 /** Every node gives these from its meta state, so they outlast the process that makes backups. */
-export function backupMetrics(state: Pick<MetaState, 'backups'>, clock: Pick<Time, 'wallTime'>): PulledMetric[] {
+export function backupMetrics(
+  state: Pick<MetaState, 'backups'>,
+  clock: Pick<Time, 'wallTime'>,
+): PulledMetric[] {
   return [
     gauge(
       'seriatim_backup_last_success_timestamp_seconds',

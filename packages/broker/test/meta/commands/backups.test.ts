@@ -25,7 +25,8 @@ function cluster() {
     metrics,
     schedule: (location: string, at: number, every: number) => note(location, at, every * MINUTE, false),
     succeed: (location: string, at: number) => note(location, at, null, true),
-    notes: (at: number) => overviewOf(state, [], 1, at * MINUTE).notes.filter(({ runbook }) => runbook === 32),
+    notes: (at: number) =>
+      overviewOf(state, [], 1, at * MINUTE).notes.filter(({ runbook }) => runbook === 32),
   };
 }
 
@@ -72,7 +73,14 @@ it('an image keeps the expectation, and a restore ends it with a note', () => {
   schedule('/a', 0, 60);
   const copy = new MetaState();
   copy.restore([...state.image()]);
-  expect(copy.backups).toEqual([{ location: '/a', everyMs: 60 * MINUTE, succeededAt: null, awaitedSince: 0 }]);
-  const { tables, notes } = restoredMeta(state.image(), { backup: 'a', nodes: ids(3), labels: new Map(), topics: [] });
+  expect(copy.backups).toEqual([
+    { location: '/a', everyMs: 60 * MINUTE, succeededAt: null, awaitedSince: 0 },
+  ]);
+  const { tables, notes } = restoredMeta(state.image(), {
+    backup: 'a',
+    nodes: ids(3),
+    labels: new Map(),
+    topics: [],
+  });
   expect([tables.backups, notes]).toEqual([[], [expect.stringContaining('expected backups to /a')]]);
 });

@@ -25,7 +25,9 @@ it('refuses bad locations, too many locations, and a right to back up one topic'
     for (let at = 0; at < 16; at++) await expectAt(`/${at}`);
     await expect(expectAt('/16')).rejects.toThrow('16 locations, its limit');
     expect(await expectAt('/0')).toHaveProperty('locations.length', 16);
-    await expect(scene.call('CreateIdentity', { name: 'b', grants: ['backup:t'] })).rejects.toThrow('backup:*');
+    await expect(scene.call('CreateIdentity', { name: 'b', grants: ['backup:t'] })).rejects.toThrow(
+      'backup:*',
+    );
   }));
 
 it('stores nothing that a node of the last release would not understand', () =>
