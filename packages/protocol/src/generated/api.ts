@@ -755,7 +755,7 @@ export const testingService: TestingService = {
 /** The definition of every RPC, by its name. */
 export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<BackupWatchService, BackupWatchMethod> & Pick<WorkersService, WorkersMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService, ...backupwatchService, ...workersService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService, ...backupWatchService, ...workersService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
