@@ -12,7 +12,8 @@ import type { SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
-import { authorityFindings } from './authority-findings.ts';
+import { backupFindings } from './backup-findings.ts';
+import { credentialFindings } from './credential-findings.ts';
 import {
   clusterFindings,
   nodeFindings,
@@ -129,9 +130,11 @@ export function overviewOf(
   // Scripts take any finding for a fault, but an ordinary import can cause a stall.
   notes.push(...reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls)));
   notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
+  notes.push(...backupFindings(state.backups, timeMs));
   const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
   notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
-  notes.push(...reports.flatMap((report) => authorityFindings(report, timeMs)));
+  const nodeIds = nodes.map(({ id }) => id);
+  notes.push(...credentialFindings(reports, nodeIds, timeMs));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes, retryingCauses };
 }
 
