@@ -34,6 +34,7 @@ const MANUAL = [
   ...['runbooks', 'runbooks/nodes', 'runbooks/disks', 'runbooks/topics'].map((name) => `operating/${name}`),
   'build/failures',
   ...['nodes', 'upgrade', 'backup', 'install', 'security', 'monitoring'].map((name) => `operating/${name}`),
+  'operating/renewals',
   ...['settings', 'limits', 'metrics'].map((name) => `reference/${name}`),
 ].map((name) => `docs/${name}.md`);
 
