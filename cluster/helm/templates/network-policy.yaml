@@ -2,7 +2,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "seriatim.labels" . }}
+  labels: {{ include "seriatim.allLabels" (list . "seriatim.labels") }}
 spec:
   podSelector:
     matchLabels: {{ include "seriatim.labels" . }}
@@ -17,6 +17,12 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{ include "seriatim.sqsLabels" . }}
+      ports: [{ port: client }]
+    {{- end }}
+    {{- if (.Values.backup).to }}
+    - from:
+        - podSelector:
+            matchLabels: {{ include "seriatim.backupLabels" . }}
       ports: [{ port: client }]
     {{- end }}
     {{- with .Values.httpFrom }}

@@ -1,10 +1,14 @@
 {{- $ports := include "seriatim.ports" . | fromYaml -}}
+{{- /* `helm template` prints no notes. */ -}}
+{{- range include "seriatim.warnings" . | splitList "\n" | compact -}}
+# {{ . }}
+{{ end -}}
 # The way in for clients inside the Kubernetes cluster.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "seriatim.labels" . }}
+  labels: {{ include "seriatim.allLabels" (list . "seriatim.labels") }}
 spec:
   selector: {{ include "seriatim.labels" . }}
   ports:
@@ -17,7 +21,10 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "seriatim.headless" . }}
-  labels: {{ include "seriatim.labels" . }}
+  labels: {{ include "seriatim.allLabels" (list . "seriatim.labels") }}
+  {{- if include "seriatim.isRestoring" . }}
+  annotations: { seriatim/restore: {{ include "seriatim.restoreName" . }} }
+  {{- end }}
 spec:
   clusterIP: None
   # Nodes must reach each other before they can be ready.
@@ -35,7 +42,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $.Release.Name }}-external
-  labels: {{ include "seriatim.labels" $ }}
+  labels: {{ include "seriatim.allLabels" (list $ "seriatim.labels") }}
   annotations: {{ toJson (.annotations | default dict) }}
 spec:
   type: {{ .type }}

@@ -1,31 +1,23 @@
-{{- if (.Values.sqs).enabled }}
+{{- if and (.Values.sqs).enabled (not (include "seriatim.isRestoring" .)) }}
 {{- $name := printf "%s-sqs" .Release.Name }}
 {{- $secret := .Values.sqs.credentialsSecret | default (printf "%s-credentials" $name) }}
 {{- $labels := include "seriatim.sqsLabels" . }}
 {{- $credentials := "/etc/seriatim" }}
-{{- $user := 10001 -}}
+{{- $allLabels := include "seriatim.allLabels" (list . "seriatim.sqsLabels") -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ $allLabels }}
 spec:
   replicas: {{ .Values.sqs.replicas }}
   selector:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ $allLabels }}
     spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: {{ $user }}
-        runAsGroup: {{ $user }}
-        fsGroup: {{ $user }}
-        seccompProfile: { type: RuntimeDefault }
-      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      {{- include "seriatim.pod" (list . "") | nindent 6 }}
       containers:
         - name: sqs
           image: {{ .Values.image | quote }}
@@ -62,10 +54,7 @@ spec:
             preStop:
               sleep: { seconds: 5 }
           resources: {{ toJson .Values.sqs.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          {{- include "seriatim.containerSecurity" . | nindent 10 }}
           volumeMounts:
             - { name: credentials, mountPath: {{ $credentials }}, readOnly: true }
       volumes:
@@ -76,7 +65,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ $allLabels }}
 spec:
   selector: {{ $labels }}
   ports:
@@ -86,7 +75,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
-  labels: {{ $labels }}
+  labels: {{ $allLabels }}
 spec:
   podSelector:
     matchLabels: {{ $labels }}

@@ -4,23 +4,16 @@
 {{- if and (eq (int .Values.founders) 1) (gt (int .Values.nodes) 1) }}
 {{- fail "a cluster with one founder can't grow: with a new volume, that pod would found a second cluster" }}
 {{- end }}
+{{- if not (include "seriatim.isRestoring" .) }}
 {{- $ports := include "seriatim.ports" . | fromYaml }}
-{{- $domain := printf "%s.$(POD_NAMESPACE).svc" (include "seriatim.headless" .) }}
-{{- $service := printf "%s.$(POD_NAMESPACE).svc" .Release.Name }}
-{{- $peers := list }}
-{{- range until (int .Values.founders) }}
-{{- $peers = append $peers (printf "%d=%s-%d.%s:%v" (add1 .) $.Release.Name (add1 .) $domain $ports.peer) }}
-{{- end }}
-{{- $data := "/var/lib/seriatim" }}
-{{- $credentials := "/etc/seriatim" }}
-{{- $user := 10001 }}
+{{- $tlsSecret := include "seriatim.tlsSecret" . }}
 {{- $preStopSeconds := 5 }}
 {{- $spareSeconds := 5 -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ include "seriatim.labels" . }}
+  labels: {{ include "seriatim.allLabels" (list . "seriatim.labels") }}
 spec:
   serviceName: {{ include "seriatim.headless" . }}
   replicas: {{ .Values.nodes }}
@@ -28,93 +21,26 @@ spec:
   # No node is ready without a quorum, so all must start together. Updates still go one by one.
   podManagementPolicy: Parallel
   minReadySeconds: {{ int .Values.minReadySeconds }}
+  {{- with .Values.updateStrategy }}
+  {{- /* The null removes the API server's default, which OnDelete does not allow. */}}
+  updateStrategy: {{ toJson (set (deepCopy .) "rollingUpdate" .rollingUpdate) }}
+  {{- end }}
   selector:
     matchLabels: {{ include "seriatim.labels" . }}
   template:
     metadata:
-      labels: {{ include "seriatim.labels" . }}
+      labels: {{ include "seriatim.allLabels" (list . "seriatim.labels" .Values.podLabels) }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
-      automountServiceAccountToken: false
-      # Service links are variables such as SERIATIM_PORT, which could pass for settings.
-      enableServiceLinks: false
       terminationGracePeriodSeconds: {{ add $preStopSeconds .Values.shutdownSeconds $spareSeconds }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: {{ $user }}
-        runAsGroup: {{ $user }}
-        fsGroup: {{ $user }}
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
-      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      {{- if .Values.onePerMachine }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{ include "seriatim.labels" . }}
-      {{- end }}
-      topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels: {{ include "seriatim.labels" . }}
+      {{- include "seriatim.pod" (list . "") | nindent 6 }}
+      {{- include "seriatim.placement" (list . "seriatim.labels") | nindent 6 }}
       containers:
         - name: node
           image: {{ .Values.image | quote }}
           command: [seriatim-node]
           env:
-            - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - name: POD_NAMESPACE
-              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - name: SERIATIM_NODE_ID
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
-            - name: SERIATIM_MACHINE
-              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
-            {{- with .Values.zoneLabel }}
-            - name: SERIATIM_DEFAULT_ZONE
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } }
-            {{- end }}
-            - name: SERIATIM_PEERS
-              value: {{ join "," $peers }}
-            {{- range $name, $port := $ports }}
-            - name: SERIATIM_LISTEN_{{ upper $name }}
-              value: 0.0.0.0:{{ $port }}
-            {{- end }}
-            {{- range $name, $port := omit $ports "http" }}
-            - name: SERIATIM_ADVERTISE_{{ upper $name }}
-              value: $(POD_NAME).{{ $domain }}:{{ $port }}
-            {{- end }}
-            # Only a node that asks for no credentials checks these names.
-            - name: SERIATIM_HTTP_HOST_NAMES
-              value: {{ .Release.Name }},{{ $service }},{{ $service }}.cluster.local,$(POD_NAME).{{ $domain }}
-            - name: SERIATIM_DATA_DIRECTORY
-              value: {{ $data }}/data
-            - name: SERIATIM_TLS_CERTIFICATE_FILE
-              value: {{ $credentials }}/node-$(SERIATIM_NODE_ID).pem
-            - name: SERIATIM_TLS_KEY_FILE
-              value: {{ $credentials }}/node-$(SERIATIM_NODE_ID).key
-            - name: SERIATIM_TLS_AUTHORITY_FILE
-              value: {{ $credentials }}/authority.pem
-            - name: SERIATIM_CLUSTER_SECRET_FILE
-              value: {{ $credentials }}/cluster-secret
-            - name: SERIATIM_ADMIN_TOKEN_FILE
-              value: {{ $credentials }}/admin-token
-            - name: SERIATIM_SHUTDOWN_MILLISECONDS
-              value: {{ mul .Values.shutdownSeconds 1000 | quote }}
-            # For the command `seriatim` in the pod.
-            - name: SERIATIM_ENDPOINTS
-              value: $(SERIATIM_ADVERTISE_CLIENT)
-            - name: SERIATIM_TLS_AUTHORITY
-              value: $(SERIATIM_TLS_AUTHORITY_FILE)
-            {{- range .Values.env }}
-            - {{ toJson . }}
-            {{- end }}
+            {{- include "seriatim.env" (list (include "seriatim.nodeEnv" .) .Values.env) | nindent 12 }}
           ports:
             {{- range $name, $port := $ports }}
             - { name: {{ $name }}, containerPort: {{ $port }} }
@@ -134,25 +60,41 @@ spec:
             preStop:
               sleep: { seconds: {{ $preStopSeconds }} }
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
+          {{- include "seriatim.containerSecurity" . | nindent 10 }}
           volumeMounts:
-            - { name: data, mountPath: {{ $data }} }
-            - { name: credentials, mountPath: {{ $credentials }}, readOnly: true }
+            - { name: data, mountPath: /var/lib/seriatim }
+            - { name: credentials, mountPath: /etc/seriatim, readOnly: true }
+            {{- if $tlsSecret }}
+            - { name: tls, mountPath: /etc/seriatim-tls, readOnly: true }
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
+        # The whole Secret, so that running nodes see new keys, such as cluster-secret.next.
         - name: credentials
           secret:
-            secretName: {{ .Values.credentialsSecret | default (printf "%s-credentials" .Release.Name) }}
+            secretName: {{ include "seriatim.credentialsSecret" . | quote }}
             defaultMode: 0440
+        {{- if $tlsSecret }}
+        {{- $authority := include "seriatim.authority" . | fromYaml }}
+        - name: tls
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: {{ quote $tlsSecret }}
+                  items: [{ key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
+              - secret:
+                  name: {{ quote $authority.name }}
+                  items: [{ key: {{ $authority.key }}, path: ca.crt }]
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources:
-          requests: { storage: {{ .Values.storage.size }} }
+        {{- include "seriatim.claim" . | nindent 8 }}
+{{- end }}

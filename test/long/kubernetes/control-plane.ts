@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import { vi } from 'vitest';
 import { freePorts } from '../../support/free-ports.ts';
 import { repository } from '../../support/source-files.ts';
+import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
 
 /** How long to wait for Kubernetes or a node. */
 export const PATIENCE = { timeout: 60_000, interval: 300 } as const;
@@ -18,6 +19,9 @@ export class ControlPlane {
   readonly #children: { readonly child: ChildProcess; readonly ended: Promise<unknown> }[] = [];
 
   async start(): Promise<void> {
+    for (const tool of ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager'])
+      findProgram(tool);
+    vi.stubEnv('PATH', TOOLS_PATH);
     const [store, storePeer, port] = await freePorts(3);
     const token = randomUUID();
     const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -39,7 +43,8 @@ export class ControlPlane {
       --service-account-issuer=test --service-account-key-file=key --service-account-signing-key-file=key`);
     await vi.waitFor(() => this.run('kubectl get --raw /readyz'), PATIENCE);
     this.spawn(`kube-controller-manager --kubeconfig=config --leader-elect=false --secure-port=0
-      --controllers=statefulset,disruption,serviceaccount`);
+      --controllers=statefulset,disruption,serviceaccount,deployment,replicaset,job,garbagecollector`);
+    await this.run('kubectl label namespace default pod-security.kubernetes.io/enforce=restricted');
   }
 
   /** Runs a command against this API server, and gives its output. `line` is split at spaces. */
@@ -48,6 +53,37 @@ export class ControlPlane {
     const { directory } = this;
     const env = { PATH: process.env['PATH'], HOME: directory, KUBECONFIG: join(directory, 'config') };
     return (await promisify(execFile)(program, [...args, ...more], { env, cwd: repository })).stdout;
+  }
+
+  /** What `kubectl get` finds. */
+  async get<Found = unknown>(what: string): Promise<Found> {
+    return JSON.parse(await this.run(`kubectl get -o json ${what}`));
+  }
+
+  /** Runs a command with `-f` and a file that has this content. */
+  runWith(line: string, content: object): Promise<string> {
+    const file = join(this.directory, `${randomUUID()}.json`);
+    writeFileSync(file, JSON.stringify(content));
+    return this.run(line, '-f', file);
+  }
+
+  /** Sets fields of an object's status, in place of a kubelet or a storage driver. */
+  async setStatus(object: string, status: object): Promise<void> {
+    await this.run(`kubectl patch ${object} --subresource status --patch`, JSON.stringify({ status }));
+  }
+
+  /** Defines a kind without a schema. */
+  async define(kind: string, group: string): Promise<void> {
+    const plural = `${kind.toLowerCase()}s`;
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    const versions = [{ name: 'v1', served: true, storage: true, schema }];
+    await this.runWith('kubectl create', {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name: `${plural}.${group}` },
+      spec: { group, scope: 'Namespaced', names: { kind, plural }, versions },
+    });
+    await vi.waitFor(() => this.get(plural), PATIENCE);
   }
 
   /** Starts a program that {@link destroy} ends. */

@@ -8,16 +8,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { packChart } from '../../../scripts/lib/artefacts.mjs';
 import { VERSION } from '../../../scripts/lib/version.mjs';
 import { seriatim } from '../../support/command.ts';
-import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
 import { ControlPlane, PATIENCE } from './control-plane.ts';
 import { addressOf, type Pod, PodProcess } from './pod-process.ts';
 
 const RENDER = 'helm template seriatim cluster/helm';
 const NAMES = ['seriatim-1', 'seriatim-2', 'seriatim-3'];
-
-for (const tool of ['helm', 'kubectl', 'etcd', 'kube-apiserver', 'kube-controller-manager'])
-  findProgram(tool);
-vi.stubEnv('PATH', TOOLS_PATH);
 
 const plane = new ControlPlane();
 const credentials = join(plane.directory, 'seriatim-credentials');
@@ -69,7 +64,6 @@ describe('the Helm chart', () => {
     const nodes = [...NAMES, 'seriatim-4'].flatMap((name, at) => ['--node', `${at + 1}=${addressOf(name)}`]);
     await seriatim([], 'certificates', 'create', '--out', credentials, ...nodes);
     await plane.start();
-    await plane.run('kubectl label namespace default pod-security.kubernetes.io/enforce=restricted');
   });
 
   it('renders cluster/kubernetes.yaml, which is valid', async () => {

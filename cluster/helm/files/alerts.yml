@@ -1,0 +1,416 @@
+# Generated from cluster/prometheus/alerts.yml by `npx vitest run test/quick/docs --update`.
+groups:
+  - name: seriatim-sums
+    rules:
+      - record: seriatim:partition_bytes:rate10m
+        expr: sum by (job, topic, partition) (rate(seriatim_partition_appended_bytes_total[10m]))
+      - record: seriatim:new_messages:increase10m
+        expr: |
+          sum by (job, topic) (max by (job, topic, partition) (seriatim_high_watermark))
+          - sum by (job, topic) (max by (job, topic, partition) (seriatim_high_watermark offset 10m))
+      - record: seriatim:partitions:count
+        expr: |
+          count by (job, topic) (max by (job, topic, partition) (seriatim_partition_leader))
+          or (seriatim:partitions:count unless on (job) seriatim_partition_leader) and on (job) up
+      - record: seriatim:silent_partitions:count
+        expr: |
+          seriatim:partitions:count
+          - count by (job, topic) (max by (job, topic, partition) (seriatim_is_leader) == 1)
+          or seriatim:partitions:count
+      - record: seriatim:unsettled:sum
+        expr: |
+          sum by (job, topic, subscription) (seriatim_subscription_unsettled)
+          unless on (job, topic) seriatim:silent_partitions:count > 0
+      - record: seriatim:parked_groups:sum
+        expr: |
+          sum by (job, topic, subscription) (seriatim_parked_groups)
+          unless on (job, topic) seriatim:silent_partitions:count > 0
+      - record: seriatim:unsettled:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_subscription_unsettled)
+            or label_replace(seriatim:unsettled:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:parked_groups:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_parked_groups)
+            or label_replace(seriatim:parked_groups:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:retention_overdue:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_retention_overdue)
+            or label_replace(seriatim:retention_overdue:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:retention_size_ratio:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            max by (job, topic, subscription) (seriatim_retention_size_ratio)
+            or label_replace(seriatim:retention_size_ratio:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:groups:last_known
+        expr: |
+          max by (job, topic, subscription, state) (
+            sum by (job, topic, subscription, state) (seriatim_subscription_groups)
+            or label_replace(seriatim:groups:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:oldest_message_seconds:last_known
+        expr: |
+          max by (job, topic, subscription, state) (
+            max by (job, topic, subscription, state) (seriatim_subscription_oldest_message_seconds)
+            or label_replace(seriatim:oldest_message_seconds:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:stuck_groups:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_subscription_stuck_groups)
+            or label_replace(seriatim:stuck_groups:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:consumers:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            max by (job, topic, subscription) (seriatim_subscription_consumers)
+            or label_replace(seriatim:consumers:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:lost:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_subscription_lost)
+            unless on (job, topic) sum by (job, topic, partition) (seriatim_is_leader) > 1
+            or label_replace(seriatim:lost:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
+      - record: seriatim:lost:min2m
+        expr: min_over_time(seriatim:lost:last_known[2m])
+      - record: seriatim:lost:steady
+        expr: max_over_time(seriatim:lost:min2m[10m])
+  - name: seriatim-alerts
+    rules:
+      - alert: SeriatimNodeDown
+        expr: up{job=~"seriatim.*"} unless on (job, instance) seriatim_free_bytes
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} does not serve.
+          runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
+      - alert: SeriatimLinkCut
+        expr: seriatim_peer_detour > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} reaches node {{ $labels.node }} only through node {{ $value }}."
+          runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+      - alert: SeriatimLinkCutWithoutDetour
+        expr: |
+          seriatim_peer_up == 0
+          unless seriatim_peer_detour > 0
+          unless on (job, instance) seriatim_node_unfit{reason="no-quorum"} == 1
+          and on (job, instance) seriatim_free_bytes
+          and on (job, node) seriatim_peer_up == 1
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no path to node {{ $labels.node }}, which runs."
+          runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+      - alert: SeriatimNodeCutOff
+        expr: max_over_time(seriatim_node_unfit{reason="no-quorum"}[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} runs, but most other nodes do not answer it.
+          runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+      - alert: SeriatimDiskStalls
+        expr: max_over_time(seriatim_node_unfit{reason="stalled-disk"}[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Writes hang on the disk of node {{ $labels.instance }}.
+          runbook_url: docs/operating/runbooks/disks.md#13-a-disk-is-slow
+      - alert: SeriatimNoQuorum
+        expr: |
+          count by (job) (up{job=~"seriatim.*"} unless on (job, instance) seriatim_free_bytes)
+          >= count by (job) (up{job=~"seriatim.*"}) / 2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Cluster {{ $labels.job }} has no quorum. No message is stored.
+          runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
+      - alert: SeriatimPartitionWithoutLeader
+        expr: count by (job, topic) (max by (job, topic, partition) (seriatim_partition_leader) == 0)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Partitions of {{ or $labels.topic `meta` }} without a leader: {{ $value }}."
+          runbook_url: docs/operating/runbooks/nodes.md#5-no-quorum
+      - alert: SeriatimReplicaBehind
+        expr: |
+          count by (job, topic) (
+            max by (job, topic, partition, replica) (seriatim_follower_lag)
+            > on (job, topic, partition) group_left () (
+              max by (job, topic, partition) (seriatim_commit_index)
+              - max by (job, topic, partition) (seriatim_commit_index offset 5m)
+            )
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Replicas of {{ or $labels.topic `meta` }} that are behind: {{ $value }}."
+          runbook_url: docs/operating/runbooks/nodes.md#10-a-replica-is-behind
+      - alert: SeriatimRoutingFailures
+        expr: sum by (job, code) (rate(seriatim_unrouted_groups_total[2m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Messages to new groups are refused with {{ $labels.code }}.
+          runbook_url: docs/operating/runbooks/topics.md#11-messages-get-no-route
+      - alert: SeriatimGroupsNearLimit
+        expr: |
+          sum by (job, topic) (max by (job, topic, partition) (seriatim_partition_loads))
+          / max by (job, topic) (seriatim_groups_max) > 0.95
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Topic {{ $labels.topic }} has {{ $value | humanizePercentage }} of the groups that it may
+            have awake.
+          runbook_url: docs/operating/runbooks/topics.md#8-a-topic-has-too-many-groups
+      - alert: SeriatimLoadImbalance
+        expr: |
+          max by (job, topic) (seriatim:partition_bytes:rate10m)
+          > 1.5 * avg by (job, topic) (seriatim:partition_bytes:rate10m)
+          and sum by (job, topic) (seriatim:partition_bytes:rate10m) > 1048576
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            One partition of topic {{ $labels.topic }} takes {{ $value | humanize }}B/s, over 1.5 times
+            the average.
+          runbook_url: docs/operating/runbooks/topics.md#12-a-partition-has-too-much-load
+      - alert: SeriatimSubscriptionBehind
+        expr: |
+          seriatim:unsettled:last_known
+          and ignoring (state) seriatim:oldest_message_seconds:last_known{state=~"ready|running"} > 600
+          and max_over_time(seriatim:unsettled:last_known[5m]) * 13 / 12
+          > min_over_time(seriatim:unsettled:last_known[5m] offset 10m)
+          or
+          seriatim:unsettled:last_known > seriatim:unsettled:last_known offset 30m
+          and seriatim:unsettled:last_known offset 30m > seriatim:unsettled:last_known offset 1h
+          and resets(seriatim:unsettled:last_known[1h]) == 0
+          unless seriatim:parked_groups:last_known > 0
+          unless ignoring (state) seriatim:oldest_message_seconds:last_known
+          or
+          seriatim:unsettled:last_known
+          > on (job, topic) group_left () seriatim:new_messages:increase10m
+          and (
+            (seriatim:unsettled:last_known * 7 / 6 > seriatim:unsettled:last_known offset 10m)
+            unless seriatim:parked_groups:last_known > 0
+            or
+            seriatim:unsettled:last_known - seriatim:unsettled:last_known offset 10m
+            > on (job, topic) group_left () seriatim:new_messages:increase10m / 2
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} is behind. Messages that
+            wait: {{ $value | humanize }}.
+          runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - alert: SeriatimNoConsumer
+        expr: |
+          sum without (state) (seriatim:groups:last_known{state="ready"}) > 0
+          and seriatim:consumers:last_known == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has no consumer. Ready groups: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - alert: SeriatimHandlersStuck
+        expr: max_over_time(seriatim:stuck_groups:last_known[3m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has handlers that hang. Stuck groups: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - alert: SeriatimGroupsRetrying
+        expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has groups that keep failing. A message has waited {{ $value | humanizeDuration }}.
+          runbook_url: docs/operating/runbooks/topics.md#27-groups-are-retrying
+      - alert: SeriatimMessagesWait
+        expr: |
+          max_over_time(seriatim:oldest_message_seconds:last_known{state=~"paused|postponed|blocked"}[2m])
+          > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has {{ $labels.state }} groups. A message has waited {{ $value | humanizeDuration }}.
+          runbook_url: docs/operating/runbooks/topics.md#29-messages-wait-in-a-group
+      - alert: SeriatimDeadLetters
+        expr: sum by (job, topic, subscription) (rate(seriatim_subscription_dead_letters_total[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            keeps sending dead letters.
+          runbook_url: docs/operating/runbooks/topics.md#30-messages-become-dead-letters
+      - alert: SeriatimMessagesLost
+        expr: seriatim:lost:steady - min_over_time(seriatim:lost:steady[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            has lost messages to retention. In the last hour: {{ $value | humanize }}.
+          runbook_url: docs/operating/runbooks/topics.md#28-messages-were-lost
+      - alert: SeriatimGroupsParked
+        expr: seriatim:parked_groups:last_known > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Parked groups in subscription {{ $labels.subscription }} of topic {{ $labels.topic }}:
+            {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+      - alert: SeriatimRetentionWaits
+        expr: seriatim:retention_overdue:last_known > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} keeps messages of topic {{ $labels.topic }} beyond the
+            retention: {{ $value | humanize }}.
+          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+      - alert: SeriatimWaitingNearSizeLimit
+        expr: seriatim:retention_size_ratio:last_known >= 0.5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Waiting messages of subscription {{ $labels.subscription }} are at
+            {{ $value | humanizePercentage }} of the size limit of topic {{ $labels.topic }}.
+          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+      - alert: SeriatimSlowSync
+        expr: |
+          rate(seriatim_fsync_duration_seconds_sum[5m])
+          / rate(seriatim_fsync_duration_seconds_count[5m]) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of node {{ $labels.instance }} needs {{ $value | humanizeDuration }} for a sync.
+          runbook_url: docs/operating/runbooks/disks.md#13-a-disk-is-slow
+      - alert: SeriatimDiskFilling
+        expr: predict_linear(seriatim_free_bytes[6h], 6 * 3600) < 536870912
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The disk of node {{ $labels.instance }} will be full in less than 6 hours.
+          runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
+      - alert: SeriatimDiskFull
+        expr: seriatim_free_bytes < 536870912
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of node {{ $labels.instance }} is full. The node takes no more messages.
+          runbook_url: docs/operating/runbooks/disks.md#2-a-disk-is-full
+      - alert: SeriatimMemoryShort
+        expr: max_over_time(seriatim_memory_pressure[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} is near its memory budget. It slows down or refuses sends.
+          runbook_url: docs/operating/runbooks/nodes.md#26-memory-is-short
+      - alert: SeriatimRestartLoop
+        expr: changes(process_start_time_seconds{job=~"seriatim.*"}[15m]) > 2
+        labels: { severity: critical }
+        annotations:
+          summary: Node {{ $labels.instance }} restarted {{ $value }} times in 15 minutes.
+          runbook_url: docs/operating/runbooks/nodes.md#14-a-node-restarts-again-and-again
+      - alert: SeriatimCertificateExpiring
+        expr: seriatim_certificate_remaining_seconds < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of node {{ $labels.instance }} has less than 14 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - alert: SeriatimAuthorityExpiring
+        expr: seriatim_authority_remaining_seconds < 90 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate authority of node {{ $labels.instance }} has less than 90 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - alert: SeriatimClockWrong
+        expr: >-
+          abs(seriatim_clock_offset_seconds) > 10
+          or seriatim_clock_disputed == 1
+          or seriatim_clock_jump_seconds != 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} sees a wrong clock. Messages may stay longer than their retention.
+          runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
+      - alert: SeriatimEventLoopStalls
+        expr: rate(seriatim_stall_seconds_total[5m]) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.instance }} stalls again and again. Kind of work: {{ $labels.kind }}."
+          runbook_url: docs/operating/runbooks/nodes.md#23-a-node-stalls
+      - alert: SeriatimTimersOverdue
+        expr: max by (job, topic) (min by (job, topic, partition) (seriatim_timer_overdue_seconds)) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A timer of topic {{ $labels.topic }} has been due for {{ $value | humanizeDuration }}.
+          runbook_url: docs/operating/runbooks/topics.md#19-timers-are-overdue
+      - alert: SeriatimOutboxBlocked
+        expr: sum by (job, topic, subscription) (seriatim_outbox_blocked) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send its emits.
+            Partitions that deliver nothing: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
+      - alert: SeriatimEmitsStuck
+        expr: sum by (job, topic, subscription) (seriatim_outbox_stuck_groups) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send some emits.
+            Groups that wait: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
+      - alert: SeriatimIdsHeld
+        expr: max by (job, topic, subscription) (seriatim_held_ids_ratio) >= 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} holds ids:
+            {{ $value | humanizePercentage }} of the limit.
+          runbook_url: docs/operating/runbooks/topics.md#24-a-subscription-holds-ids
+      - alert: SeriatimProducerNamesRunOut
+        expr: max by (job) (seriatim_producer_names_ratio) >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster has used {{ $value | humanizePercentage }} of its producer names.
+          runbook_url: docs/operating/runbooks/topics.md#25-producer-names-run-out
