@@ -50,6 +50,20 @@ x-environment: &environment
   SERIATIM_CLUSTER_SECRET_FILE: /var/lib/seriatim-secret/cluster-secret
   SERIATIM_PEERS: 1=seriatim-1:7201,2=seriatim-2:7201,3=seriatim-3:7201
 
+x-backup: &backup
+  <<: *image
+  # A new folder on the host and new volumes belong to root.
+  user: "0:0"
+
+x-backup-environment: &backup-environment
+  BACKUP_LOCATION: ${BACKUP_LOCATION:-/backups/compose}
+  # For s3://BUCKET/PATH. These come from your shell.
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_ENDPOINT_URL:
+
 services:
   seriatim-1:
     <<: *node
@@ -145,6 +159,59 @@ services:
       - "127.0.0.1:9324:9324"
     volumes:
       - sqs:/var/lib/seriatim
+
+  # `docker compose up -d backup`. See docs/operating/install.md#back-up-with-compose.
+  backup:
+    <<: *backup
+    profiles: [backup]
+    restart: unless-stopped
+    environment:
+      <<: *backup-environment
+      BACKUP_EVERY: ${BACKUP_EVERY:-5m}
+      BACKUP_KEEP: ${BACKUP_KEEP-7d}
+      SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
+    command:
+      - sh
+      - -ec
+      - |
+        case "$$BACKUP_LOCATION" in
+          s3://* | /backups/*) ;;
+          *) echo 'BACKUP_LOCATION must begin with s3:// or /backups/, to outlast the container.' >&2; exit 2 ;;
+        esac
+        exec seriatim backup create "$$BACKUP_LOCATION" --every "$$BACKUP_EVERY" $${BACKUP_KEEP:+"--keep=$$BACKUP_KEEP"}
+    volumes:
+      # A folder of the host, because `down --volumes` must not delete the backups.
+      - ./backups:/backups
+
+  # `docker compose run --rm restore --at TIME` fills the empty volumes of all nodes.
+  restore:
+    <<: *backup
+    profiles: [restore]
+    environment:
+      <<: [*environment, *backup-environment]
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        case " $$*" in
+          *" --at"*) ;;
+          *) echo 'Give --at TIME, so that all nodes get the same backup.' >&2; exit 2 ;;
+        esac
+        if [ -n "$$(find /nodes -mindepth 2 -print -quit)" ]; then
+          echo 'A node has data. A restore needs empty volumes for all nodes.' >&2; exit 1
+        fi
+        for id in 1 2 3; do
+          SERIATIM_NODE_ID=$$id SERIATIM_DATA_DIRECTORY=/nodes/$$id \
+            SERIATIM_ADVERTISE_CLIENT=127.0.0.1:710$$id SERIATIM_ADVERTISE_PEER=seriatim-$$id:7201 \
+            seriatim backup restore "$$BACKUP_LOCATION" "$$@"
+        done
+        chown -R 10001:10001 /nodes
+      - restore
+    volumes:
+      - ./backups:/backups:ro
+      - data-1:/nodes/1
+      - data-2:/nodes/2
+      - data-3:/nodes/3
 
   # `COMPOSE_PROFILES=monitoring docker compose up -d` starts these two as well: Prometheus with the
   # alerts, and Grafana with a dashboard. docs/operating/monitoring.md says more.

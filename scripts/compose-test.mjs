@@ -2,7 +2,8 @@
  * `npm run soak -- compose`: tries both compose files, with the commands that README.md shows. For
  * each, `up` builds the image and starts three nodes. The test kills one under load, starts it
  * again, and reads everything back through the published ports. Then it checks that a node whose
- * process ends comes back by itself. It also runs the example service and `npm run image`.
+ * process ends comes back by itself. It also runs the example service, a backup with a restore, and
+ * `npm run image`.
  *
  * It replaces the image `seriatim:dev`. Where no Docker engine runs, it starts one of its own (root
  * on Debian), and leaves nothing behind.
@@ -22,6 +23,7 @@ const execute = promisify(execFile);
 const project = 'seriatim-compose-test';
 const image = 'seriatim:dev';
 const topic = 'compose-orders';
+const backups = `/backups/${project}`;
 const secureFile = 'cluster/docker-compose.secure.yml';
 
 /** @typedef {import('@seriatim/client').Cluster} Cluster */
@@ -39,7 +41,7 @@ function composeCommand(env, file) {
   const plugin = spawnSync('docker', ['compose', 'version'], { env, stdio: 'ignore' }).status === 0;
   if (!plugin) needPrograms({ 'docker-compose': 'docker-compose' });
   const [program, ...first] = plugin ? ['docker', 'compose'] : ['docker-compose'];
-  const options = { cwd: root, env: { ...env, COMPOSE_PROFILES: 'sqs' } };
+  const options = { cwd: root, env: { ...env, COMPOSE_PROFILES: 'sqs', BACKUP_LOCATION: backups } };
   return async (...args) => {
     const { stdout } = await execute(program ?? '', [...first, '-f', file, '-p', project, ...args], options);
     return stdout;
@@ -206,6 +208,30 @@ async function checkSqs(compose, env) {
 }
 
 /**
+ * Makes a backup, deletes all volumes, and restores them.
+ * @param {Compose} compose
+ * @param {NodeJS.ProcessEnv} env
+ */
+async function checkRestore(compose, env) {
+  const run = (/** @type {string[]} */ ...args) => compose('run', '--rm', '-T', ...args);
+  try {
+    await compose('up', '-d', 'backup');
+    await until('the first backup', 60_000, () => run('backup', 'seriatim', 'backup', 'verify', backups).then(() => true))
+      .finally(() => compose('rm', '-sf', 'backup'));
+    const restore = () => run('restore', '--at', new Date().toISOString());
+    await assert.rejects(restore(), { stderr: /A node has data/ });
+    await compose('down', '--volumes');
+    await restore();
+    await compose('up', '-d');
+    await allHealthy(compose, env);
+    assert.ok((await run('backup', 'seriatim', 'topic', 'list')).includes(topic));
+    console.log('A backup outlasted the volumes, and restored them.');
+  } finally {
+    await run('backup', 'rm', '-rf', backups);
+  }
+}
+
+/**
  * Checks the credentials of the secured cluster, and returns those of its administrator.
  * @param {Compose} compose
  * @param {NodeJS.ProcessEnv} env
@@ -267,6 +293,7 @@ async function testFile(file, env) {
     const wrong = await killUnderLoad(cluster, compose, env).finally(() => cluster.close());
     await allHealthy(compose, env);
     await restartsByItself(compose, env);
+    if (file !== secureFile) await checkRestore(compose, env);
     await checkUnready(compose, env);
     for (const problem of wrong) console.error(problem);
     return wrong.length === 0;
