@@ -10,7 +10,7 @@ export { serveTestNode } from './node/program/test-program.ts';
 export { type RunningNode, startNode } from './node/start.ts';
 export { keptData, temporaryData } from './node/testing/test-data.ts';
 export type { NodeOptions } from './node/wiring.ts';
-export type { ClusterSecret } from './peer/cluster-secret.ts';
+export type { ClusterSecret, ClusterSecrets } from './peer/cluster-secret.ts';
 export { defaultPeerLimits, type PeerLimits } from './peer/peer-limits.ts';
 export { PeerLinks, type PeerLinksOptions } from './peer/peer-links.ts';
 export { type Logger, openLog } from './runtime/log.ts';
@@ -19,7 +19,11 @@ export { RealClock } from './runtime/real-clock.ts';
 // For `seriatim backup`.
 
 export { createBackup } from './backup/create.ts';
+export { openStore } from './backup/location.ts';
+export { listBackups, type OpenBackup, openBackup } from './backup/open-backup.ts';
 export type { BackupSource } from './backup/shard-copier.ts';
+export { type BackedUpTopic, findBackedUpTopic } from './backup/topic/backed-up-topic.ts';
+export type { BackedUpMessage, TopicMessages } from './backup/topic/topic-messages.ts';
 export { verifyBackup } from './backup/verify.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 

@@ -157,9 +157,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'operation list': [['See how far the cluster is with a change', 'seriatim operation list']],
 
   'backup create': [['Make or update a backup', 'seriatim backup create backups/shop']],
+  'backup expect': [['End the alert for a location', 'seriatim backup expect backups/shop never']],
+  'backup list': [['List the backups', 'seriatim backup list backups/shop']],
   'backup verify': [['Check a backup', 'seriatim backup verify backups/shop']],
   'backup restore': [
     ['Restore the data of node 1', 'seriatim backup restore backups/shop --config node-1.json'],
+  ],
+  'backup import': [
+    ['Bring a topic back under another name', 'seriatim backup import backups/shop orders --as old-orders'],
   ],
 
   'token create': [

@@ -180,6 +180,8 @@ const ROUTES: Trials = {
 
 const OTHERS: Trials = {
   'backup create': { prints: /^Backed up 3 topics/m },
+  'backup expect': { prints: /^The cluster expects no backups to \S+backups.shop\.$/m },
+  'backup list': { prints: /^\S+Z\t\S+\t3\t/m },
   'backup verify': { prints: /^orders\t8\t1\t\d+\tsound$.* is sound/ms },
   'backup restore': {
     async before() {
@@ -190,6 +192,7 @@ const OTHERS: Trials = {
     prints: /^Restored 3 topics .* for node 1 /m,
     holds: () => readdirSync('restored').length > 0,
   },
+  'backup import': { prints: /^Imported [\d,]+ messages? .* into the new topic "old-orders"/m },
   bench: { prints: /^produce: messages\/s\t\d.*(?<!\d)0 not stored, 0 out of order/ms },
   sqs: {
     adapt: (line) => `${line} --port 0`,
