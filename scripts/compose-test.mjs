@@ -216,8 +216,9 @@ async function checkRestore(compose, env) {
   const run = (/** @type {string[]} */ ...args) => compose('run', '--rm', '-T', ...args);
   try {
     await compose('up', '-d', 'backup');
-    await until('the first backup', 60_000, () => run('backup', 'seriatim', 'backup', 'verify', backups).then(() => true))
-      .finally(() => compose('rm', '-sf', 'backup'));
+    await until('the first backup', 60_000, () =>
+      run('backup', 'seriatim', 'backup', 'verify', backups).then(() => true),
+    ).finally(() => compose('rm', '-sf', 'backup'));
     const restore = () => run('restore', '--at', new Date().toISOString());
     await assert.rejects(restore(), { stderr: /A node has data/ });
     await compose('down', '--volumes');

@@ -356,6 +356,32 @@ groups:
         annotations:
           summary: The certificate authority of node {{ $labels.instance }} has less than 90 days left.
           runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - alert: SeriatimClientCertificateExpiring
+        expr: min by (job, identity) (seriatim_client_certificate_remaining_seconds) < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of client {{ $labels.identity }} has less than 14 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - alert: SeriatimSqsCertificateExpiring
+        expr: sqs_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of the SQS endpoint {{ $labels.instance }} has less than 14 days left.
+          runbook_url: docs/operating/runbooks/nodes.md#15-a-certificate-expires-soon
+      - alert: SeriatimCredentialsRefused
+        expr: seriatim_credentials_refused > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} refuses its new credentials, and might not start again.
+          runbook_url: docs/operating/runbooks/nodes.md#33-a-renewal-is-not-finished
+      - alert: SeriatimRenewalUnfinished
+        expr: seriatim_next_secrets > 0
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} has accepted an old and a new secret for a day.
+          runbook_url: docs/operating/runbooks/nodes.md#33-a-renewal-is-not-finished
       - alert: SeriatimClockWrong
         expr: >-
           abs(seriatim_clock_offset_seconds) > 10
@@ -414,3 +440,10 @@ groups:
         annotations:
           summary: The cluster has used {{ $value | humanizePercentage }} of its producer names.
           runbook_url: docs/operating/runbooks/topics.md#25-producer-names-run-out
+      - alert: SeriatimBackupOverdue
+        expr: min by (job, location) (seriatim_backup_overdue_seconds) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The backup to {{ $labels.location }} is overdue.
+          runbook_url: docs/operating/runbooks/disks.md#32-a-backup-is-overdue

@@ -107,10 +107,14 @@ type LocalPath = (text: string) => string;
 function mountVolumes({ metadata, spec }: Pod, directory: string): LocalPath {
   const sources = new Map<string, string>();
   for (const { name, secret, persistentVolumeClaim, projected } of spec.volumes) {
-    const source = join(directory, secret?.secretName ?? persistentVolumeClaim?.claimName ?? `${metadata.uid}-${name}`);
+    const source = join(
+      directory,
+      secret?.secretName ?? persistentVolumeClaim?.claimName ?? `${metadata.uid}-${name}`,
+    );
     mkdirSync(source, { recursive: true });
     for (const { secret } of projected?.sources ?? [])
-      for (const { key, path } of secret.items) symlinkSync(join(directory, secret.name, key), join(source, path));
+      for (const { key, path } of secret.items)
+        symlinkSync(join(directory, secret.name, key), join(source, path));
     sources.set(name, source);
   }
   return (text) => {

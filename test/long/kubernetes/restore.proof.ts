@@ -24,15 +24,22 @@ afterAll(() => plane.destroy());
 /** Plays cert-manager, and gives the serial number. */
 async function issue(): Promise<string> {
   const { spec } = await plane.get<{ spec: { secretName: string; dnsNames: string[] } }>('certificate shop');
-  const hosts = spec.dnsNames.map((name) => name.replace(/^(shop-\d)\.shop-nodes\.default\.svc$/, (_, pod: string) => addressOf(pod)));
+  const hosts = spec.dnsNames.map((name) =>
+    name.replace(/^(shop-\d)\.shop-nodes\.default\.svc$/, (_, pod: string) => addressOf(pod)),
+  );
   await seriatim([], 'certificates', 'create', '--out', path('issuer'), '--node', `1=${hosts.join(',')}`);
   const files = { 'tls.crt': 'node-1.pem', 'tls.key': 'node-1.key', 'ca.crt': 'authority.pem' };
-  for (const [key, file] of Object.entries(files)) cpSync(path(`issuer/${file}`), path(`${spec.secretName}/${key}`));
+  for (const [key, file] of Object.entries(files))
+    cpSync(path(`issuer/${file}`), path(`${spec.secretName}/${key}`));
   return new X509Certificate(readFileSync(path('issuer/node-1.pem'))).serialNumber;
 }
 
 async function servedSerialNumber({ pod }: PodProcess): Promise<string> {
-  const socket = connect({ host: addressOf(pod.metadata.name), port: 7301, ca: readFileSync(path('tls/ca.crt')) });
+  const socket = connect({
+    host: addressOf(pod.metadata.name),
+    port: 7301,
+    ca: readFileSync(path('tls/ca.crt')),
+  });
   await once(socket, 'secureConnect');
   const { serialNumber } = socket.getPeerCertificate();
   socket.destroy();
@@ -65,7 +72,8 @@ describe('a cluster of the chart', () => {
     await plane.define('Certificate', 'cert-manager.io');
     await plane.run(`helm install shop cluster/helm ${VALUES}`);
     await issue();
-    for (const key of ['cluster-secret', 'admin-token']) cpSync(path(`issuer/${key}`), path(`credentials/${key}`));
+    for (const key of ['cluster-secret', 'admin-token'])
+      cpSync(path(`issuer/${key}`), path(`credentials/${key}`));
     await startNodes('shop');
   });
 
@@ -76,7 +84,7 @@ describe('a cluster of the chart', () => {
 
   it('sees a second cluster secret without a restart', async () => {
     writeFileSync(path('credentials/cluster-secret.next'), 'n'.repeat(64));
-    await expect.poll(() => asAdmin('doctor')).toMatch(/cluster secret/);
+    await expect.poll(() => asAdmin('doctor')).toContain('All nodes accept the next cluster secret');
     rmSync(path('credentials/cluster-secret.next'));
   });
 
@@ -99,8 +107,13 @@ describe('a cluster of the chart', () => {
     await asAdmin('produce orders --group g --value early');
     mkdirSync(path('shop-backup'));
     writeFileSync(path('shop-backup/token'), await asAdmin('token create --name backup --allow backup:*'));
-    const [backup] = (await podsOf(plane, 'shop', 'seriatim-backup', 1)).map((pod) => new PodProcess(plane, pod));
-    expect(readdirSync(dirname(backup?.environment['SERIATIM_TOKEN_FILE'] ?? ''))).toEqual(['authority.pem', 'token']);
+    const [backup] = (await podsOf(plane, 'shop', 'seriatim-backup', 1)).map(
+      (pod) => new PodProcess(plane, pod),
+    );
+    expect(readdirSync(dirname(backup?.environment['SERIATIM_TOKEN_FILE'] ?? ''))).toEqual([
+      'authority.pem',
+      'token',
+    ]);
     restoreValues = `${VALUES} --set restore.from=/backups/shop,restore.at=${await nextBackup()}`;
     await asAdmin('produce orders --group g --value late');
     await nextBackup();
@@ -111,7 +124,9 @@ describe('a cluster of the chart', () => {
     await Promise.all(nodes.map((node) => node.stop()));
     await plane.run(`helm install copy cluster/helm ${restoreValues},restore.from=/backups/typo`);
     await plane.run(`helm upgrade copy cluster/helm ${restoreValues}`);
-    await expect.poll(() => plane.run('kubectl get pods -o jsonpath={..args}'), PATIENCE).not.toContain('typo');
+    await expect
+      .poll(() => plane.run('kubectl get pods -o jsonpath={..args}'), PATIENCE)
+      .not.toContain('typo');
     const start = 'helm upgrade copy cluster/helm --reset-then-reuse-values --set restore.from=';
     for (const pod of await podsOf(plane, 'copy', 'seriatim-restore', 3)) {
       await expect(plane.run(start)).rejects.toThrow('the restore is not complete');
@@ -125,16 +140,21 @@ describe('a cluster of the chart', () => {
   });
 
   it('keeps its nodes and claims, and restores nothing, if the restore values come back', async () => {
-    const state = (): Promise<string> => plane.run('kubectl get statefulset,job,pvc -o jsonpath={.items[*].spec}');
+    const state = (): Promise<string> =>
+      plane.run('kubectl get statefulset,job,pvc -o jsonpath={.items[*].spec}');
     const before = await state();
     expect(await plane.run(`helm upgrade copy cluster/helm ${restoreValues}`)).toContain('restores nothing');
     expect(await state()).toBe(before);
 
     const rollback = expect(plane.run('helm rollback copy 2')).rejects.toThrow('refuses-rollback-to-restore');
-    await vi.waitFor(() => plane.setStatus('pod/copy-refuses-rollback-to-restore', { phase: 'Failed' }), PATIENCE);
+    await vi.waitFor(
+      () => plane.setStatus('pod/copy-refuses-rollback-to-restore', { phase: 'Failed' }),
+      PATIENCE,
+    );
     await rollback;
     expect(await state()).toBe(before);
-    console.log(await plane.run('helm history copy'));
+    await plane.run('helm rollback copy');
+    expect(await state()).toBe(before);
 
     await plane.run('helm uninstall copy');
     expect(await plane.run(`helm install copy cluster/helm ${restoreValues}`)).toContain('restores nothing');

@@ -20,7 +20,8 @@ beforeAll(async () => {
 afterAll(() => plane.destroy());
 
 const warningsIn = (output: string): string[] => output.match(/WARNING.*/g) ?? [];
-const having = (...items: object[]): unknown => expect.arrayContaining(items.map((item) => expect.objectContaining(item)));
+const having = (...items: object[]): unknown =>
+  expect.arrayContaining(items.map((item) => expect.objectContaining(item)));
 
 describe('the values of the chart', () => {
   it('override variables, and keep each one behind those that it uses', async () => {
@@ -44,53 +45,61 @@ describe('the values of the chart', () => {
     ]);
   });
 
-  it.each([true, false])('apply to a release of 18fd2396 with --reuse-values (server side: %s)', async (serverSide) => {
-    const name = `old-${serverSide}`;
-    const upgrade = `helm upgrade ${name} cluster/helm --reuse-values`;
-    await plane.run(`helm install ${name} --server-side=${serverSide} --set sqs.enabled=true`, releasedChart);
-    expect(warningsIn(await plane.run(upgrade))).toEqual([]);
-    const values = {
-      commonLabels: { team: 7, 'app.kubernetes.io/name': 'other' },
-      podLabels: { tier: 'data' },
-      serviceAccount: { create: true, annotations: { role: 'a' } },
-      priorityClassName: 'high',
-      extraVolumes: [{ name: 'own', emptyDir: {} }],
-      extraVolumeMounts: [{ name: 'own', mountPath: '/own' }],
-      tls: { secret: 'own-tls', authoritySecret: 'bundle' },
-      backup: { to: 's3://bucket/$(POD_NAMESPACE) "a"' },
-      podMonitor: { enabled: true },
-      httpFrom: [{ podSelector: {} }],
-    };
-    expect(warningsIn(await plane.runWith(upgrade, values))).toEqual([]);
-    await plane.run(`${upgrade} --server-side=false --set updateStrategy.type=OnDelete`);
-    const labels = { team: '7', 'app.kubernetes.io/name': 'seriatim' };
-    const spec = {
-      serviceAccountName: name,
-      priorityClassName: 'high',
-      volumes: having(...values.extraVolumes),
-      containers: [{ volumeMounts: having(...values.extraVolumeMounts) }],
-    };
-    const template = { metadata: { labels: { ...labels, tier: 'data' } }, spec };
-    const args = ['s3://bucket/$$(POD_NAMESPACE) "a"', '--every=5m', '--keep=7d'];
-    const tlsConfig = { ca: { secret: { name: 'bundle', key: 'ca.crt' } } };
-    const objects = `statefulset/${name} serviceaccount/${name} deployment/${name}-backup podmonitor/${name}`;
-    expect(await plane.get(objects)).toMatchObject({
-      items: [
-        { metadata: { labels }, spec: { updateStrategy: { type: 'OnDelete' }, template } },
-        { metadata: { labels, annotations: { role: 'a' } } },
-        { spec: { template: { spec: { containers: [{ args }] } } } },
-        { spec: { podMetricsEndpoints: [{ interval: '15s', tlsConfig }] } },
-      ],
-    });
-  });
+  it.each([true, false])(
+    'apply to a release of 18fd2396 with --reuse-values (server side: %s)',
+    async (serverSide) => {
+      const name = `old-${serverSide}`;
+      const upgrade = `helm upgrade ${name} cluster/helm --reuse-values`;
+      await plane.run(
+        `helm install ${name} --server-side=${serverSide} --set sqs.enabled=true`,
+        releasedChart,
+      );
+      expect(warningsIn(await plane.run(upgrade))).toEqual([]);
+      const values = {
+        commonLabels: { team: 7, 'app.kubernetes.io/name': 'other' },
+        podLabels: { tier: 'data' },
+        serviceAccount: { create: true, annotations: { role: 'a' } },
+        priorityClassName: 'high',
+        extraVolumes: [{ name: 'own', emptyDir: {} }],
+        extraVolumeMounts: [{ name: 'own', mountPath: '/own' }],
+        tls: { secret: 'own-tls', authoritySecret: 'bundle' },
+        backup: { to: 's3://bucket/$(POD_NAMESPACE) "a"' },
+        podMonitor: { enabled: true },
+        httpFrom: [{ podSelector: {} }],
+      };
+      expect(warningsIn(await plane.runWith(upgrade, values))).toEqual([]);
+      await plane.run(`${upgrade} --server-side=false --set updateStrategy.type=OnDelete`);
+      const labels = { team: '7', 'app.kubernetes.io/name': 'seriatim' };
+      const spec = {
+        serviceAccountName: name,
+        priorityClassName: 'high',
+        volumes: having(...values.extraVolumes),
+        containers: [{ volumeMounts: having(...values.extraVolumeMounts) }],
+      };
+      const template = { metadata: { labels: { ...labels, tier: 'data' } }, spec };
+      const args = ['s3://bucket/$$(POD_NAMESPACE) "a"', '--every=5m', '--keep=7d'];
+      const tlsConfig = { ca: { secret: { name: 'bundle', key: 'ca.crt' } } };
+      const objects = `statefulset/${name} serviceaccount/${name} deployment/${name}-backup podmonitor/${name}`;
+      expect(await plane.get(objects)).toMatchObject({
+        items: [
+          { metadata: { labels }, spec: { updateStrategy: { type: 'OnDelete' }, template } },
+          { metadata: { labels, annotations: { role: 'a' } } },
+          { spec: { template: { spec: { containers: [{ args }] } } } },
+          { spec: { podMetricsEndpoints: [{ interval: '15s', tlsConfig }] } },
+        ],
+      });
+    },
+  );
 
   it('keep a variable that a release of 18fd2396 has twice, as Helm 3 allows', async () => {
-    const values = '--server-side=false --set env[0].name=SERIATIM_DATA_DIRECTORY,env[0].value=/var/lib/seriatim/own';
+    const values =
+      '--server-side=false --set env[0].name=SERIATIM_DATA_DIRECTORY,env[0].value=/var/lib/seriatim/own';
     await plane.run(`helm install twice ${values}`, releasedChart);
-    const get = 'kubectl get statefulset twice -o jsonpath={..env[?(@.name=="SERIATIM_DATA_DIRECTORY")].value}';
+    const get =
+      'kubectl get statefulset twice -o jsonpath={..env[?(@.name=="SERIATIM_DATA_DIRECTORY")].value}';
     for (const image of ['first', 'second']) {
       await plane.run(`helm upgrade twice cluster/helm --reuse-values --set image=${image}`);
-      expect((await plane.run(get)).split(' ').at(-1)).toBe('/var/lib/seriatim/own');
+      expect(await plane.run(get)).toBe('/var/lib/seriatim/own');
     }
   });
 
@@ -100,7 +109,10 @@ describe('the values of the chart', () => {
     const wrong = 'warned cluster/helm --set replicas=5,storage.sise=1Gi';
     const unknown = [expect.stringContaining('"replicas"'), expect.stringContaining('"storage.sise"')];
     expect(warningsIn(await plane.run(`helm template ${wrong}`))).toEqual(unknown);
-    expect(warningsIn(await plane.run(`helm upgrade ${wrong}`))).toEqual([...unknown, expect.stringContaining('from 4 to 3')]);
+    expect(warningsIn(await plane.run(`helm upgrade ${wrong}`))).toEqual([
+      ...unknown,
+      expect.stringContaining('from 4 to 3'),
+    ]);
     expect(await plane.get('statefulset warned')).toMatchObject({ spec: { replicas: 3 } });
   });
 
@@ -142,7 +154,9 @@ describe('the values of the chart', () => {
 
     const page = readFileSync(join(repository, 'docs/operating/kubernetes.md'), 'utf8');
     await plane.run('sh -ec', /# Grow the disks.*?```sh\n(.*?)```/s.exec(page)?.[1] ?? 'false');
-    await expect.poll(() => plane.get('statefulset seriatim'), PATIENCE).toMatchObject({ status: { updatedReplicas: 3 } });
+    await expect
+      .poll(() => plane.get('statefulset seriatim'), PATIENCE)
+      .toMatchObject({ status: { updatedReplicas: 3 } });
     await plane.run(upgrade, 'nodes=4');
     const after = await podsOf(plane, 'seriatim', 'seriatim', 4);
     expect(after.slice(0, 3)).toMatchObject(before.map(({ metadata: { uid } }) => ({ metadata: { uid } })));
