@@ -28,7 +28,7 @@ export interface ObjectVersion {
 }
 
 /** The requests for the objects under one prefix. Each one rejects with a {@link BackupError}. */
-export class Bucket {
+export class BucketClient {
   readonly url: string;
   readonly #address: BucketAddress;
   readonly #client: S3Client;
@@ -112,7 +112,7 @@ export class Bucket {
     });
   }
 
-  /** The first 1,000 uploads in a folder that were begun and not finished. Their parts take space. */
+  /** The first 1,000 unfinished uploads in a folder. Their parts take space. */
   async uploads(folder: string): Promise<{ readonly key: string; readonly id: string }[]> {
     const { Bucket, Key: Prefix } = this.#object(`${folder}/`);
     const { Uploads = [] } = await this.#client
