@@ -256,7 +256,8 @@ type CreateIdentityRequest struct {
 	Name string
 
 	// Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9),
-	// consume, resolve or admin. TOPIC is a name, or a prefix with `*` at its end.
+	// consume, resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant
+	// `backup:*` allows only backups.
 	Grants []string
 
 	Limits *IdentityLimits

@@ -326,6 +326,7 @@ type WorkOpen struct {
 	// Maximum number of messages in a task, 1 to 1,024; 0: 1. The node does not wait to fill a task.
 	MessagesPerTask uint32 `protobuf:"varint,5,opt,name=messages_per_task,json=messagesPerTask,proto3" json:"messages_per_task,omitempty"`
 	// A task without a result fails after this many milliseconds, and is lost. 0: no limit.
+	// If the task has later steps, it is given back instead, and no failure counts.
 	TaskTimeoutMs uint32 `protobuf:"varint,6,opt,name=task_timeout_ms,json=taskTimeoutMs,proto3" json:"task_timeout_ms,omitempty"`
 	// The worker sends a request, which may be empty, after each empty response. If no request comes
 	// for the subscription's lease time, the worker counts as crashed. Without this field, the node

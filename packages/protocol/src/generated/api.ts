@@ -4039,7 +4039,10 @@ export interface WorkOpen {
    * Maximum number of messages in a task, 1 to 1,024; 0: 1. The node does not wait to fill a task.
    */
   readonly messagesPerTask: number;
-  /** A task without a result fails after this many milliseconds, and is lost. 0: no limit. */
+  /**
+   * A task without a result fails after this many milliseconds, and is lost. 0: no limit. If the
+   * task has later steps, it is given back instead, and no failure counts.
+   */
   readonly taskTimeoutMs: number;
   /**
    * The worker sends a request, which may be empty, after each empty response. If no request comes

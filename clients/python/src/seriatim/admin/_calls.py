@@ -37,7 +37,7 @@ class Admin:
             name: 1 to 128 of [A-Za-z0-9._@-].
             grants: Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature
                 level 9), consume, resolve or admin. TOPIC is a name, or a prefix with `*` at its
-                end.
+                end. The grant `backup:*` allows only backups.
             token_hash: SHA-256 of the token, as 64 lower-case hexadecimal digits. The caller
                 draws the token from at least 32 random bytes. Empty: the identity uses a
                 certificate whose common name is `name`.

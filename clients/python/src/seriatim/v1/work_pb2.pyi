@@ -214,7 +214,9 @@ class WorkOpen(google.protobuf.message.Message):
     messages_per_task: builtins.int
     """Maximum number of messages in a task, 1 to 1,024; 0: 1. The node does not wait to fill a task."""
     task_timeout_ms: builtins.int
-    """A task without a result fails after this many milliseconds, and is lost. 0: no limit."""
+    """A task without a result fails after this many milliseconds, and is lost. 0: no limit.
+    If the task has later steps, it is given back instead, and no failure counts.
+    """
     answers_heartbeats: builtins.bool
     """The worker sends a request, which may be empty, after each empty response. If no request comes
     for the subscription's lease time, the worker counts as crashed. Without this field, the node
