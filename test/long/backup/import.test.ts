@@ -176,10 +176,10 @@ function importWith(name: string, task: (interruption: AbortController) => unkno
 
 it('says what to do after an interruption, and again at the next attempt', async () => {
   await expect(importWith('half', (interruption) => interruption.abort())).rejects.toThrow(
-    /interrupted\n.*incomplete: \d{3} of 641 .*\n.*topic delete half$/,
+    /interrupted\n.*incomplete: \d{3} of 641 .*\n.*other producers.*topic delete half$/,
   );
   const again = () => importInto(one, backup, 'orders', '--as', 'half');
-  expect((await again()).stderr).toMatch(/import is incomplete.*topic delete half/);
+  expect((await again()).stderr).toMatch(/import is incomplete.*other producers.*topic delete half/);
   await one.admin.topics.delete('half');
   expect(await again()).toMatchObject({ code: 0 });
   expect(await groupContents(one.cluster, 'half')).toEqual(expected);

@@ -65,7 +65,7 @@ export async function importBackup(cluster: Cluster, order: ImportOrder): Promis
     const lines = [
       signal.aborted ? 'error: the import was interrupted' : errorText(error, false),
       `The import into topic "${name}" is incomplete: ${sent.toLocaleString('en')} of ${count(messages.count, 'message')} were confirmed.`,
-      `Import again with another name in --as, or first delete the topic: ${commandText('topic delete', [name])}`,
+      `Import again with another name in --as. Or first delete the topic, unless other producers have sent to it: ${commandText('topic delete', [name])}`,
     ];
     throw new ExitError(lines.join('\n'), 1);
   }

@@ -59,7 +59,7 @@ export async function removeMark(
 function exists({ name, retentionMs }: TopicInfo): SeriatimError {
   const advice =
     retentionMs >= MARKS_START && retentionMs < MARKS_END
-      ? `, and its import is incomplete. Unless that import still runs, delete the topic and import it again: ${commandText('topic delete', [name])}`
+      ? `, and its import is incomplete. Give another name with --as. Or delete the topic, unless that import still runs or other producers have sent to it: ${commandText('topic delete', [name])}`
       : '. An import needs a new name: give one with --as';
   return new SeriatimError('TOPIC_EXISTS', `topic "${name}" exists${advice}`);
 }
