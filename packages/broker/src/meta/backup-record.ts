@@ -18,5 +18,7 @@ export const isExpected = ({ everyMs }: BackupRecord): boolean => everyMs > 0;
 /** For how long the next backup has been overdue. 0: it is not. */
 export function overdueMilliseconds(record: BackupRecord, now: number): number {
   if (!isExpected(record)) return 0;
-  return Math.max(0, now - record.awaitedSince - INTERVALS_MAX * record.everyMs - GRACE_MILLISECONDS);
+  // A time far in the future comes from a wrong clock, and must not silence the alert until then.
+  const distance = Math.abs(now - record.awaitedSince);
+  return Math.max(0, distance - INTERVALS_MAX * record.everyMs - GRACE_MILLISECONDS);
 }

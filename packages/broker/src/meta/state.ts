@@ -50,6 +50,7 @@ const QUIET: ReadonlySet<string> = new Set([
   'sleepRoutes',
   'openWriter',
   'recordAudit',
+  'noteBackup',
   'advanceRepair',
   'settleMissedDeletions',
   'reserveProducerIds',

@@ -14,3 +14,8 @@ it.each([
 it('reads an expected interval, or its end', () => {
   expect(['1s', '5m', 'never'].map(expectedInterval)).toEqual([1_000, 300_000, 0]);
 });
+
+it('lets the cluster expect a monthly job, and takes no zero for `never`', () => {
+  expect(expectedInterval('31d')).toBe(31 * 86_400_000);
+  expect(() => expectedInterval('0s')).toThrow('at least 1s');
+});

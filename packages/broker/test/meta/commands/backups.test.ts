@@ -84,3 +84,21 @@ it('an image keeps the expectation, and a restore ends it with a note', () => {
   });
   expect([tables.backups, notes]).toEqual([[], [expect.stringContaining('expected backups to /a')]]);
 });
+
+it('a success that a wrong clock has put far into the future hides no missing backup', () => {
+  const { metrics, notes, schedule, succeed } = cluster();
+  schedule('/a', 0, 60);
+  succeed('/a', 1e6);
+  expect(metrics(200).overdue?.['/a']).toBeGreaterThan(0);
+  expect(notes(200)).toMatchObject([{ problem: expect.stringContaining('A clock was wrong') }]);
+  succeed('/a', 201);
+  expect([metrics(200).overdue, notes(200)]).toEqual([{ '/a': 0 }, []]);
+});
+
+it('a report wakes nobody who watches the topics and nodes', () => {
+  const { state, succeed } = cluster();
+  let changes = 0;
+  state.onChange(() => changes++);
+  succeed('/a', 1);
+  expect([state.backups.length, changes]).toEqual([1, 0]);
+});
