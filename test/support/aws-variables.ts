@@ -12,6 +12,8 @@ export const awsVariables = (port: number): Record<string, string> => ({
   AWS_ACCESS_KEY_ID: 'writer',
   AWS_SECRET_ACCESS_KEY: DUMMY_SECRET,
   AWS_EC2_METADATA_DISABLED: 'true',
+  // Several tests wait for the error about a dead server.
+  AWS_MAX_ATTEMPTS: '3',
   AWS_CONFIG_FILE: devNull,
   AWS_SHARED_CREDENTIALS_FILE: devNull,
 });

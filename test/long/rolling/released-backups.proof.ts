@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { awsVariables } from '../../support/aws-variables.ts';
 import { seriatim } from '../../support/command.ts';
 import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { freePortRange } from '../../support/free-ports.ts';
@@ -22,9 +23,7 @@ test('a backup of the released command begins a history, which that command leav
     await origin.destroy();
     rmSync(directory, { recursive: true });
   });
-  vi.stubEnv('AWS_ENDPOINT_URL', `http://127.0.0.1:${await freePortRange(1)}`);
-  vi.stubEnv('AWS_ACCESS_KEY_ID', 'test').stubEnv('AWS_SECRET_ACCESS_KEY', 'test');
-  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true').stubEnv('AWS_MAX_ATTEMPTS', '1');
+  for (const [name, value] of Object.entries(awsVariables(await freePortRange(1)))) vi.stubEnv(name, value);
   const backup = (build: string, ...args: string[]): Promise<string> =>
     run(join(build, 'packages/cli/bin/seriatim.js'), ['backup', ...args, '--json'], directory);
   const create = async (build: string, ...args: string[]) =>
@@ -38,6 +37,8 @@ test('a backup of the released command begins a history, which that command leav
   await create(repository, './s3:/bucket/shop');
   const { timeMs } = await create(released, 's3://bucket/shop');
   const verified = await backup(released, 'verify', path);
+  await expect(backup(repository, 'verify', 's3://bucket/shop')).rejects.toThrow('name ./s3:/bucket/shop');
+  vi.stubEnv('AWS_ACCESS_KEY_ID', undefined);
   for (const name of ['s3://bucket/shop', './s3:/bucket/shop'])
     expect(await backup(repository, 'verify', name)).toBe(verified);
 
@@ -50,7 +51,9 @@ test('a backup of the released command begins a history, which that command leav
   const restored = await newCluster([1, 2]);
   await restored.start([path, '--at', new Date(timeMs + 1).toISOString()]);
   expect(await checksums(restored.cluster)).toEqual(before);
-  expect(await seriatim(restored.endpoints, 'backup', 'create', path)).toMatchObject({ code: 0 });
+  expect(await seriatim(restored.endpoints, 'backup', 'create', path, '--keep', '1h')).toMatchObject({
+    code: 0,
+  });
   const listed = JSON.parse(await backup(repository, 'list', path));
   expect(listed).toMatchObject([{ timeMs, topics: 1 }, { topics: 0 }, { topics: 1 }]);
   expect(listed[2].clusterId).not.toBe(listed[0].clusterId);

@@ -17,6 +17,9 @@ export class BackupError extends Error {
 /** A file is missing, or is not as it was written. */
 export class BackupDamage extends BackupError {}
 
+/** A location holds no backup, or S3 is not set up for it: no region, credentials or bucket. */
+export class BackupAbsent extends BackupError {}
+
 /** A remote store did not hand out a file, which may well be sound. */
 export class BackupUnreachable extends BackupError {}
 
@@ -118,13 +121,18 @@ export class BackupDirectory {
     throw new BackupError(`${this.path} has a catalog, not a single backup`);
   }
 
-  /** Makes this the single backup of a directory, and removes the files that it does not need. */
+  /** Makes this the single backup of a directory. */
   async commit(manifest: Manifest): Promise<void> {
     const { store } = this;
     this.keepWritten();
     const bytes = encodeSmallFile(JSON.stringify({ version: SINGLE_VERSION, ...manifest }));
     if (!(await store.replace('manifest', bytes, await store.get('manifest'))))
       throw new BackupError(`another program writes to ${this.path}; stop that one first`);
+  }
+
+  /** Follows {@link commit}, and removes the files that the single backup does not need. */
+  async removeAllBut(manifest: Manifest): Promise<void> {
+    const { store } = this;
     const needed = new Set(filesOf(manifest).map(({ name }) => name));
     const names = (await store.list('shards')).map(({ name }) => name);
     await store.delete(names.filter((name) => parseShardFile(name) && !needed.has(name)).map(keyOf));

@@ -36,7 +36,7 @@ export interface CatalogEntry extends ListedBackup {
   readonly parent: RunId | null;
   /** The moment of the cut on the command's clock. */
   readonly commandTimeMs: number;
-  /** The last `--keep` up to this run. Null: the location keeps only its newest backup. */
+  /** This cluster's last `--keep`. If no entry has one, the location keeps only one backup. */
   readonly keepMs: number | null;
 }
 
@@ -88,7 +88,7 @@ export async function readCatalog(directory: BackupDirectory): Promise<Catalog> 
     parent: null,
     timeMs: manifest.timeMs,
     commandTimeMs: manifest.timeMs,
-    keepMs: entries.at(-1)?.keepMs ?? null,
+    keepMs: lastOf(entries, manifest.clusterId)?.keepMs ?? null,
     clusterId: manifest.clusterId,
     topics: (await readMeta(directory, manifest).catch(nullIfDamaged))?.topics().length ?? 0,
     bytes: bytesOf(manifest),
@@ -96,6 +96,10 @@ export async function readCatalog(directory: BackupDirectory): Promise<Catalog> 
   };
   return { entries: [...entries, entry], single: { entry, manifest }, stored, damage: null };
 }
+
+/** The newest backup of a cluster. */
+export const lastOf = (entries: readonly CatalogEntry[], clusterId: string): CatalogEntry | undefined =>
+  entries.findLast((entry) => entry.clusterId === clusterId);
 
 export const nextNumber = (entries: readonly CatalogEntry[]): number =>
   numberOf(entries.at(-1)?.run ?? '0') + 1;

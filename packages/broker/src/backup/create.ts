@@ -16,6 +16,7 @@ import {
   type CatalogEntry,
   commitCatalog,
   type KeptBackup,
+  lastOf,
   manifestOf,
   nextNumber,
   readCatalog,
@@ -86,8 +87,9 @@ export async function createBackup(
 interface Plan {
   readonly catalog: Catalog;
   readonly run: RunId;
-  /** Null: the run replaces the earlier backup. */
-  readonly keepMs: number | null;
+  readonly givenKeepMs: number | undefined;
+  /** False: the run replaces the earlier backup. */
+  readonly hasHistory: boolean;
   /** A directory without a history keeps the format that older programs read. */
   readonly isSingle: boolean;
 }
@@ -98,29 +100,30 @@ async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promis
   const catalog = await readCatalog(directory);
   const { entries } = catalog;
   const run = `${nextNumber(entries)}-${randomBytes(8).toString('hex')}`;
-  const keepMs = givenKeepMs ?? entries.at(-1)?.keepMs ?? null;
-  const isSingle =
-    keepMs === null && !store.isRemote && entries.every((one) => one === catalog.single?.entry);
+  const hasHistory = givenKeepMs !== undefined || entries.some(({ keepMs }) => keepMs !== null);
+  const isSingle = !hasHistory && !store.isRemote && entries.every((one) => one === catalog.single?.entry);
   if (catalog.damage !== null) copier.damage.push(catalog.damage);
   if (!store.isRemote) await removeUnfinished(store, catalog);
 
-  const { copy, earlier, parent } = await copyAfterEarlier(ports, { catalog, run, keepMs, isSingle });
+  const plan = { catalog, run, givenKeepMs, hasHistory, isSingle };
+  const { copy, earlier, parent } = await copyAfterEarlier(ports, plan);
   const { manifest, commandTimeMs, deletedTopics } = copy;
   const { timeMs, clusterId } = manifest;
   const topics = copy.topics.map(({ name }) => name);
   const droppedTopics = earlier === null ? [] : await droppedSince(directory, earlier, copy);
   const summary = { timeMs, bytes: bytesOf(manifest), droppedTopics };
+  const keepMs = givenKeepMs ?? lastOf(entries, clusterId)?.keepMs ?? null;
   const entry = { ...summary, run, parent, commandTimeMs, keepMs, clusterId, topics: topics.length };
 
-  const history = keepMs === null ? [] : entries;
+  const history = hasHistory ? entries : [];
   const staying = givenKeepMs === undefined ? history : unexpired(history, entry, givenKeepMs);
-  if (isSingle) await directory.commit(manifest);
-  else await commit(directory, catalog, staying, { entry, manifest });
+  const warnings = await commit(directory, plan, staying, { entry, manifest });
 
-  const notes = droppedTopics.map((topic) => droppedNote(topic, keepMs === null ? null : earlier));
+  const notes = droppedTopics.map((topic) => droppedNote(topic, hasHistory ? earlier : null));
   if (history.length > 0 && parent === null)
     notes.push('This run could not continue an earlier backup, so it has made a full copy beside them.');
   if (history.length > 0) notes.push(...historyNotes(history, staying, givenKeepMs));
+  notes.push(...warnings);
   const { transferredBytes, damage: repaired } = copier;
   const counts = { backups: staying.length + 1, removedBackups: entries.length - staying.length };
   return { ...summary, topics, transferredBytes, repaired, deletedTopics, ...counts, notes };
@@ -132,7 +135,7 @@ async function copyAfterEarlier(
   plan: Plan,
 ): Promise<{ readonly copy: ClusterCopy; readonly earlier: Manifest | null; readonly parent: RunId | null }> {
   const { directory, copier } = ports;
-  const { catalog, run, keepMs, isSingle } = plan;
+  const { catalog, run, hasHistory, isSingle } = plan;
   const copyFrom = (state: MetaState, parent: Manifest | null): Promise<ClusterCopy> => {
     if (!isSingle) directory.beginRun(run, parent);
     return copyCluster(ports, state, parent);
@@ -141,22 +144,26 @@ async function copyAfterEarlier(
   const entry = earlierEntry(directory.path, plan, state);
   if (entry === undefined) return { copy: await copyFrom(state, null), earlier: null, parent: null };
   const reading = manifestOf(directory.store, catalog, entry.run);
-  const earlier = await (keepMs === null ? reading : reading.catch(copier.noteDamage));
+  const earlier = await (hasHistory ? reading.catch(copier.noteDamage) : reading);
   try {
     return { copy: await copyFrom(state, earlier), earlier, parent: earlier && entry.run };
   } catch (error) {
-    if (keepMs === null || !(error instanceof OtherHistory)) throw error;
+    if (!hasHistory || !(error instanceof OtherHistory)) throw error;
     return { copy: await copyFrom(await copier.meta(), null), earlier, parent: null };
   }
 }
 
 /** Only a restored cluster may join a history: a new, empty one would let all data there expire. */
-function earlierEntry(path: string, { catalog, keepMs }: Plan, state: MetaState): CatalogEntry | undefined {
-  const own = catalog.entries.findLast(({ clusterId }) => clusterId === state.clusterId);
+function earlierEntry(
+  path: string,
+  { catalog, givenKeepMs }: Plan,
+  state: MetaState,
+): CatalogEntry | undefined {
+  const own = lastOf(catalog.entries, state.clusterId);
   const newest = catalog.entries.at(-1);
   if (own !== undefined || newest === undefined) return own;
   const wasRestored = state.appliedIndex >= IDS_SKIPPED;
-  if (wasRestored && keepMs !== null) return newest;
+  if (wasRestored && givenKeepMs !== undefined) return newest;
   const other = `${path} has a backup of cluster ${newest.clusterId}, not of ${state.clusterId}`;
   throw new BackupError(`${other}; use another directory${wasRestored ? ', or --keep to have both' : ''}`);
 }
@@ -167,15 +174,26 @@ async function droppedSince(directory: BackupDirectory, earlier: Manifest, copy:
   return before.filter(({ id, name }) => names.get(id) !== name).map(({ name }) => name);
 }
 
+/** Commits a backup, and removes unused files. Returns a warning if only the removal fails. */
 async function commit(
   directory: BackupDirectory,
-  catalog: Catalog,
+  { catalog, isSingle }: Plan,
   staying: readonly CatalogEntry[],
   added: KeptBackup,
-): Promise<void> {
-  directory.keepWritten();
-  await commitCatalog(directory.store, catalog, staying, added);
-  await removeUnused(directory.store, catalog, staying, added);
+): Promise<readonly string[]> {
+  if (isSingle) await directory.commit(added.manifest);
+  else {
+    directory.keepWritten();
+    await commitCatalog(directory.store, catalog, staying, added);
+  }
+  try {
+    if (isSingle) await directory.removeAllBut(added.manifest);
+    else await removeUnused(directory.store, catalog, staying, added);
+    return [];
+  } catch (error) {
+    const { message } = error as Error;
+    return [`warning: The backup is complete, but unused files stay until a run can remove them: ${message}`];
+  }
 }
 
 function droppedNote(topic: string, keptIn: Manifest | null): string {

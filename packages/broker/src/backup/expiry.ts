@@ -15,10 +15,34 @@ export function unexpired<Entry extends Dated>(
   const all = [...earlier, added];
   const lastKeeps = new Map(all.map((entry) => [entry.clusterId, Math.max(keepMs, entry.keepMs ?? 0)]));
   const clocks = [all.map(({ timeMs }) => timeMs), all.map(({ commandTimeMs }) => commandTimeMs)];
-  const expired = new Map<string, number>();
-  for (const [clusterId, keep] of lastKeeps)
-    expired.set(clusterId, Math.min(...clocks.map((times) => expiredCount(times, keep))));
-  return earlier.filter(({ clusterId }, at) => at >= (expired.get(clusterId) ?? 0));
+  const expired = new Map<string, readonly boolean[][]>();
+  for (const [clusterId, keep] of lastKeeps) {
+    const byClock = clocks.map((times) => expiredBy(times, keep));
+    expired.set(clusterId, byClock);
+  }
+  return earlier.filter(({ clusterId }, at) => !expired.get(clusterId)?.every((isExpired) => isExpired[at]));
+}
+
+/** Says for each backup whether it has expired by one clock. */
+function expiredBy(times: readonly number[], keepMs: number): boolean[] {
+  const now = times.at(-1) ?? 0;
+  // A backup that follows a recent one is recent too, whatever its time says.
+  const firstRecent = times.findIndex((time) => Math.abs(now - time) <= keepMs);
+  const past = Math.min(expiredCount(times, keepMs), firstRecent - 1);
+  // A backup from the future shows that the clock jumps, and it may be wrong now.
+  const future = Math.min(past, steadilyExpiredCount(times, keepMs));
+  return times.map((time, at) => at < (time > now ? future : past));
+}
+
+/** How many of the first backups are too old if only steps forward of at most `keepMs` count. */
+function steadilyExpiredCount(times: readonly number[], keepMs: number): number {
+  let age = 0;
+  for (let at = times.length - 1; at > 0; at--) {
+    const step = (times[at] ?? 0) - (times[at - 1] ?? 0);
+    if (step > 0 && step <= keepMs) age += step;
+    if (age > keepMs) return at;
+  }
+  return 0;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Finds the backups of a location, for the commands that only read. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackupDirectory, BackupError, type Manifest } from './backup-directory.ts';
+import { BackupAbsent, BackupDirectory, BackupError, type Manifest } from './backup-directory.ts';
 import { type CatalogEntry, type ListedBackup, manifestOf, readCatalog } from './catalog.ts';
 import { type BackupLocation, isBucket, openStore } from './location.ts';
 
@@ -74,7 +74,12 @@ async function findBackups(location: BackupLocation, choice: BackupChoice) {
     choice.onNote?.(`This reads the bucket. The local directory ${local} has a backup too.`);
     return found;
   } catch (error) {
-    choice.onNote?.(`This reads the local directory ${local}, not the bucket: ${(error as Error).message}`);
+    const { message } = error as Error;
+    if (!(error instanceof BackupAbsent)) {
+      const advice = `A local directory has a backup, which may be older. To read that one, name ${local}`;
+      throw new BackupError(`${message}. ${advice}`, { cause: error });
+    }
+    choice.onNote?.(`This reads the local directory ${local}, not the bucket: ${message}`);
     return readBackups(local, choice);
   }
 }
@@ -84,7 +89,9 @@ async function readBackups(location: BackupLocation, { onNote, onProgress }: Bac
   const catalog = await readCatalog(directory);
   const newest = catalog.entries.at(-1);
   if (newest === undefined)
-    throw new BackupError(`${directory.path}/manifest is missing, so this location holds no complete backup`);
+    throw new BackupAbsent(
+      `${directory.path}/manifest is missing, so this location holds no complete backup`,
+    );
   if (catalog.damage !== null) onNote?.(`${catalog.damage}. The next \`backup create\` replaces it.`);
   return { directory, catalog, newest };
 }

@@ -5,6 +5,7 @@ import { META_SHARD } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
+import { readCatalog } from '../../src/backup/catalog.ts';
 import { createBackup } from '../../src/backup/create.ts';
 import { DirectoryStore } from '../../src/backup/directory-store.ts';
 import { listBackups } from '../../src/backup/open-backup.ts';
@@ -89,12 +90,14 @@ it.each([
 );
 
 const KEEP = { keepMs: 1_000 };
+const RESTORED = clusterAt(IDS_SKIPPED + 50, 0, 'restored');
 
 it('lets a recovered or restored cluster join a history, but not a new one', async () => {
   const { path, metaFile } = await backupAt50(8);
   await createBackup(clusterAt(60, 5_000), path, undefined, KEEP);
   await expect(createBackup(clusterAt(70, 0, 'new'), path, undefined, KEEP)).rejects.toThrow('not of new');
-  await createBackup(clusterAt(IDS_SKIPPED + 50, 0, 'restored'), path);
+  await expect(createBackup(RESTORED, path)).rejects.toThrow('or --keep to have both');
+  await createBackup(RESTORED, path, undefined, KEEP);
   expect((await listBackups(path)).map(({ clusterId }) => clusterId)).toEqual(['shop', 'shop', 'restored']);
   expect(existsSync(metaFile)).toBe(true);
 });
@@ -121,3 +124,30 @@ it.each([0, 1, 2, 3, 4])(
     expect(existsSync(metaFile)).toBe(true);
   },
 );
+
+it.each([30_000, undefined])(
+  'keeps the period %s of a cluster apart from that of a trial',
+  async (keepMs) => {
+    const { path } = await backupAt50(8);
+    await createBackup(clusterAt(60), path, undefined, { keepMs });
+    await createBackup(RESTORED, path, undefined, KEEP);
+    for (const index of [70, 80]) expect((await createBackup(clusterAt(index), path)).removedBackups).toBe(0);
+    const { entries } = await readCatalog(new BackupDirectory(path));
+    expect(entries.at(-1)?.keepMs).toBe(keepMs ?? null);
+  },
+);
+
+it.each([false, true])('only warns if a deletion fails after the commit; remote: %s', async (isRemote) => {
+  const { path, metaFile } = await backupAt50(8);
+  const store = Object.assign(new DirectoryStore(path), { isRemote });
+  const deletion = vi.spyOn(store, 'delete').mockImplementation(async (keys) => {
+    if (keys.length > 0) throw new Error('denied');
+  });
+  expect((await createBackup(clusterAt(60), store)).notes).toEqual([
+    expect.stringMatching(/^warning: .*denied/),
+  ]);
+  expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
+  deletion.mockRestore();
+  expect((await createBackup(clusterAt(70), store)).notes).toEqual([]);
+  expect(existsSync(metaFile)).toBe(false);
+});

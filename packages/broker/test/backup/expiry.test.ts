@@ -52,3 +52,20 @@ it('removes nothing early if one clock runs much too fast', () => {
   for (const fast of [(run: number) => entry(run, 1e6 * run), (run: number) => entry(run, 0, 1e6 * run)])
     expect(unexpired([0, 1, 2, 3].map(fast), fast(4), KEEP)).toHaveLength(4);
 });
+
+function afterSharedErrors(errors: readonly number[]): number[] {
+  let history: readonly Entry[] = [];
+  for (const [run, error] of errors.entries()) {
+    const added = entry(run, error, error);
+    history = [...unexpired(history, added, KEEP), added];
+  }
+  return runsOf(history);
+}
+
+it('removes nothing if a shared clock falls back, and returns in two steps', () => {
+  expect(afterSharedErrors([0, 0, 0, -1e9, -1e6, 0])).toEqual([0, 1, 2, 3, 4, 5]);
+});
+
+it('keeps the earlier backups while a shared clock jumps about in the past', () => {
+  expect(afterSharedErrors([0, 0, 0, -1e9, -1e8, -1e6]).slice(0, 3)).toEqual([0, 1, 2]);
+});

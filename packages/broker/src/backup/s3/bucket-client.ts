@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   AbortMultipartUploadCommand,
   type CompletedPart,
@@ -12,14 +13,16 @@ import {
   type S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { BackupError } from '../backup-directory.ts';
+import { BackupAbsent, BackupError } from '../backup-directory.ts';
 import type { StoredObject } from '../store.ts';
 import type { BucketAddress } from './address.ts';
 import type { S3Connection } from './connection.ts';
-import { explainFailure, type S3Failure } from './failure.ts';
+import { explainFailure, lacksSetup, type S3Failure } from './failure.ts';
 
 /** A larger object goes up in parts of this size. A usual segment needs only one request. */
 export const PART_BYTES: number = 32 * 1024 * 1024;
+/** The pause after a conflict grows by this much with each attempt. */
+const CONFLICT_PAUSE_MS = 50;
 
 /** An object's content, and the server's name for that content. */
 export interface ObjectVersion {
@@ -77,16 +80,23 @@ export class BucketClient {
     etag: string | null,
   ): Promise<'written' | 'refused' | 'unknown'> {
     const condition = etag === null ? { IfNoneMatch: '*' } : { IfMatch: etag };
-    try {
-      await this.#client.send(new PutObjectCommand({ ...this.#object(key), ...bodyOf(bytes), ...condition }));
-      return 'written';
-    } catch (error) {
-      const { name, $metadata: { httpStatusCode, attempts = 1 } = {} } = error as S3Failure;
-      const isRefused =
-        httpStatusCode === 412 || name === 'ConditionalRequestConflict' || name === 'NoSuchKey';
-      if (!isRefused) this.#fail('write', key, error);
-      if (attempts === 1) return 'refused';
+    const request = { ...this.#object(key), ...bodyOf(bytes), ...condition };
+    let mayHaveWritten = false;
+    for (let attempt = 1; ; attempt++) {
+      try {
+        await this.#client.send(new PutObjectCommand(request));
+        return 'written';
+      } catch (error) {
+        const { name, $metadata: { httpStatusCode, attempts = 1 } = {} } = error as S3Failure;
+        mayHaveWritten ||= attempts > 1;
+        if (httpStatusCode === 412 || name === 'NoSuchKey') break;
+        // A conflict with a concurrent request does not say that the condition is false.
+        if (name !== 'ConditionalRequestConflict' || attempt >= (await this.#client.config.maxAttempts()))
+          this.#fail('write', key, error);
+        await sleep(CONFLICT_PAUSE_MS * attempt);
+      }
     }
+    if (!mayHaveWritten) return 'refused';
     const found = await this.get(key);
     return found !== null && Buffer.compare(found.bytes, bytes) === 0 ? 'written' : 'unknown';
   }
@@ -158,7 +168,8 @@ export class BucketClient {
   }
 
   #fail(action: string, key: string, error: unknown): never {
-    throw new BackupError(
+    const Failure = lacksSetup(error as S3Failure) ? BackupAbsent : BackupError;
+    throw new Failure(
       `can't ${action} ${this.url}/${key}: ${explainFailure(error as S3Failure, this.#server)}`,
     );
   }

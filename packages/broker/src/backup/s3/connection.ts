@@ -1,9 +1,11 @@
 import { S3Client } from '@aws-sdk/client-s3';
-import { BackupError } from '../backup-directory.ts';
+import { BackupAbsent, BackupError } from '../backup-directory.ts';
 
 const CONNECT_MS_MAX = 10_000;
 /** A transfer may take any time, as long as bytes move. */
 const SILENCE_MS_MAX = 20_000;
+/** One failed request discards a run. The pauses add up to about 35 s if the server throttles. */
+const DEFAULT_ATTEMPTS = 8;
 /** A signature needs a region. Servers that have no regions accept this one. */
 const DEFAULT_REGION = 'us-east-1';
 
@@ -27,13 +29,15 @@ export async function connectToS3(silenceMsMax: number = SILENCE_MS_MAX): Promis
     throw new BackupError('the S3 endpoint is not a URL; set AWS_ENDPOINT_URL to one like https://HOST:PORT');
   const region = await config.region().catch(({ message }: Error) => {
     if (endpoint !== undefined) return DEFAULT_REGION;
-    throw new BackupError(
+    throw new BackupAbsent(
       `S3 needs a region (${message}); set AWS_REGION, or AWS_ENDPOINT_URL for a server outside AWS`,
     );
   });
+  const attempts = await config.maxAttempts();
   const client = new S3Client({
     region,
     ...(endpoint === undefined ? {} : { endpoint }),
+    maxAttempts: process.env['AWS_MAX_ATTEMPTS'] ? attempts : Math.max(attempts, DEFAULT_ATTEMPTS),
     followRegionRedirects: true,
     // Other servers rarely have a host name for each bucket.
     forcePathStyle: endpoint !== undefined,

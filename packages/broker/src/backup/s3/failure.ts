@@ -8,6 +8,10 @@ export interface S3Failure extends Error {
 export const NEEDS_CONDITIONS =
   'backups need conditional writes (If-Match and If-None-Match); upgrade the server, or back up to a directory and copy that';
 
+/** True if the credentials or the bucket do not exist. */
+export const lacksSetup = ({ name }: S3Failure): boolean =>
+  name === 'CredentialsProviderError' || name === 'NoSuchBucket';
+
 /** Says why a request failed, and what to do. Omits the server's text, which can have a token. */
 export function explainFailure({ name, message, code, $metadata }: S3Failure, server: string): string {
   const status = $metadata?.httpStatusCode;
@@ -32,9 +36,11 @@ export function explainFailure({ name, message, code, $metadata }: S3Failure, se
   if (status === undefined)
     return `no answer from ${server} (${code ?? (name === 'TimeoutError' ? 'timed out' : message)}); check the server, the network and AWS_ENDPOINT_URL`;
   if (status === 403)
-    return `${server} denies access (${name}); reading needs s3:ListBucket and s3:GetObject, and writing also s3:PutObject and s3:DeleteObject`;
+    return `${server} denies access (${name}); reading needs s3:ListBucket and s3:GetObject, and writing also s3:PutObject and s3:DeleteObject; with a KMS key, reading needs kms:Decrypt, and writing also kms:GenerateDataKey`;
   if (status === 501) return `${server} does not support the request, and ${NEEDS_CONDITIONS}`;
   const advice =
-    status >= 500 || status === 429 ? 'try again later' : "check AWS_ENDPOINT_URL and the server's log";
+    status >= 500 || status === 429 || status === 409
+      ? 'try again later'
+      : "check AWS_ENDPOINT_URL and the server's log";
   return `${server} answers with status ${status} (${name}); ${advice}`;
 }
