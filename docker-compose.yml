@@ -62,7 +62,10 @@ x-backup-environment: &backup-environment
   AWS_SECRET_ACCESS_KEY:
   AWS_SESSION_TOKEN:
   AWS_REGION:
+  AWS_DEFAULT_REGION:
   AWS_ENDPOINT_URL:
+  AWS_ENDPOINT_URL_S3:
+  AWS_MAX_ATTEMPTS:
 
 services:
   seriatim-1:

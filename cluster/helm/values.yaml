@@ -97,7 +97,8 @@ backup:
   # s3://BUCKET/PATH, or /backups/PATH with `claim`. Empty: no backups.
   to: ""
   every: 5m
-  # How long older backups stay, with the data that you have deleted since. "": no history.
+  # How long older backups stay, with the data that you have deleted since.
+  # "" begins no history, but an existing one then grows without limit.
   keep: 7d
   # The Secret whose key `token` has the right backup:*. Default: NAME-backup.
   tokenSecret: ""

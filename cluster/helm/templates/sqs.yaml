@@ -22,7 +22,15 @@ spec:
         - name: sqs
           image: {{ .Values.image | quote }}
           command:
-            - seriatim
+            - sh
+            - -ec
+            # Only the file follows the Secret, but an older image knows only the variable.
+            - |
+              if [ -n "$SERIATIM_TOKEN" ] && seriatim --help | grep -q SERIATIM_TOKEN_FILE; then
+                unset SERIATIM_TOKEN
+                export SERIATIM_TOKEN_FILE={{ $credentials }}/token
+              fi
+              exec seriatim sqs "$@"
             - sqs
             - --host=0.0.0.0
             - --limit=heldBytesMax=33554432

@@ -1,5 +1,7 @@
 /** What the chart's values and upgrades do to the objects of a real API server. No pod runs. */
-import { readFileSync, writeFileSync } from 'node:fs';
+
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repository } from '../../support/source-files.ts';
@@ -125,6 +127,23 @@ describe('the values of the chart', () => {
     ['restore.from=s3://a/b,restore.at=2999-01-01T00:00Z', 'restore.at must be'],
   ])('may not be %s', async (values, error) => {
     await expect(plane.run(`helm template a cluster/helm --set ${values}`)).rejects.toThrow(error);
+  });
+
+  it.each([
+    ['a file', `${join(repository, 'packages/cli/bin/seriatim.js')} "$@"`, '/etc/seriatim/token'],
+    ['a variable in an older image', 'echo SERIATIM_TOKEN', 'first'],
+  ])('give the SQS endpoint its token as %s', async (_, help, token) => {
+    const file = join(plane.directory, 'sqs.yaml');
+    const render = 'helm template a cluster/helm --set sqs.enabled=true --show-only templates/sqs.yaml';
+    writeFileSync(file, await plane.run(render));
+    const command = await plane.run('kubectl create --dry-run=client -o jsonpath={..command} -f', file);
+    const [program, ...args] = JSON.parse(command) as [string, ...string[]];
+    const image = mkdtempSync(join(plane.directory, 'image-'));
+    const script = `#!/bin/sh
+      if [ "$1" = --help ]; then ${help}; else echo "$SERIATIM_TOKEN$SERIATIM_TOKEN_FILE $1 $2"; fi`;
+    writeFileSync(join(image, 'seriatim'), script, { mode: 0o755 });
+    const env = { PATH: `${image}:${process.env['PATH']}`, SERIATIM_TOKEN: 'first' };
+    expect(execFileSync(program, args, { env, encoding: 'utf8' })).toBe(`${token} sqs --host=0.0.0.0\n`);
   });
 
   it('install all rules of alerts.yml', async () => {
