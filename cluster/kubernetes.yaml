@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: seriatim
-  labels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
+  labels: {"app.kubernetes.io/instance":"seriatim","app.kubernetes.io/name":"seriatim"}
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
@@ -22,7 +22,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: seriatim
-  labels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
+  labels: {"app.kubernetes.io/instance":"seriatim","app.kubernetes.io/name":"seriatim"}
 spec:
   # Any two nodes may be the majority of a partition, however large the cluster is.
   maxUnavailable: 1
@@ -35,7 +35,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: seriatim
-  labels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
+  labels: {"app.kubernetes.io/instance":"seriatim","app.kubernetes.io/name":"seriatim"}
 spec:
   selector: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
   ports:
@@ -48,7 +48,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: seriatim-nodes
-  labels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
+  labels: {"app.kubernetes.io/instance":"seriatim","app.kubernetes.io/name":"seriatim"}
 spec:
   clusterIP: None
   # Nodes must reach each other before they can be ready.
@@ -64,7 +64,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: seriatim
-  labels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
+  labels: {"app.kubernetes.io/instance":"seriatim","app.kubernetes.io/name":"seriatim"}
 spec:
   serviceName: seriatim-nodes
   replicas: 3
@@ -76,13 +76,13 @@ spec:
     matchLabels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
+      labels: {"app.kubernetes.io/instance":"seriatim","app.kubernetes.io/name":"seriatim"}
       annotations: {}
     spec:
+      terminationGracePeriodSeconds: 20
       automountServiceAccountToken: false
       # Service links are variables such as SERIATIM_PORT, which could pass for settings.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -111,49 +111,47 @@ spec:
           command: [seriatim-node]
           env:
             - name: POD_NAME
-              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+              valueFrom: {"fieldRef":{"fieldPath":"metadata.name"}}
             - name: POD_NAMESPACE
-              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+              valueFrom: {"fieldRef":{"fieldPath":"metadata.namespace"}}
             - name: SERIATIM_NODE_ID
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
+              valueFrom: {"fieldRef":{"fieldPath":"metadata.labels['apps.kubernetes.io/pod-index']"}}
             - name: SERIATIM_MACHINE
-              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+              valueFrom: {"fieldRef":{"fieldPath":"spec.nodeName"}}
             - name: SERIATIM_DEFAULT_ZONE
-              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+              valueFrom: {"fieldRef":{"fieldPath":"metadata.labels['topology.kubernetes.io/zone']"}}
             - name: SERIATIM_PEERS
-              value: 1=seriatim-1.seriatim-nodes.$(POD_NAMESPACE).svc:7201,2=seriatim-2.seriatim-nodes.$(POD_NAMESPACE).svc:7201,3=seriatim-3.seriatim-nodes.$(POD_NAMESPACE).svc:7201
+              value: "1=seriatim-1.seriatim-nodes.$(POD_NAMESPACE).svc:7201,2=seriatim-2.seriatim-nodes.$(POD_NAMESPACE).svc:7201,3=seriatim-3.seriatim-nodes.$(POD_NAMESPACE).svc:7201"
             - name: SERIATIM_LISTEN_CLIENT
-              value: 0.0.0.0:7101
+              value: "0.0.0.0:7101"
             - name: SERIATIM_LISTEN_HTTP
-              value: 0.0.0.0:7301
+              value: "0.0.0.0:7301"
             - name: SERIATIM_LISTEN_PEER
-              value: 0.0.0.0:7201
+              value: "0.0.0.0:7201"
             - name: SERIATIM_ADVERTISE_CLIENT
-              value: $(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc:7101
+              value: "$(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc:7101"
             - name: SERIATIM_ADVERTISE_PEER
-              value: $(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc:7201
-            # Only a node that asks for no credentials checks these names.
+              value: "$(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc:7201"
             - name: SERIATIM_HTTP_HOST_NAMES
-              value: seriatim,seriatim.$(POD_NAMESPACE).svc,seriatim.$(POD_NAMESPACE).svc.cluster.local,$(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc
+              value: "seriatim,seriatim.$(POD_NAMESPACE).svc,seriatim.$(POD_NAMESPACE).svc.cluster.local,$(POD_NAME).seriatim-nodes.$(POD_NAMESPACE).svc"
             - name: SERIATIM_DATA_DIRECTORY
-              value: /var/lib/seriatim/data
+              value: "/var/lib/seriatim/data"
             - name: SERIATIM_TLS_CERTIFICATE_FILE
-              value: /etc/seriatim/node-$(SERIATIM_NODE_ID).pem
+              value: "/etc/seriatim/node-$(SERIATIM_NODE_ID).pem"
             - name: SERIATIM_TLS_KEY_FILE
-              value: /etc/seriatim/node-$(SERIATIM_NODE_ID).key
+              value: "/etc/seriatim/node-$(SERIATIM_NODE_ID).key"
             - name: SERIATIM_TLS_AUTHORITY_FILE
-              value: /etc/seriatim/authority.pem
+              value: "/etc/seriatim/authority.pem"
             - name: SERIATIM_CLUSTER_SECRET_FILE
-              value: /etc/seriatim/cluster-secret
+              value: "/etc/seriatim/cluster-secret"
             - name: SERIATIM_ADMIN_TOKEN_FILE
-              value: /etc/seriatim/admin-token
+              value: "/etc/seriatim/admin-token"
             - name: SERIATIM_SHUTDOWN_MILLISECONDS
               value: "10000"
-            # For the command `seriatim` in the pod.
             - name: SERIATIM_ENDPOINTS
-              value: $(SERIATIM_ADVERTISE_CLIENT)
+              value: "$(SERIATIM_ADVERTISE_CLIENT)"
             - name: SERIATIM_TLS_AUTHORITY
-              value: $(SERIATIM_TLS_AUTHORITY_FILE)
+              value: "$(SERIATIM_TLS_AUTHORITY_FILE)"
           ports:
             - { name: client, containerPort: 7101 }
             - { name: http, containerPort: 7301 }
@@ -181,9 +179,10 @@ spec:
             - { name: data, mountPath: /var/lib/seriatim }
             - { name: credentials, mountPath: /etc/seriatim, readOnly: true }
       volumes:
+        # The whole Secret, so that running nodes see new keys, such as cluster-secret.next.
         - name: credentials
           secret:
-            secretName: seriatim-credentials
+            secretName: "seriatim-credentials"
             defaultMode: 0440
   volumeClaimTemplates:
     - metadata:
