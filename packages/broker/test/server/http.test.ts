@@ -81,7 +81,7 @@ function metrics(): NodeMetrics {
       ...noSecurity(new RealClock()),
       credentialReport: () => ({ refused: [], secrets: [], hasNextAdminToken: false, clients: [] }),
     },
-    state: { ...view, subscriptionById: definitions.subscriptionById.bind(definitions) },
+    state: { ...view, backups: [], subscriptionById: definitions.subscriptionById.bind(definitions) },
     leaders: { leader: (shard: number) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },
     host,
     partitions,
