@@ -20,12 +20,19 @@ export function tokenFile(path: string): () => string {
     } catch {
       // The last token stays.
     }
+    forgetPipe();
     return token;
   };
 }
 
 function readToken(path: string): string {
   const token = readTextFile(path).trim();
+  forgetPipe();
   if (/^[!-~]+$/.test(token)) return token;
   throw new Error(`--token-file: ${path} must hold one token, and nothing else`);
+}
+
+/** While Node's last `stat` was that of a pipe, `require` follows no links, and misses packages. */
+function forgetPipe(): void {
+  statSync('/');
 }

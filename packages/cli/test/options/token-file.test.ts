@@ -1,4 +1,6 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -33,4 +35,21 @@ it.each([
   writeFileSync(file, 'file');
   const command = withCommonOptions(new Command(), env).parse(words, { from: 'user' });
   expect(clusterOf(command.opts()).token).toBe(expected);
+});
+
+it('lets Node follow links to modules after it has looked at a pipe', () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { resolve } = createRequire(file);
+  const pipe = join(folder, 'pipe');
+  writeFileSync(join(folder, 'real.js'), '');
+  const real = resolve('./real.js');
+  execFileSync('mkfifo', [pipe]);
+  spawn('sh', ['-c', 'echo a > "$0"', pipe]);
+  const token = tokenFile(pipe);
+  for (const link of ['./first.js', './later.js']) {
+    symlinkSync(real, join(folder, link));
+    expect([token(), resolve(link)]).toEqual(['a', real]);
+    vi.advanceTimersByTime(500);
+  }
 });
