@@ -28,7 +28,7 @@ async def consume(server: NATS, turn: Turn) -> int:
 async def produce(server: NATS, turn: Turn) -> int:
     stream, sent = server.jetstream(), 0
     pending: deque[Awaitable[object]] = deque()
-    for group, value in zip(turn.groups_to_send(), turn.random_values()):
+    for group, value in zip(turn.groups_to_send(), turn.random_values(), strict=False):
         if len(pending) == turn.concurrency:
             await pending.popleft()
         pending.append(await stream.publish_async(f"{turn.topic}.{group}", value))

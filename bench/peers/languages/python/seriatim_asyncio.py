@@ -30,7 +30,7 @@ async def consume(client: Client, turn: Turn) -> int:
 async def produce(producer: Producer, turn: Turn) -> int:
     sent = 0
     pending: deque[Awaitable[object]] = deque()
-    for group, value in zip(turn.groups_to_send(), turn.random_values()):
+    for group, value in zip(turn.groups_to_send(), turn.random_values(), strict=False):
         if len(pending) == turn.concurrency:
             await pending.popleft()
         if turn.action == "produce-ids":

@@ -32,7 +32,7 @@ def consume(client: Client, turn: Turn) -> int:
 def produce(producer: Producer, turn: Turn) -> int:
     sent = 0
     pending: deque[Future[Any]] = deque()
-    for group, value in zip(turn.groups_to_send(), turn.random_values()):
+    for group, value in zip(turn.groups_to_send(), turn.random_values(), strict=False):
         if len(pending) == turn.concurrency:
             pending.popleft().result()
         if turn.action == "produce-ids":

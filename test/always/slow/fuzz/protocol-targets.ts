@@ -32,6 +32,7 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
       ...filledMessage('OrderedProduceRequest'),
       runLengths: [2],
       runParts: [0],
+      stopWaiting: false,
       partLengths: [],
       partIds: [],
       timers: [{ group: 'aü', name: 'n', cancel: true }],
