@@ -58,9 +58,10 @@ test('a backup of the released command begins a history, which that command leav
   expect(listed).toMatchObject([{ timeMs, topics: 1 }, { topics: 0 }, { topics: 1 }]);
   expect(listed[2].clusterId).not.toBe(listed[0].clusterId);
 
-  // Even without the catalog, the released command can't remove what a run with a history wrote.
+  // Even without the catalog, the released command can't remove a file of the history.
   rmSync(join(path, 'manifest'));
   await create(released, path);
   const last = await backup(repository, 'verify', path, '--at', new Date(listed[2].timeMs).toISOString());
   expect(JSON.parse(last).topics).toMatchObject([{ messages: 1, problems: [] }]);
+  expect(await backup(repository, 'verify', path, '--at', new Date(timeMs).toISOString())).toBe(verified);
 }, 600_000);

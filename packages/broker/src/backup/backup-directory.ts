@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { ShardId } from '@seriatim/multiraft';
 import { decodeSmallFile, encodeSmallFile } from '@seriatim/storage';
 import { DirectoryStore } from './directory-store.ts';
-import { parseShardFile, type RunId } from './file-names.ts';
+import { parseShardFile, type RunId, shardKey } from './file-names.ts';
 import { joinParts, splitParts } from './parts.ts';
 import type { BackupStore } from './store.ts';
 
@@ -135,7 +135,7 @@ export class BackupDirectory {
     const { store } = this;
     const needed = new Set(filesOf(manifest).map(({ name }) => name));
     const names = (await store.list('shards')).map(({ name }) => name);
-    await store.delete(names.filter((name) => parseShardFile(name) && !needed.has(name)).map(keyOf));
+    await store.delete(names.filter((name) => parseShardFile(name) && !needed.has(name)).map(shardKey));
   }
 
   /** Puts `run` into the names of new files, unless `parent` has a file with the same content. */
@@ -145,6 +145,11 @@ export class BackupDirectory {
     this.#run = run;
   }
 
+  /** True unless {@link beginRun} was called. */
+  get isSingle(): boolean {
+    return this.#run === null;
+  }
+
   /** Call it before a manifest is written, because even a write that fails may take effect. */
   keepWritten(): void {
     this.#created.clear();
@@ -152,7 +157,7 @@ export class BackupDirectory {
 
   /** Removes what this object has added since {@link keepWritten}, as far as it can. */
   async discard(): Promise<void> {
-    await this.store.delete([...this.#created].map(keyOf)).catch(() => {});
+    await this.store.delete([...this.#created].map(shardKey)).catch(() => {});
   }
 
   async write(shard: ShardId, kind: 'image' | 'segment', parts: readonly Uint8Array[]): Promise<BackupFile> {
@@ -161,14 +166,14 @@ export class BackupDirectory {
     const inherited = this.#inherited.get(`${stem}.${kind}`);
     const name = inherited ?? (this.#run === null ? `${stem}.${kind}` : `${stem}-${this.#run}.${kind}`);
     if (inherited === undefined && (await this.#sizeOf(name)) === undefined) this.#created.add(name);
-    await this.store.put(keyOf(name), bytes);
+    await this.store.put(shardKey(name), bytes);
     this.#noteSound(name, bytes);
     return { name, bytes: bytes.length };
   }
 
   /** Returns the parts of a file. Throws a {@link BackupDamage} unless it is as it was written. */
   async read(file: BackupFile): Promise<Uint8Array[]> {
-    const bytes = await this.store.get(keyOf(file.name)).catch((cause: NodeJS.ErrnoException) => {
+    const bytes = await this.store.get(shardKey(file.name)).catch((cause: NodeJS.ErrnoException) => {
       if (this.store.isRemote) throw new BackupUnreachable(cause.message, { cause });
       throw this.#damage(file, `can't be read: ${cause.code}`);
     });
@@ -211,11 +216,9 @@ export class BackupDirectory {
   }
 
   #damage({ name }: BackupFile, problem: string): BackupDamage {
-    return new BackupDamage(`${this.path}/${keyOf(name)} ${problem}`);
+    return new BackupDamage(`${this.path}/${shardKey(name)} ${problem}`);
   }
 }
-
-const keyOf = (name: string): string => `shards/${name}`;
 
 export const bytesOf = (manifest: Manifest): number =>
   filesOf(manifest).reduce((sum, { bytes }) => sum + bytes, 0);

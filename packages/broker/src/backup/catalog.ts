@@ -1,7 +1,9 @@
 /** Says which backups a location has. See decision 027. */
+import { randomUUID } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { decodeSmallFile, encodeSmallFile } from '@seriatim/storage';
 import { MetaState } from '../meta/state.ts';
+import { adoptFiles } from './adoption.ts';
 import {
   BackupDamage,
   type BackupDirectory,
@@ -117,28 +119,43 @@ export async function readMeta(directory: BackupDirectory, { meta }: Manifest): 
 
 /**
  * Makes `staying` and `added` the backups of the location, in one step. Rejects if another run has
- * committed since `catalog` was read.
+ * replaced the catalog since it was read. Returns `added` with the final names of its files.
  */
 export async function commitCatalog(
   store: BackupStore,
   { single, stored }: Catalog,
   staying: readonly CatalogEntry[],
   added: KeptBackup,
-): Promise<void> {
+): Promise<KeptBackup> {
   let expected = stored;
-  const replace = async (content: object): Promise<void> => {
-    const bytes = encodeSmallFile(JSON.stringify({ version: CATALOG_VERSION, ...content }));
-    if (!(await store.replace('manifest', bytes, expected)))
-      throw new BackupError(`another run has made a backup in ${store.location} meanwhile; try again`);
-    expected = bytes;
-  };
+  let kept = added;
   if (single !== null) {
-    // Older programs must stay away before a history depends on files that they would remove.
-    await replace(single.manifest);
-    await writeKept(store, single);
+    const renamed = await adoptFiles(store, single.manifest, single.entry.run);
+    // This makes the new names durable, and keeps older programs away.
+    expected = await replaceCatalog(store, single.manifest, expected);
+    await writeKept(store, { ...single, manifest: renamed(single.manifest) });
+    kept = { ...added, manifest: renamed(added.manifest) };
   }
-  await writeKept(store, added);
-  await replace({ backups: [...staying, added.entry] });
+  await writeKept(store, kept);
+  await replaceCatalog(store, { backups: [...staying, kept.entry] }, expected);
+  return kept;
+}
+
+/** Writes the same list with other bytes, so that no run that has begun earlier can commit. */
+export async function fenceCatalog(store: BackupStore, catalog: Catalog): Promise<Catalog> {
+  if (catalog.single !== null) await writeKept(store, catalog.single);
+  const content = { backups: catalog.entries, fence: randomUUID() };
+  return { ...catalog, single: null, stored: await replaceCatalog(store, content, catalog.stored) };
+}
+
+async function replaceCatalog(
+  store: BackupStore,
+  content: object,
+  expected: Uint8Array | null,
+): Promise<Uint8Array> {
+  const bytes = encodeSmallFile(JSON.stringify({ version: CATALOG_VERSION, ...content }));
+  if (await store.replace('manifest', bytes, expected)) return bytes;
+  throw new BackupError(`another run has written to ${store.location} meanwhile; try again`);
 }
 
 async function scanHistory(store: BackupStore): Promise<readonly CatalogEntry[]> {
@@ -155,7 +172,7 @@ const writeKept = (store: BackupStore, kept: KeptBackup): Promise<void> =>
   store.put(manifestKey(kept.entry.run), gzipSync(JSON.stringify(kept)));
 
 /** The format gzip has a checksum. */
-async function readKept(store: BackupStore, run: RunId): Promise<KeptBackup> {
+export async function readKept(store: BackupStore, run: RunId): Promise<KeptBackup> {
   const key = manifestKey(run);
   const bytes = await store.get(key);
   if (bytes === null) throw new BackupDamage(`${store.location}/${key} is missing`);

@@ -26,7 +26,7 @@ import { type ClusterCopy, type CopyPorts, copyCluster } from './cluster-copy.ts
 import { unexpired } from './expiry.ts';
 import type { RunId } from './file-names.ts';
 import { type BackupLocation, openStore } from './location.ts';
-import { IDS_SKIPPED } from './restored-meta.ts';
+import { isRestoredFrom } from './restored-meta.ts';
 import { type BackupSource, ShardCopier } from './shard-copier.ts';
 import { removeUnfinished, removeUnused } from './unused-files.ts';
 
@@ -97,13 +97,12 @@ interface Plan {
 async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promise<CreatedBackup> {
   const { directory, copier } = ports;
   const { store } = directory;
-  const catalog = await readCatalog(directory);
+  const catalog = await removeUnfinished(store, await readCatalog(directory));
   const { entries } = catalog;
   const run = `${nextNumber(entries)}-${randomBytes(8).toString('hex')}`;
   const hasHistory = givenKeepMs !== undefined || entries.some(({ keepMs }) => keepMs !== null);
   const isSingle = !hasHistory && !store.isRemote && entries.every((one) => one === catalog.single?.entry);
   if (catalog.damage !== null) copier.damage.push(catalog.damage);
-  if (!store.isRemote) await removeUnfinished(store, catalog);
 
   const plan = { catalog, run, givenKeepMs, hasHistory, isSingle };
   const { copy, earlier, parent } = await copyAfterEarlier(ports, plan);
@@ -153,7 +152,7 @@ async function copyAfterEarlier(
   }
 }
 
-/** Only a restored cluster may join a history: a new, empty one would let all data there expire. */
+/** A cluster may join only the history of its source: its runs let the backups there expire. */
 function earlierEntry(
   path: string,
   { catalog, givenKeepMs }: Plan,
@@ -162,7 +161,7 @@ function earlierEntry(
   const own = lastOf(catalog.entries, state.clusterId);
   const newest = catalog.entries.at(-1);
   if (own !== undefined || newest === undefined) return own;
-  const wasRestored = state.appliedIndex >= IDS_SKIPPED;
+  const wasRestored = catalog.entries.some(({ clusterId }) => isRestoredFrom(state.clusterId, clusterId));
   if (wasRestored && givenKeepMs !== undefined) return newest;
   const other = `${path} has a backup of cluster ${newest.clusterId}, not of ${state.clusterId}`;
   throw new BackupError(`${other}; use another directory${wasRestored ? ', or --keep to have both' : ''}`);
@@ -181,14 +180,15 @@ async function commit(
   staying: readonly CatalogEntry[],
   added: KeptBackup,
 ): Promise<readonly string[]> {
+  let kept = added;
   if (isSingle) await directory.commit(added.manifest);
   else {
     directory.keepWritten();
-    await commitCatalog(directory.store, catalog, staying, added);
+    kept = await commitCatalog(directory.store, catalog, staying, added);
   }
   try {
     if (isSingle) await directory.removeAllBut(added.manifest);
-    else await removeUnused(directory.store, catalog, staying, added);
+    else await removeUnused(directory.store, staying, kept);
     return [];
   } catch (error) {
     const { message } = error as Error;

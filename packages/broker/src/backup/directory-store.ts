@@ -1,4 +1,4 @@
-import { mkdir, readdir, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { link, mkdir, readdir, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { lockDirectory, nodeFileSystem } from '@seriatim/storage';
 import type { BackupStore, StoredObject } from './store.ts';
@@ -47,6 +47,19 @@ export class DirectoryStore implements BackupStore {
     await this.put(key, bytes);
     await this.#sync();
     return true;
+  }
+
+  async link(key: string, newKey: string): Promise<void> {
+    const path = join(this.location, newKey);
+    await rm(path, { force: true });
+    try {
+      await link(join(this.location, key), path);
+      this.#unsynced.add(dirname(path));
+    } catch {
+      // Some file systems have no hard links, and they disagree on the error.
+      const bytes = await this.get(key);
+      if (bytes !== null) await this.put(newKey, bytes);
+    }
   }
 
   async list(folder: string): Promise<readonly StoredObject[]> {

@@ -1,6 +1,9 @@
 /** Decides which backups `--keep` removes. See decision 027. */
 import type { CatalogEntry } from './catalog.ts';
 
+/** So many jumps forward of a shared clock within one period remove no backup early. */
+const JUMPS_MAX = 5;
+
 type Dated = Pick<CatalogEntry, 'timeMs' | 'commandTimeMs' | 'clusterId' | 'keepMs'>;
 
 /**
@@ -28,7 +31,11 @@ function expiredBy(times: readonly number[], keepMs: number): boolean[] {
   const now = times.at(-1) ?? 0;
   // A backup that follows a recent one is recent too, whatever its time says.
   const firstRecent = times.findIndex((time) => Math.abs(now - time) <= keepMs);
-  const past = Math.min(expiredCount(times, keepMs), firstRecent - 1);
+  const past = Math.min(
+    expiredCount(times, keepMs),
+    expiredCountWithoutJumps(times, keepMs),
+    firstRecent - 1,
+  );
   // A backup from the future shows that the clock jumps, and it may be wrong now.
   const future = Math.min(past, steadilyExpiredCount(times, keepMs));
   return times.map((time, at) => at < (time > now ? future : past));
@@ -57,6 +64,27 @@ function expiredCount(times: readonly number[], keepMs: number): number {
     longestStep = Math.max(longestStep, later - time);
     if (now - time - longestStep > keepMs) return times.length - newer;
     later = time;
+  }
+  return 0;
+}
+
+/**
+ * How many of the first backups are too old if the longest steps count only as usual ones. Further
+ * long steps count in full, because the schedule may have changed.
+ */
+function expiredCountWithoutJumps(times: readonly number[], keepMs: number): number {
+  const steps = times.slice(1).map((time, at) => Math.max(0, time - (times[at] ?? 0)));
+  const ascending = steps.filter((step) => step > 0).sort((a, b) => a - b);
+  // In a short history, the median could be a jump. The shortest step could be a run by hand.
+  const usual = ascending[Math.floor((ascending.length - 1) / 4)] ?? 0;
+  const excesses: number[] = Array(JUMPS_MAX).fill(0);
+  // The last backup before the period stays.
+  let age = -usual;
+  for (const [newer, step] of steps.toReversed().entries()) {
+    excesses.push(Math.max(0, step - usual));
+    excesses.sort((a, b) => b - a);
+    age += Math.min(step, usual) + (excesses.pop() ?? 0);
+    if (age > keepMs) return steps.length - newer;
   }
   return 0;
 }

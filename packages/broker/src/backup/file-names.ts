@@ -8,6 +8,8 @@ export type RunId = string;
 
 export const numberOf = (run: RunId): number => Number.parseInt(run, 10);
 
+export const shardKey = (name: string): string => `shards/${name}`;
+
 export const manifestKey = (run: RunId): string => `history/${run}.manifest`;
 
 /** The run that wrote a file in `history/`. Undefined for a foreign file. */
@@ -25,4 +27,10 @@ export interface ShardFileName {
 export function parseShardFile(name: string): ShardFileName | null {
   const [, stem, run, kind] = SHARD_FILE.exec(name) ?? [];
   return stem === undefined ? null : { contentName: `${stem}.${kind}`, run };
+}
+
+/** Adds `run` to the name of a file in `shards/`, unless the name has a run. */
+export function withRun(name: string, run: RunId): string {
+  const file = parseShardFile(name);
+  return file === null || file.run !== undefined ? name : name.replace('.', `-${run}.`);
 }

@@ -1,7 +1,13 @@
 /** Finds the backups of a location, for the commands that only read. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { BackupAbsent, BackupDirectory, BackupError, type Manifest } from './backup-directory.ts';
+import {
+  BackupAbsent,
+  BackupDamage,
+  BackupDirectory,
+  BackupError,
+  type Manifest,
+} from './backup-directory.ts';
 import { type CatalogEntry, type ListedBackup, manifestOf, readCatalog } from './catalog.ts';
 import { type BackupLocation, isBucket, openStore } from './location.ts';
 
@@ -27,8 +33,22 @@ export interface OpenBackup {
 /** Picks a backup. Rejects with a {@link BackupError} if there is none. */
 export async function openBackup(location: BackupLocation, choice: BackupChoice = {}): Promise<OpenBackup> {
   const { directory, catalog, newest } = await findBackups(location, choice);
-  const { run } = choice.atMs === undefined ? newest : entryAt(catalog.entries, choice.atMs, choice);
-  return { directory, manifest: await manifestOf(directory.store, catalog, run) };
+  const entry = choice.atMs === undefined ? newest : entryAt(catalog.entries, choice.atMs, choice);
+  try {
+    return { directory, manifest: await manifestOf(directory.store, catalog, entry.run) };
+  } catch (cause) {
+    if (!(cause instanceof BackupDamage)) throw cause;
+    throw new BackupDamage(`${cause.message}. ${adviceOnDamage(catalog.entries, entry)}`, { cause });
+  }
+}
+
+function adviceOnDamage(entries: readonly CatalogEntry[], damaged: CatalogEntry): string {
+  const before = entries[entries.indexOf(damaged) - 1];
+  const earlier = before === undefined ? '' : `Use --at ${iso(before.timeMs)} for the backup before it. `;
+  if (damaged !== entries.at(-1)) return `${earlier}\`backup list\` shows the later backups`;
+  // Without a history, a run refuses to replace a backup that it can't compare with the cluster.
+  const option = entries.some(({ keepMs }) => keepMs !== null) ? '--repair' : '--keep TIME';
+  return `${earlier}Run \`backup create ${option}\` to add a sound backup`;
 }
 
 /** The backups in the order in which they were made. Rejects if there is none. */
@@ -90,7 +110,7 @@ async function readBackups(location: BackupLocation, { onNote, onProgress }: Bac
   const newest = catalog.entries.at(-1);
   if (newest === undefined)
     throw new BackupAbsent(
-      `${directory.path}/manifest is missing, so this location holds no complete backup`,
+      `${directory.path}/manifest is ${catalog.stored === null ? 'missing' : 'empty'}, so this location holds no complete backup`,
     );
   if (catalog.damage !== null) onNote?.(`${catalog.damage}. The next \`backup create\` replaces it.`);
   return { directory, catalog, newest };

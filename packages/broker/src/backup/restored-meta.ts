@@ -95,9 +95,19 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   tables.access.batches.clear();
   // Nodes that were restored differently get different ids, and refuse to work together.
   const restored = [RESTORE_FORMAT, backup, nodes, [...tables.topics.values()]];
-  const clusterId = sha256(JSON.stringify(restored)).slice(0, 32);
+  const clusterId = markedId(sha256(JSON.stringify(restored)), old.clusterId);
   form(tables, { clusterId, nodes });
   return { tables, index: (applied + IDS_SKIPPED) as Index, notes };
+}
+
+/** True if the cluster was restored from a backup of the cluster `sourceId`. */
+export const isRestoredFrom = (clusterId: string, sourceId: string): boolean =>
+  clusterId === markedId(clusterId, sourceId);
+
+/** The second half of a restored cluster's id is a hash of the first half and of its source's id. */
+function markedId(digits: string, sourceId: string): string {
+  const half = digits.slice(0, 16);
+  return half + sha256(half + sourceId).slice(0, 16);
 }
 
 /** The named topics with their dead-letter topics and emit targets, in the order of the backup. */

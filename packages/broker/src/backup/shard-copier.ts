@@ -18,6 +18,9 @@ import { collectPages } from './image-pages.ts';
 
 /** A segment of a backup ends at this size, and at the end of a run. */
 const SEGMENT_BYTES = 16 * 1024 * 1024;
+/** A partition is copied again if it has this many segments, and they are small on average. */
+const SMALL_SEGMENTS_MAX = 4_096;
+const SMALL_SEGMENT_BYTES = 256 * 1024;
 /** How often an image is begun again because its leader has changed. */
 const IMAGE_ATTEMPTS_MAX = 5;
 
@@ -85,9 +88,11 @@ export class ShardCopier {
     const empty: CopiedLog = { shard, index: 0, term: 0, segments: [], probe: null };
     const continues = earlier !== undefined && (await this.#continues(earlier, position));
     if (continues && earlier.index === position.index) return earlier;
-    const start = continues ? await this.#directory.read(earlier.image).catch(this.noteDamage) : null;
+    // The disk of a single backup may have no room for a second copy.
+    const appends = continues && (this.#directory.isSingle || !isFragmented(earlier));
+    const start = appends ? await this.#directory.read(earlier.image).catch(this.noteDamage) : null;
     if (start !== null) state.restore(start);
-    let log = await this.#extend(continues && start !== null ? earlier : empty, state, position.index);
+    let log = await this.#extend(appends && start !== null ? earlier : empty, state, position.index);
     if (log === null) {
       state.restore(await this.#image(shard));
       const index = Math.max(0, state.firstIndex - 1);
@@ -186,4 +191,10 @@ export class ShardCopier {
       `the leader of shard ${shard} changed ${IMAGE_ATTEMPTS_MAX} times; try again later`,
     );
   }
+}
+
+/** Each run adds a segment, so with a long retention the manifests would grow with every run. */
+function isFragmented({ segments }: PartitionCopy): boolean {
+  const total = segments.reduce((sum, { bytes }) => sum + bytes, 0);
+  return segments.length >= SMALL_SEGMENTS_MAX && total < segments.length * SMALL_SEGMENT_BYTES;
 }

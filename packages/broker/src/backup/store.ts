@@ -22,6 +22,8 @@ export interface BackupStore {
    * whether it did. With true, this write and all earlier ones are durable.
    */
   replace(key: string, bytes: Uint8Array, expected: Uint8Array | null): Promise<boolean>;
+  /** Gives an object a second key, if it exists. Only for stores that released commands can open. */
+  link?(key: string, newKey: string): Promise<void>;
   /** All objects directly in a folder such as `shards`, in any order. */
   list(folder: string): Promise<readonly StoredObject[]>;
   /** Ignores keys that do not exist. */

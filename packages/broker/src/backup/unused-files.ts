@@ -1,6 +1,13 @@
 /** Removes the files that no backup of a catalog needs. See decision 027. */
 import { filesOf, type Manifest, nullIfDamaged } from './backup-directory.ts';
-import { type Catalog, type CatalogEntry, type KeptBackup, manifestOf, nextNumber } from './catalog.ts';
+import {
+  type Catalog,
+  type CatalogEntry,
+  fenceCatalog,
+  type KeptBackup,
+  nextNumber,
+  readKept,
+} from './catalog.ts';
 import { numberOf, parseShardFile, type RunId, runOfManifest } from './file-names.ts';
 import type { BackupStore } from './store.ts';
 
@@ -10,7 +17,6 @@ import type { BackupStore } from './store.ts';
  */
 export async function removeUnused(
   store: BackupStore,
-  catalog: Catalog,
   staying: readonly CatalogEntry[],
   added: KeptBackup,
 ): Promise<void> {
@@ -24,10 +30,10 @@ export async function removeUnused(
   const manifests: Manifest[] = [added.manifest];
   for (const { run, parent } of staying) {
     if (parent !== null && runs.has(parent)) continue;
-    const manifest = await manifestOf(store, catalog, run).catch(nullIfDamaged);
+    const kept = await readKept(store, run).catch(nullIfDamaged);
     // Its children may need any file. The removal waits until this backup has expired.
-    if (manifest === null) return;
-    manifests.push(manifest);
+    if (kept === null) return;
+    manifests.push(kept.manifest);
   }
   const named = new Set(manifests.flatMap(filesOf).map(({ name }) => name));
   await removeFrom(store, 'shards', (name) => {
@@ -36,14 +42,30 @@ export async function removeUnused(
   });
 }
 
-/** Frees the space that killed runs have taken. Needs a lock that can't be lost. */
-export async function removeUnfinished(store: BackupStore, { entries }: Catalog): Promise<void> {
-  const isUnfinished = (run?: RunId): boolean => run !== undefined && numberOf(run) === nextNumber(entries);
-  await removeFrom(store, 'history', (name) => isUnfinished(runOfManifest(name)));
-  await removeFrom(store, 'shards', (name) => isUnfinished(parseShardFile(name)?.run));
+/** Frees the space that killed runs have taken. Returns the catalog on which this run builds. */
+export async function removeUnfinished(store: BackupStore, catalog: Catalog): Promise<Catalog> {
+  const next = nextNumber(catalog.entries);
+  const isUnfinished = (run?: RunId): boolean => run !== undefined && numberOf(run) === next;
+  const keys = [
+    ...(await keysIn(store, 'history', (name) => isUnfinished(runOfManifest(name)))),
+    ...(await keysIn(store, 'shards', (name) => isUnfinished(parseShardFile(name)?.run))),
+  ];
+  if (keys.length === 0) return catalog;
+  // In a bucket, such a run may only be paused. The fence follows the list, to cover all its runs.
+  const current = store.isRemote ? await fenceCatalog(store, catalog) : catalog;
+  // The removal after the commit tries again, and warns.
+  await store.delete(keys).catch(() => {});
+  return current;
 }
 
-async function removeFrom(store: BackupStore, folder: string, isUnused: (name: string) => boolean) {
-  const unused = (await store.list(folder)).filter(({ name }) => isUnused(name));
-  await store.delete(unused.map(({ name }) => `${folder}/${name}`));
+type NameFilter = (name: string) => boolean;
+
+async function removeFrom(store: BackupStore, folder: string, isUnused: NameFilter): Promise<void> {
+  await store.delete(await keysIn(store, folder, isUnused));
+}
+
+async function keysIn(store: BackupStore, folder: string, matches: NameFilter): Promise<readonly string[]> {
+  return (await store.list(folder))
+    .filter(({ name }) => matches(name))
+    .map(({ name }) => `${folder}/${name}`);
 }

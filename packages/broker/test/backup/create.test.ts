@@ -1,20 +1,23 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { link } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { META_SHARD } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
-import { readCatalog } from '../../src/backup/catalog.ts';
+import { manifestOf, readCatalog, readMeta } from '../../src/backup/catalog.ts';
 import { createBackup } from '../../src/backup/create.ts';
 import { DirectoryStore } from '../../src/backup/directory-store.ts';
 import { listBackups } from '../../src/backup/open-backup.ts';
 import { joinParts } from '../../src/backup/parts.ts';
-import { IDS_SKIPPED } from '../../src/backup/restored-meta.ts';
+import { restoredMeta } from '../../src/backup/restored-meta.ts';
 import type { BackupSource } from '../../src/backup/shard-copier.ts';
 import { verifyBackup } from '../../src/backup/verify.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
+
+vi.mock('node:fs/promises', { spy: true });
 
 /** A cluster without topics at a meta index. A recovery has set `generationOffset`. */
 function clusterAt(index: number, generationOffset?: number, clusterId = 'shop'): BackupSource {
@@ -90,22 +93,63 @@ it.each([
 );
 
 const KEEP = { keepMs: 1_000 };
-const RESTORED = clusterAt(IDS_SKIPPED + 50, 0, 'restored');
+
+function restoredFrom(clusterId: string) {
+  const image = writeImage(Object.assign(new MetaTables(), { clusterId }), 50 as Index);
+  const order = { backup: clusterId, nodes: [1 as NodeId], labels: new Map(), topics: [] };
+  const { tables, index } = restoredMeta(image, order);
+  return { id: tables.clusterId, source: clusterAt(index, 0, tables.clusterId) };
+}
+const { id: RESTORED_ID, source: RESTORED } = restoredFrom('shop');
+
+/** Reads the meta state of each backup, and returns its index. */
+async function indexesIn(path: string): Promise<number[]> {
+  const directory = new BackupDirectory(path);
+  const catalog = await readCatalog(directory);
+  const indexes: number[] = [];
+  for (const { run } of catalog.entries)
+    indexes.push((await readMeta(directory, await manifestOf(directory.store, catalog, run))).appliedIndex);
+  return indexes;
+}
+
+it('refuses a cluster that was restored from an unrelated backup', async () => {
+  const { path } = await backupAt50(8);
+  const joining = createBackup(restoredFrom('other').source, path, undefined, KEEP);
+  await expect(joining).rejects.toThrow(/use another directory$/);
+  expect(await indexesIn(path)).toEqual([50]);
+});
+
+it.each([true, false])('leaves no name that released commands remove; hard links: %s', async (hasLinks) => {
+  const { path, metaFile } = await backupAt50(8);
+  if (!hasLinks) vi.mocked(link).mockRejectedValueOnce(new Error('not supported'));
+  await createBackup(clusterAt(50), path, undefined, KEEP);
+  expect(existsSync(metaFile)).toBe(false);
+  expect(await new DirectoryStore(path).list('shards')).toHaveLength(1);
+  rmSync(join(path, 'manifest'));
+  expect(await indexesIn(path)).toEqual([50, 50]);
+});
+
+it('begins a history although the single backup lacks a file', async () => {
+  const { path, metaFile } = await backupAt50(8);
+  rmSync(metaFile);
+  await createBackup(clusterAt(60), path, undefined, KEEP);
+  expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
+});
 
 it('lets a recovered or restored cluster join a history, but not a new one', async () => {
-  const { path, metaFile } = await backupAt50(8);
+  const { path } = await backupAt50(8);
   await createBackup(clusterAt(60, 5_000), path, undefined, KEEP);
   await expect(createBackup(clusterAt(70, 0, 'new'), path, undefined, KEEP)).rejects.toThrow('not of new');
   await expect(createBackup(RESTORED, path)).rejects.toThrow('or --keep to have both');
   await createBackup(RESTORED, path, undefined, KEEP);
-  expect((await listBackups(path)).map(({ clusterId }) => clusterId)).toEqual(['shop', 'shop', 'restored']);
-  expect(existsSync(metaFile)).toBe(true);
+  expect((await listBackups(path)).map(({ clusterId }) => clusterId)).toEqual(['shop', 'shop', RESTORED_ID]);
+  expect((await indexesIn(path))[0]).toBe(50);
 });
 
 it.each([0, 1, 2, 3, 4])(
   'keeps a single backup if write %i of the first run with keepMs fails',
   async (at) => {
-    const { path, metaFile } = await backupAt50(8);
+    const { path } = await backupAt50(8);
     let writes = 0;
     class FailingStore extends DirectoryStore {
       override async put(key: string, bytes: Uint8Array): Promise<void> {
@@ -121,7 +165,7 @@ it.each([0, 1, 2, 3, 4])(
     const backups = at === 4 ? 3 : 2;
     expect(await createBackup(clusterAt(70), path, undefined, KEEP)).toMatchObject({ backups });
     expect(await new DirectoryStore(path).list('shards')).toHaveLength(backups);
-    expect(existsSync(metaFile)).toBe(true);
+    expect((await indexesIn(path))[0]).toBe(50);
   },
 );
 

@@ -69,3 +69,21 @@ it('removes nothing if a shared clock falls back, and returns in two steps', () 
 it('keeps the earlier backups while a shared clock jumps about in the past', () => {
   expect(afterSharedErrors([0, 0, 0, -1e9, -1e8, -1e6]).slice(0, 3)).toEqual([0, 1, 2]);
 });
+
+it.each([2, 3, 5])('keeps the period if a shared clock jumps forward %i times', (jumps) => {
+  for (const size of [35, 1e9]) {
+    for (const runsApart of [1, 2]) {
+      const errors = [0, 0, 0];
+      for (let run = 1; run < 30; run++) {
+        errors.push(size * Math.min(jumps, Math.ceil(run / runsApart)));
+        expect(afterSharedErrors(errors).slice(-7)).toEqual([...errors.keys()].slice(-7));
+      }
+      expect(afterSharedErrors(errors)).toHaveLength(7);
+    }
+  }
+});
+
+it('follows a schedule that has become slower than the period', () => {
+  const errors = Array.from({ length: 12 }, (_, run) => 1_000 * Math.max(0, run - 4));
+  expect(afterSharedErrors(errors)).toEqual([10, 11]);
+});

@@ -1,4 +1,5 @@
 /** A history of backups in a bucket, of whole nodes in virtual time. */
+import { gunzipSync, gzipSync } from 'node:zlib';
 import {
   type BackupSource,
   type BackupStore,
@@ -168,6 +169,72 @@ it('finds the newest backup, and each one by its time, although a clock was wron
     expect(onNote).toHaveBeenCalledWith(expect.stringContaining('A clock was wrong'));
     await expect(openBackup(bucket, { atMs: -6_000 * HOUR })).rejects.toThrow('the oldest is as of');
   }));
+
+it('names the backup before a damaged manifest, and the repair', () =>
+  withShop(async ({ objects, bucket, backUp, grow }) => {
+    await grow(2, LONG);
+    objects.set(keysOf(objects, '.manifest')[1] ?? '', Uint8Array.of(1));
+    await expect(verifyBackup(bucket)).rejects.toThrow(/--at 1970-01-01T01:00:00.000Z.*create --repair`/);
+    await backUp({ repair: true });
+    expect((await verifyBackup(bucket)).topics).toMatchObject([{ messages: 2 }]);
+  }));
+
+it('copies a partition again when its list of small segments has become too long', () =>
+  withShop(async ({ objects, bucket, grow }) => {
+    await grow(1, LONG);
+    const [key = ''] = keysOf(objects, '.manifest');
+    const kept = JSON.parse(gunzipSync(objects.get(key) ?? '').toString());
+    const [copy] = kept.manifest.partitions;
+    copy.segments = Array(4_095).fill(copy.segments[0]);
+    objects.set(key, gzipSync(JSON.stringify(kept)));
+    for (const segments of [4_096, 1, 2]) {
+      await grow(1, LONG);
+      expect((await openBackup(bucket)).manifest.partitions[0]?.segments.length).toBe(segments);
+    }
+    expect((await verifyBackup(bucket)).topics).toMatchObject([{ messages: 4, problems: [] }]);
+  }));
+
+/** The run dies after it has written its segments and images. */
+const dyingIn = (objects: Objects): BackupStore =>
+  memoryBucket(objects, (request) => {
+    if (request.startsWith('put history/')) throw new Error('killed');
+  });
+
+it.each([0, 2])('does not grow if every run after %i backups is killed', (runs) =>
+  withShop(async ({ objects, backUp, send, grow }) => {
+    await grow(runs, LONG);
+    await send();
+    for (let run = 0; run < 3; run++) {
+      await expect(backUp(LONG, dyingIn(objects))).rejects.toThrow('killed');
+      expect(keysOf(objects, '.segment')).toHaveLength(runs + 1);
+    }
+    await backUp(LONG);
+    expect(await messagesIn(objects)).toHaveLength(runs + 1);
+    await expectNoWaste(objects);
+  }),
+);
+
+it.each([0, 2])('commits no paused run whose files a killed run has removed, after %i backups', (runs) =>
+  withShop(async ({ objects: start, backUp, send, grow }) => {
+    await grow(runs, LONG);
+    await send();
+    const die = (objects: Objects) => expect(backUp(LONG, dyingIn(objects))).rejects.toThrow('killed');
+    await die(start);
+    let total = 0;
+    await backUp(
+      LONG,
+      memoryBucket(new Map(start), () => total++),
+    );
+    for (let at = 0; at < total; at++) {
+      const objects = new Map(start);
+      let requests = 0;
+      const paused = memoryBucket(objects, () => requests++ === at && die(objects));
+      await backUp(LONG, paused).catch(({ message }) => expect(message).toContain('another run'));
+      expect((await backUp(LONG, memoryBucket(objects))).repaired).toEqual([]);
+      await expectNoWaste(objects);
+    }
+  }),
+);
 
 const STARTS = [0, 3].flatMap((runs) => [undefined, 1].map((keepMs) => ({ runs, keepMs })));
 
