@@ -70,6 +70,8 @@ function secretFindings(reports: readonly Report[], nodes: readonly number[]): F
   }
   const first = known.find(({ secrets }) => secrets.length > 1);
   if (first === undefined) return [];
+  const warnings = renameWarnings(reports, 'clusterSecretFile');
+  if (warnings.length > 0) return warnings;
   // The last secret of a node is the one that stays after the rename.
   const ready = known.filter(({ secrets }) => secrets.at(-1) === first.secrets.at(-1));
   const lacking = without(nodes, ready);
@@ -86,11 +88,22 @@ function secretFindings(reports: readonly Report[], nodes: readonly number[]): F
 function adminTokenFindings(reports: readonly Report[], nodes: readonly number[]): Finding[] {
   const ready = reports.filter(({ credentials }) => credentials?.hasNextAdminToken);
   if (ready.length === 0) return [];
+  const warnings = renameWarnings(reports, 'adminTokenFile');
+  if (warnings.length > 0) return warnings;
   const lacking = without(nodes, ready);
   const problem = `All nodes${lacking && ` except ${lacking}`} accept a next admin token.`;
   const advice =
     'When all nodes and users have it, rename the .next file to the adminTokenFile on each node.';
   return [finding(33, problem, advice)];
+}
+
+/** A node keeps a successor whose file has become invalid, but a rename would install that file. */
+function renameWarnings(reports: readonly Report[], setting: string): Finding[] {
+  const refusing = reports.filter(({ credentials }) => credentials?.refused.includes(setting));
+  const advice = "Don't rename it yet: it could overwrite a good file. Correct the refused files first.";
+  return refusing.map(({ node }) =>
+    finding(33, `The .next file for the ${setting} of node ${node} might be invalid.`, advice),
+  );
 }
 
 /** Names the nodes that are not `ready`. Empty if there are none. */

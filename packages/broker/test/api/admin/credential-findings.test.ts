@@ -27,3 +27,21 @@ test.each<[string, (Partial<CredentialReport> | undefined)[], string[]]>([
   const problems = credentialFindings(reports, [1, 2], 0).map(({ problem }) => problem);
   expect(problems).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
+
+test.each([
+  ['adminTokenFile', { hasNextAdminToken: true }],
+  ['clusterSecretFile', CHANGING],
+])('doctor advises against the rename while a node refuses the files of %s', (setting, change) => {
+  const notes = (...refusals: string[][]): string => {
+    const reports = refusals.map((refused, at) => ({
+      node: (at + 1) as NodeId,
+      credentials: { ...CALM, ...change, refused },
+    }));
+    return JSON.stringify(credentialFindings(reports, [1, 2], 0));
+  };
+  for (const text of [notes([], [setting]), notes([setting], [setting])]) {
+    expect(text).toContain("Don't rename it yet");
+    expect(text).not.toMatch(/All nodes accept|rename the \.next file/);
+  }
+  expect(notes([], ['tls'])).toContain(`rename the .next file to the ${setting}`);
+});
