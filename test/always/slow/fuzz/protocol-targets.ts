@@ -22,6 +22,7 @@ const methods = Object.values<protocol.BrokerService[string]>(protocol.METHODS);
 export const PROTOCOL_TARGETS: readonly Target[] = [
   walked('ordered-walker', 'OrderedProduceRequest', (bytes) => walker.orderedProduce(bytes), [
     { topic: 't', messages: [message] },
+    { topic: 't', producerId: 1, producerEpoch: 1, stopWaiting: true },
     {
       topic: 't',
       messages: [message],
