@@ -59,6 +59,23 @@ x-environment: &environment
   SERIATIM_CLUSTER_SECRET_FILE: /etc/seriatim/cluster-secret
   SERIATIM_PEERS: 1=seriatim-1:7201,2=seriatim-2:7201,3=seriatim-3:7201
 
+x-backup: &backup
+  <<: *image
+  # A new folder on the host and new volumes belong to root.
+  user: "0:0"
+
+x-backup-environment: &backup-environment
+  BACKUP_LOCATION: ${BACKUP_LOCATION:-/backups/compose-secure}
+  # For s3://BUCKET/PATH. These come from your shell.
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_DEFAULT_REGION:
+  AWS_ENDPOINT_URL:
+  AWS_ENDPOINT_URL_S3:
+  AWS_MAX_ATTEMPTS:
+
 services:
   # Only this service mounts the authority's key. Each node gets a volume with just its own files.
   certificates:
@@ -90,11 +107,13 @@ services:
           done
           for kind in key pem; do copy node-$$id.$$kind /nodes/$$id/node.$$kind; done
         done
+        copy authority.pem /for-backup/authority.pem
     volumes:
       - authority:/var/lib/seriatim
       - credentials-1:/nodes/1
       - credentials-2:/nodes/2
       - credentials-3:/nodes/3
+      - credentials-backup:/for-backup
 
   seriatim-1:
     <<: *node
@@ -141,11 +160,95 @@ services:
       - data-3:/var/lib/seriatim
       - credentials-3:/etc/seriatim:ro
 
+  # `docker compose run --rm backup-token` creates or replaces the token of the service `backup`.
+  # That token allows only backups.
+  backup-token:
+    <<: *backup
+    profiles: [backup-token]
+    environment:
+      SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
+      SERIATIM_TLS_AUTHORITY: /etc/seriatim/authority.pem
+      SERIATIM_TOKEN_FILE: /etc/seriatim/admin-token
+    command:
+      - sh
+      - -ec
+      - |
+        umask 077
+        # If the old token stays, `create` fails and says why.
+        seriatim token revoke compose-backup 2>/dev/null || true
+        seriatim token create --name compose-backup --allow 'backup:*' > /for-backup/token.new
+        mv /for-backup/token.new /for-backup/token
+    volumes:
+      - credentials-1:/etc/seriatim:ro
+      - credentials-backup:/for-backup
+
+  # `docker compose up -d backup`. See docs/operating/install.md#back-up-with-compose.
+  backup:
+    <<: *backup
+    profiles: [backup]
+    restart: unless-stopped
+    depends_on:
+      certificates: { condition: service_completed_successfully }
+    environment:
+      <<: *backup-environment
+      BACKUP_EVERY: ${BACKUP_EVERY:-5m}
+      BACKUP_KEEP: ${BACKUP_KEEP-7d}
+      SERIATIM_ENDPOINTS: seriatim-1:7101,seriatim-2:7101,seriatim-3:7101
+      SERIATIM_TLS_AUTHORITY: /etc/seriatim/authority.pem
+      SERIATIM_TOKEN_FILE: /etc/seriatim/token
+    command:
+      - sh
+      - -ec
+      - |
+        case "$$BACKUP_LOCATION" in
+          s3://* | /backups/*) ;;
+          *) echo 'BACKUP_LOCATION must begin with s3:// or /backups/, to outlast the container.' >&2; exit 2 ;;
+        esac
+        if [ ! -s "$$SERIATIM_TOKEN_FILE" ]; then
+          echo 'The service has no token. Run: docker compose run --rm backup-token' >&2; exit 2
+        fi
+        exec seriatim backup create "$$BACKUP_LOCATION" --every "$$BACKUP_EVERY" $${BACKUP_KEEP:+"--keep=$$BACKUP_KEEP"}
+    volumes:
+      # A folder of the host, because `down --volumes` must not delete the backups.
+      - ../backups:/backups
+      - credentials-backup:/etc/seriatim:ro
+
+  # `docker compose run --rm restore --at TIME` fills the empty volumes of all nodes.
+  restore:
+    <<: *backup
+    profiles: [restore]
+    environment:
+      <<: [*environment, *backup-environment]
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        case " $$*" in
+          *" --at"*) ;;
+          *) echo 'Give --at TIME, so that all nodes get the same backup.' >&2; exit 2 ;;
+        esac
+        if [ -n "$$(find /nodes -mindepth 2 -print -quit)" ]; then
+          echo 'A node has data. A restore needs empty volumes for all nodes.' >&2; exit 1
+        fi
+        for id in 1 2 3; do
+          SERIATIM_NODE_ID=$$id SERIATIM_DATA_DIRECTORY=/nodes/$$id \
+            SERIATIM_ADVERTISE_CLIENT=127.0.0.1:710$$id SERIATIM_ADVERTISE_PEER=seriatim-$$id:7201 \
+            seriatim backup restore "$$BACKUP_LOCATION" "$$@"
+        done
+        chown -R 10001:10001 /nodes
+      - restore
+    volumes:
+      - ../backups:/backups:ro
+      - data-1:/nodes/1
+      - data-2:/nodes/2
+      - data-3:/nodes/3
+
 volumes:
   authority:
   credentials-1:
   credentials-2:
   credentials-3:
+  credentials-backup:
   data-1:
   data-2:
   data-3:

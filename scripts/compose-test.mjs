@@ -211,10 +211,12 @@ async function checkSqs(compose, env) {
  * Makes a backup, deletes all volumes, and restores them.
  * @param {Compose} compose
  * @param {NodeJS.ProcessEnv} env
+ * @param {boolean} isSecure
  */
-async function checkRestore(compose, env) {
+async function checkRestore(compose, env, isSecure) {
   const run = (/** @type {string[]} */ ...args) => compose('run', '--rm', '-T', ...args);
   try {
+    if (isSecure) await run('backup-token');
     await compose('up', '-d', 'backup');
     await until('the first backup', 60_000, () =>
       run('backup', 'seriatim', 'backup', 'verify', backups).then(() => true),
@@ -225,7 +227,9 @@ async function checkRestore(compose, env) {
     await restore();
     await compose('up', '-d');
     await allHealthy(compose, env);
-    assert.ok((await run('backup', 'seriatim', 'topic', 'list')).includes(topic));
+    assert.ok((await run(isSecure ? 'backup-token' : 'backup', 'seriatim', 'topic', 'list')).includes(topic));
+    if (isSecure) await run('backup-token');
+    await run('backup', 'seriatim', 'backup', 'create', backups, '--keep=7d');
     console.log('A backup outlasted the volumes, and restored them.');
   } finally {
     await run('backup', 'rm', '-rf', backups);
@@ -294,7 +298,7 @@ async function testFile(file, env) {
     const wrong = await killUnderLoad(cluster, compose, env).finally(() => cluster.close());
     await allHealthy(compose, env);
     await restartsByItself(compose, env);
-    if (file !== secureFile) await checkRestore(compose, env);
+    await checkRestore(compose, env, file === secureFile);
     await checkUnready(compose, env);
     for (const problem of wrong) console.error(problem);
     return wrong.length === 0;
