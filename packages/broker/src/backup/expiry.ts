@@ -1,7 +1,7 @@
 /** Decides which backups `--keep` removes. See decision 027. */
 import type { CatalogEntry } from './catalog.ts';
 
-/** So many jumps forward of a shared clock within one period remove no backup early. */
+/** In a regular schedule, so many jumps of a shared clock in one period remove no backup early. */
 const JUMPS_MAX = 5;
 
 type Dated = Pick<CatalogEntry, 'timeMs' | 'commandTimeMs' | 'clusterId' | 'keepMs'>;
@@ -31,6 +31,7 @@ function expiredBy(times: readonly number[], keepMs: number): boolean[] {
   const now = times.at(-1) ?? 0;
   // A backup that follows a recent one is recent too, whatever its time says.
   const firstRecent = times.findIndex((time) => Math.abs(now - time) <= keepMs);
+  // The second count allows for more jumps, but only if the history shows the usual step.
   const past = Math.min(
     expiredCount(times, keepMs),
     expiredCountWithoutJumps(times, keepMs),

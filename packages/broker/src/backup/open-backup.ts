@@ -110,7 +110,7 @@ async function readBackups(location: BackupLocation, { onNote, onProgress }: Bac
   const newest = catalog.entries.at(-1);
   if (newest === undefined)
     throw new BackupAbsent(
-      `${directory.path}/manifest is ${catalog.stored === null ? 'missing' : 'empty'}, so this location holds no complete backup`,
+      `${directory.path}/manifest ${catalog.stored === null ? 'is missing' : 'lists nothing'}, so this location holds no complete backup`,
     );
   if (catalog.damage !== null) onNote?.(`${catalog.damage}. The next \`backup create\` replaces it.`);
   return { directory, catalog, newest };

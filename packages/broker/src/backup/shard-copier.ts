@@ -44,6 +44,7 @@ export class ShardCopier {
   readonly damage: string[] = [];
   readonly #source: BackupSource;
   readonly #directory: BackupDirectory;
+  #hasCompacted = false;
 
   constructor(source: BackupSource, directory: BackupDirectory) {
     this.#source = source;
@@ -88,8 +89,7 @@ export class ShardCopier {
     const empty: CopiedLog = { shard, index: 0, term: 0, segments: [], probe: null };
     const continues = earlier !== undefined && (await this.#continues(earlier, position));
     if (continues && earlier.index === position.index) return earlier;
-    // The disk of a single backup may have no room for a second copy.
-    const appends = continues && (this.#directory.isSingle || !isFragmented(earlier));
+    const appends = continues && !this.#beginCompaction(earlier);
     const start = appends ? await this.#directory.read(earlier.image).catch(this.noteDamage) : null;
     if (start !== null) state.restore(start);
     let log = await this.#extend(appends && start !== null ? earlier : empty, state, position.index);
@@ -101,6 +101,16 @@ export class ShardCopier {
     if (log === null) return null;
     const image = await this.#directory.write(shard, 'image', [...state.image()]);
     return { ...log, image, segments: log.segments.filter(({ last }) => last >= state.firstIndex) };
+  }
+
+  /**
+   * True if the partition is to be copied again, into large segments. A run takes only one, so that
+   * it stays short. The disk of a single backup may have no space for a second copy.
+   */
+  #beginCompaction(copy: PartitionCopy): boolean {
+    if (this.#hasCompacted || this.#directory.isSingle) return false;
+    this.#hasCompacted = isFragmented(copy);
+    return this.#hasCompacted;
   }
 
   /**

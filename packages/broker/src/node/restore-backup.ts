@@ -12,6 +12,7 @@ import {
   openNodeStore,
   type RecordPiece,
 } from '@seriatim/storage';
+import { identityOf } from '../backup/adoption.ts';
 import { BackupError } from '../backup/backup-directory.ts';
 import { type OpenBackup, openBackup } from '../backup/open-backup.ts';
 import { readPartition } from '../backup/partition-reading.ts';
@@ -54,7 +55,7 @@ export async function restoreBackup(
   const labels = new Map(
     config.peers.map(({ id, address }) => [id as NodeId, { machine: splitAddress(address).host }]),
   );
-  const order = { backup: JSON.stringify(manifest), nodes, labels, topics, holdTimers };
+  const order = { backup: identityOf(manifest), nodes, labels, topics, holdTimers };
   const { tables, index, notes } = restoredMeta(await directory.read(manifest.meta), order);
   const timerNotes = new Set<string>();
   await createStore(config, async (store) => {

@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { identityOf } from '../../src/backup/adoption.ts';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { manifestOf, readCatalog, readMeta } from '../../src/backup/catalog.ts';
 import { createBackup } from '../../src/backup/create.ts';
 import { DirectoryStore } from '../../src/backup/directory-store.ts';
-import { listBackups } from '../../src/backup/open-backup.ts';
+import { listBackups, openBackup } from '../../src/backup/open-backup.ts';
 import { joinParts } from '../../src/backup/parts.ts';
 import { restoredMeta } from '../../src/backup/restored-meta.ts';
 import type { BackupSource } from '../../src/backup/shard-copier.ts';
@@ -127,6 +128,31 @@ it.each([true, false])('leaves no name that released commands remove; hard links
   expect(await new DirectoryStore(path).list('shards')).toHaveLength(1);
   rmSync(join(path, 'manifest'));
   expect(await indexesIn(path)).toEqual([50, 50]);
+});
+
+it('knows a single backup as the same one after a history has adopted it', async () => {
+  const { path } = await backupAt50(8);
+  const before = identityOf((await openBackup(path)).manifest);
+  await createBackup(clusterAt(60), path, undefined, KEEP);
+  const directory = new BackupDirectory(path);
+  const catalog = await readCatalog(directory);
+  const manifests = await Promise.all(
+    catalog.entries.map(({ run }) => manifestOf(directory.store, catalog, run)),
+  );
+  expect(manifests.map((manifest) => identityOf(manifest) === before)).toEqual([true, false]);
+});
+
+it('removes its copies if the disk fills while a history adopts a single backup', async () => {
+  const { path } = await backupAt50(8);
+  class FullStore extends DirectoryStore {
+    override async link(key: string, newKey: string): Promise<void> {
+      await super.link(key, newKey);
+      throw new Error('no space');
+    }
+  }
+  await expect(createBackup(clusterAt(50), new FullStore(path), undefined, KEEP)).rejects.toThrow('no space');
+  expect(await new DirectoryStore(path).list('shards')).toHaveLength(1);
+  expect(await indexesIn(path)).toEqual([50]);
 });
 
 it('begins a history although the single backup lacks a file', async () => {
