@@ -34,6 +34,8 @@ import { removeUnfinished, removeUnused } from './unused-files.ts';
 export interface BackupRunOptions extends BackupFileOptions {
   /** Begins a history, and removes the backups that are older. Without it, a history only grows. */
   readonly keepMs?: number | undefined;
+  /** Ends all requests to S3, also those that clean up. The next run does that then. */
+  readonly cutOff?: AbortSignal | undefined;
 }
 
 /** What a run did. */
@@ -70,7 +72,7 @@ export async function createBackup(
   const { keepMs } = options;
   if (keepMs !== undefined && !(Number.isFinite(keepMs) && keepMs > 0))
     throw new BackupError(`keepMs is ${keepMs}; it must be a finite number above 0`);
-  const directory = new BackupDirectory(await openStore(location), options);
+  const directory = new BackupDirectory(await openStore(location, options.cutOff), options);
   const unlock = await directory.store.lock();
   try {
     const copier = new ShardCopier(source, directory);

@@ -1,14 +1,9 @@
 /** Finds the backups of a location, for the commands that only read. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  BackupAbsent,
-  BackupDamage,
-  BackupDirectory,
-  BackupError,
-  type Manifest,
-} from './backup-directory.ts';
+import { BackupAbsent, BackupDirectory, BackupError, type Manifest } from './backup-directory.ts';
 import { type CatalogEntry, type ListedBackup, manifestOf, readCatalog } from './catalog.ts';
+import { type ChosenBackup, explainDamage } from './damage-advice.ts';
 import { type BackupLocation, isBucket, openStore } from './location.ts';
 
 /** If the two times of a backup differ by more, one of the clocks was wrong. */
@@ -25,8 +20,7 @@ export interface BackupChoice {
 }
 
 /** One backup, and the files of its location. */
-export interface OpenBackup {
-  readonly directory: BackupDirectory;
+export interface OpenBackup extends ChosenBackup {
   readonly manifest: Manifest;
 }
 
@@ -34,21 +28,11 @@ export interface OpenBackup {
 export async function openBackup(location: BackupLocation, choice: BackupChoice = {}): Promise<OpenBackup> {
   const { directory, catalog, newest } = await findBackups(location, choice);
   const entry = choice.atMs === undefined ? newest : entryAt(catalog.entries, choice.atMs, choice);
-  try {
-    return { directory, manifest: await manifestOf(directory.store, catalog, entry.run) };
-  } catch (cause) {
-    if (!(cause instanceof BackupDamage)) throw cause;
-    throw new BackupDamage(`${cause.message}. ${adviceOnDamage(catalog.entries, entry)}`, { cause });
-  }
-}
-
-function adviceOnDamage(entries: readonly CatalogEntry[], damaged: CatalogEntry): string {
-  const before = entries[entries.indexOf(damaged) - 1];
-  const earlier = before === undefined ? '' : `Use --at ${iso(before.timeMs)} for the backup before it. `;
-  if (damaged !== entries.at(-1)) return `${earlier}\`backup list\` shows the later backups`;
-  // Without a history, a run refuses to replace a backup that it can't compare with the cluster.
-  const option = entries.some(({ keepMs }) => keepMs !== null) ? '--repair' : '--keep TIME';
-  return `${earlier}Run \`backup create ${option}\` to add a sound backup`;
+  const chosen = { directory, catalog, entry };
+  const manifest = await manifestOf(directory.store, catalog, entry.run).catch(
+    explainDamage(chosen, 'manifest'),
+  );
+  return { ...chosen, manifest };
 }
 
 /** The backups in the order in which they were made. Rejects if there is none. */

@@ -2,6 +2,7 @@
 import { placedPartitions } from '../meta/model.ts';
 import { BackupUnreachable } from './backup-directory.ts';
 import { readMeta } from './catalog.ts';
+import { adviceOnDamage, explainDamage } from './damage-advice.ts';
 import type { BackupLocation } from './location.ts';
 import { type BackupChoice, openBackup } from './open-backup.ts';
 import { readPartition } from './partition-reading.ts';
@@ -17,13 +18,17 @@ export interface VerifiedTopic {
   readonly problems: readonly string[];
 }
 
-/** Reads every byte of a backup. Rejects if the manifest or the meta state can't be read. */
+/**
+ * Reads every byte of a backup. Rejects if the manifest or the meta state can't be read, or if a
+ * run removes the backup meanwhile. Only a damaged backup has `advice`.
+ */
 export async function verifyBackup(
   location: BackupLocation,
   choice: BackupChoice = {},
-): Promise<{ readonly timeMs: number; readonly topics: readonly VerifiedTopic[] }> {
-  const { directory, manifest } = await openBackup(location, choice);
-  const meta = await readMeta(directory, manifest);
+): Promise<{ readonly timeMs: number; readonly topics: readonly VerifiedTopic[]; readonly advice?: string }> {
+  const backup = await openBackup(location, choice);
+  const { directory, manifest } = backup;
+  const meta = await readMeta(directory, manifest).catch(explainDamage(backup, 'files'));
   const topics: VerifiedTopic[] = [];
   for (const topic of meta.placedTopics()) {
     const { id, name } = topic;
@@ -42,5 +47,7 @@ export async function verifyBackup(
     const subscriptions = meta.subscriptions(id).length;
     topics.push({ name, partitions: topic.partitions.length, subscriptions, messages, problems });
   }
-  return { timeMs: manifest.timeMs, topics };
+  const { timeMs } = manifest;
+  if (topics.every(({ problems }) => problems.length === 0)) return { timeMs, topics };
+  return { timeMs, topics, advice: await adviceOnDamage(backup, 'files') };
 }

@@ -13,6 +13,7 @@ import {
   type RecordPiece,
 } from '@seriatim/storage';
 import { BackupError } from '../backup/backup-directory.ts';
+import { explainDamage } from '../backup/damage-advice.ts';
 import { type OpenBackup, openBackup } from '../backup/open-backup.ts';
 import { readPartition } from '../backup/partition-reading.ts';
 import { EPOCHS_SKIPPED, restoredMeta } from '../backup/restored-meta.ts';
@@ -49,13 +50,15 @@ export async function restoreBackup(
   const node = config.nodeId as NodeId;
   const nodes = config.peers.map(({ id }) => id as NodeId).sort((a, b) => a - b);
   if (!nodes.includes(node)) throw new BackupError(`\`peers\` must name all new nodes, also node ${node}`);
-  const { directory, manifest } = typeof backup === 'string' ? await openBackup(backup) : backup;
+  const opened = typeof backup === 'string' ? await openBackup(backup) : backup;
+  const { directory, manifest } = opened;
+  const explain = explainDamage(opened, 'files');
   // The nodes tell their labels only when they start. Nodes with the same host share a machine.
   const labels = new Map(
     config.peers.map(({ id, address }) => [id as NodeId, { machine: splitAddress(address).host }]),
   );
   const order = { backup: JSON.stringify(manifest), nodes, labels, topics, holdTimers };
-  const { tables, index, notes } = restoredMeta(await directory.read(manifest.meta), order);
+  const { tables, index, notes } = restoredMeta(await directory.read(manifest.meta).catch(explain), order);
   const timerNotes = new Set<string>();
   await createStore(config, async (store) => {
     const meta = { index, term: 1 as Term, configuration: firstMetaConfiguration(nodes) };
@@ -76,7 +79,7 @@ export async function restoreBackup(
     for (const peer of nodes) if (peer !== node) await store.identity.notePeer(peer, 1);
     await store.identity.update({ isRestored: true, time: null });
     await store.identity.joinCluster(tables.clusterId);
-  });
+  }).catch(explain);
   return {
     clusterId: tables.clusterId,
     timeMs: manifest.timeMs,

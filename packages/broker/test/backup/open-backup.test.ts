@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { openBackup } from '../../src/backup/open-backup.ts';
+import { loadConfig } from '../../src/node/config/config.ts';
+import { restoreBackup } from '../../src/node/restore-backup.ts';
 import { type Answer, scriptedServer } from './s3/scripted-server.ts';
 
 const LOCAL = { clusterId: 'local', timeMs: 1, meta: { name: 'meta', bytes: 0 }, partitions: [] };
@@ -42,6 +44,23 @@ it('reads the local directory without credentials, and without any setting', asy
 it('reads the local directory if no bucket can have its name', async () => {
   await scriptedServer([403]);
   expect(await openBesideDirectory('s3://my backups')).toEqual(LOCAL);
+});
+
+it('tells a restore that a run has replaced its backup', async () => {
+  const directory = new BackupDirectory('shop');
+  await directory.commit(LOCAL);
+  const backup = await openBackup('shop');
+  const config = loadConfig({
+    arguments: [],
+    environment: {
+      SERIATIM_NODE_ID: '1',
+      SERIATIM_DATA_DIRECTORY: 'data',
+      SERIATIM_PEERS: '1=127.0.0.1:7401',
+    },
+  });
+  await expect(restoreBackup(backup, config, [])).rejects.toThrow('is missing');
+  await directory.commit({ ...LOCAL, timeMs: 2 });
+  await expect(restoreBackup(backup, config, [])).rejects.toThrow('`backup create` removed');
 });
 
 it.each([403, 503])('fails on status %i, and names the local directory', async (status) => {

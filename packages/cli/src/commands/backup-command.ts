@@ -34,6 +34,8 @@ export interface CreateBackupOptions extends CommonOptions {
   readonly repair?: boolean;
   /** Ends the run early. The earlier backups stay valid. */
   readonly signal?: AbortSignal | undefined;
+  /** Follows `signal`, and ends the wait for a bucket. */
+  readonly cutOff?: AbortSignal | undefined;
 }
 
 /** Options of `backup restore`. */
@@ -48,7 +50,7 @@ const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 const asOf = (timeMs: number): string => `as of ${iso(timeMs)}`;
 
 export async function create(terminal: Terminal, options: CreateBackupOptions): Promise<void> {
-  const { location, keep: keepMs, repair, signal } = options;
+  const { location, keep: keepMs, repair, signal, cutOff } = options;
   if (/^(?!s3:\/\/)[a-z][a-z\d]+:\//i.test(location))
     note(terminal, `warning: ${location} names a local directory. A bucket begins with s3://.`);
   if (await isUnrelated(location))
@@ -75,7 +77,7 @@ export async function create(terminal: Terminal, options: CreateBackupOptions): 
         )
         .catch(explainOldNode)
         .finally(show);
-    return createBackup(source, location, onPartition, { keepMs, repair, onProgress });
+    return createBackup(source, location, onPartition, { keepMs, repair, onProgress, cutOff });
   }).finally(() => progress.end());
   const { topics, timeMs, bytes, transferredBytes, repaired, deletedTopics } = created;
   for (const damage of repaired) note(terminal, `${damage}. This run has replaced it.`);
@@ -144,7 +146,7 @@ export async function verify(terminal: Terminal, options: BackupOptions): Promis
     const verdict =
       problems.length === 0
         ? 'sound.'
-        : 'damaged. Run `backup create --repair` to replace the damaged files, or restore only the sound topics.';
+        : `damaged. You can restore only its sound topics. ${verified.advice}.`;
     note(terminal, [...problems, `The backup ${asOf(verified.timeMs)} is ${verdict}`].join('\n'));
   }
   return problems.length === 0;

@@ -8,6 +8,9 @@ import { type CreateBackupOptions, create } from './backup-command.ts';
 import { reportBackup, TOO_OLD } from './backup-watch.ts';
 import { repeat } from './repeat.ts';
 
+/** A stopped run has this long to remove its files from a bucket, and to unlock it. */
+const CLEANUP_MILLISECONDS_MAX = 3_000;
+
 type Options = CreateBackupOptions & { readonly every?: number };
 
 export function backUp(terminal: Terminal, options: Options): Promise<void> {
@@ -30,14 +33,18 @@ async function scheduled(terminal: Terminal, options: Options, everyMilliseconds
   await openStore(options.location);
   const stopping = new AbortController();
   const { signal } = stopping;
-  const callOff = terminal.onInterrupt?.(() => stopping.abort());
+  const cutOff = new AbortController();
+  const callOff = terminal.onInterrupt?.(() => {
+    stopping.abort();
+    setTimeout(() => cutOff.abort(), CLEANUP_MILLISECONDS_MAX).unref();
+  });
   let isWatched: boolean | undefined;
   const run = async (): Promise<void> => {
     // The cluster must also warn if no run ever succeeds. The run itself reports what is wrong.
     const was = isWatched;
     isWatched = await reportBackup({ ...options, signal }, 'begun').catch(() => was);
     if (isWatched === false && was !== false) note(terminal, `warning: ${TOO_OLD}`);
-    await once(terminal, options, signal);
+    await once(terminal, { ...options, cutOff: cutOff.signal }, signal);
   };
   const onFailure = (error: unknown, pause: number): void => {
     const failed = `The backup failed at ${new Date().toISOString()}. Trying again in ${span(pause)}.`;

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   AbortMultipartUploadCommand,
@@ -36,19 +37,24 @@ export class BucketClient {
   readonly #address: BucketAddress;
   readonly #client: S3Client;
   readonly #server: string;
+  readonly #options: { readonly abortSignal?: AbortSignal };
 
-  constructor(address: BucketAddress, { client, server }: S3Connection) {
+  /** `cutOff` fails the open requests, and all later ones. */
+  constructor(address: BucketAddress, { client, server }: S3Connection, cutOff?: AbortSignal) {
     this.url = address.url;
     this.#address = address;
     this.#client = client;
     this.#server = server;
+    this.#options = cutOff === undefined ? {} : { abortSignal: cutOff };
+    // Each open request listens, and Node warns of more than ten listeners.
+    if (cutOff !== undefined) setMaxListeners(Infinity, cutOff);
   }
 
   /** Null: the object does not exist. */
   async get(key: string): Promise<ObjectVersion | null> {
     for (let attempt = 1; ; attempt++) {
       const answer = await this.#client
-        .send(new GetObjectCommand(this.#object(key)))
+        .send(new GetObjectCommand(this.#object(key)), this.#options)
         .catch((error: S3Failure) => (error.name === 'NoSuchKey' ? null : this.#fail('read', key, error)));
       if (answer === null) return null;
       try {
@@ -64,7 +70,11 @@ export class BucketClient {
   async put(key: string, bytes: Uint8Array): Promise<void> {
     try {
       if (bytes.length > PART_BYTES) await this.#putInParts(key, bytes);
-      else await this.#client.send(new PutObjectCommand({ ...this.#object(key), ...bodyOf(bytes) }));
+      else
+        await this.#client.send(
+          new PutObjectCommand({ ...this.#object(key), ...bodyOf(bytes) }),
+          this.#options,
+        );
     } catch (error) {
       this.#fail('write', key, error);
     }
@@ -84,7 +94,7 @@ export class BucketClient {
     let mayHaveWritten = false;
     for (let attempt = 1; ; attempt++) {
       try {
-        await this.#client.send(new PutObjectCommand(request));
+        await this.#client.send(new PutObjectCommand(request), this.#options);
         return 'written';
       } catch (error) {
         const { name, $metadata: { httpStatusCode, attempts = 1 } = {} } = error as S3Failure;
@@ -105,7 +115,11 @@ export class BucketClient {
     const { Bucket, Key: Prefix } = this.#object(`${folder}/`);
     const objects: StoredObject[] = [];
     try {
-      const pages = paginateListObjectsV2({ client: this.#client }, { Bucket, Prefix, Delimiter: '/' });
+      const pages = paginateListObjectsV2(
+        { client: this.#client },
+        { Bucket, Prefix, Delimiter: '/' },
+        this.#options,
+      );
       for await (const { Contents = [] } of pages)
         for (const { Key = '', Size = 0 } of Contents)
           objects.push({ name: Key.slice(Prefix.length), bytes: Size });
@@ -117,16 +131,18 @@ export class BucketClient {
   }
 
   async delete(key: string): Promise<void> {
-    await this.#client.send(new DeleteObjectCommand(this.#object(key))).catch((error: S3Failure) => {
-      if (error.name !== 'NoSuchKey') this.#fail('delete', key, error);
-    });
+    await this.#client
+      .send(new DeleteObjectCommand(this.#object(key)), this.#options)
+      .catch((error: S3Failure) => {
+        if (error.name !== 'NoSuchKey') this.#fail('delete', key, error);
+      });
   }
 
   /** The first 1,000 unfinished uploads in a folder. Their parts take space. */
   async uploads(folder: string): Promise<{ readonly key: string; readonly id: string }[]> {
     const { Bucket, Key: Prefix } = this.#object(`${folder}/`);
     const { Uploads = [] } = await this.#client
-      .send(new ListMultipartUploadsCommand({ Bucket, Prefix }))
+      .send(new ListMultipartUploadsCommand({ Bucket, Prefix }), this.#options)
       .catch((error) => this.#fail('list the uploads in', folder, error));
     return Uploads.flatMap(({ Key = '', UploadId = '' }) =>
       Key.startsWith(Prefix) ? { key: Key.slice(this.#address.prefix.length), id: UploadId } : [],
@@ -135,7 +151,7 @@ export class BucketClient {
 
   async abortUpload(key: string, id: string): Promise<void> {
     await this.#client
-      .send(new AbortMultipartUploadCommand({ ...this.#object(key), UploadId: id }))
+      .send(new AbortMultipartUploadCommand({ ...this.#object(key), UploadId: id }), this.#options)
       .catch((error) => this.#fail('abort the upload of', key, error));
   }
 
@@ -145,17 +161,26 @@ export class BucketClient {
   }
 
   async #putInParts(key: string, bytes: Uint8Array): Promise<void> {
-    const { UploadId = '' } = await this.#client.send(new CreateMultipartUploadCommand(this.#object(key)));
+    const { UploadId = '' } = await this.#client.send(
+      new CreateMultipartUploadCommand(this.#object(key)),
+      this.#options,
+    );
     const upload = { ...this.#object(key), UploadId };
     const Parts: CompletedPart[] = [];
     try {
       for (let at = 0; at < bytes.length; at += PART_BYTES) {
         const PartNumber = Parts.length + 1;
         const body = bodyOf(bytes.subarray(at, at + PART_BYTES));
-        const { ETag } = await this.#client.send(new UploadPartCommand({ ...upload, ...body, PartNumber }));
+        const { ETag } = await this.#client.send(
+          new UploadPartCommand({ ...upload, ...body, PartNumber }),
+          this.#options,
+        );
         Parts.push({ PartNumber, ETag });
       }
-      await this.#client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } }));
+      await this.#client.send(
+        new CompleteMultipartUploadCommand({ ...upload, MultipartUpload: { Parts } }),
+        this.#options,
+      );
     } catch (error) {
       // If this fails too, the next run aborts the upload.
       await this.abortUpload(key, UploadId).catch(() => {});

@@ -22,8 +22,8 @@ export class BucketStore implements BackupStore {
     this.#bucket = bucket;
   }
 
-  static async open(url: string): Promise<BucketStore> {
-    return new BucketStore(new BucketClient(parseBucketAddress(url), await connectToS3()));
+  static async open(url: string, cutOff?: AbortSignal): Promise<BucketStore> {
+    return new BucketStore(new BucketClient(parseBucketAddress(url), await connectToS3(), cutOff));
   }
 
   async get(key: string): Promise<Uint8Array | null> {

@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { createBackup } from '../../../src/backup/create.ts';
 import { parseBucketAddress } from '../../../src/backup/s3/address.ts';
-import { BucketClient } from '../../../src/backup/s3/bucket-client.ts';
+import { BucketClient, PART_BYTES } from '../../../src/backup/s3/bucket-client.ts';
 import { connectToS3 } from '../../../src/backup/s3/connection.ts';
 import { type Answer, scriptedServer } from './scripted-server.ts';
 
@@ -36,6 +37,23 @@ it.each<[string, Answer[]]>([
   const requests = await scriptedServer(...answers, [200]);
   expect(await write()).toBe(outcome);
   expect(requests.filter(({ headers }) => headers['if-match'] === '"old"')).toHaveLength(answers.length);
+});
+
+it.each<[string, (bucket: BucketClient, cutOff: AbortSignal) => Promise<unknown>]>([
+  ['a run', ({ url }, cutOff) => createBackup(vi.fn(), url, undefined, { cutOff })],
+  ['put', (bucket) => bucket.put('key', Uint8Array.of(1))],
+  ['a large put', (bucket) => bucket.put('key', new Uint8Array(PART_BYTES + 1))],
+  ['putIf', (bucket) => bucket.putIf('key', Uint8Array.of(1), null)],
+  ['list', (bucket) => bucket.list('shards')],
+  ['delete', (bucket) => bucket.delete('key')],
+  ['uploads', (bucket) => bucket.uploads('shards')],
+  ['abortUpload', (bucket) => bucket.abortUpload('key', 'id')],
+])('cuts off %s while the server is silent', async (_, request) => {
+  const cutOff = new AbortController();
+  const requests = await scriptedServer(() => cutOff.abort());
+  const bucket = new BucketClient(parseBucketAddress('s3://bucket'), await connectToS3(), cutOff.signal);
+  await expect(request(bucket, cutOff.signal)).rejects.toThrow('aborted');
+  expect(requests).toHaveLength(1);
 });
 
 it('names the rights for an encrypted bucket', async () => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { devNull } from 'node:os';
 import { onTestFinished, vi } from 'vitest';
@@ -8,11 +8,15 @@ import { onTestFinished, vi } from 'vitest';
 export type Answer = readonly [status: number, code?: string];
 
 /** Leads the S3 library to a local server that repeats its last answer. Returns the requests. */
-export async function scriptedServer(...answers: readonly Answer[]): Promise<readonly IncomingMessage[]> {
+export async function scriptedServer(
+  ...answers: readonly (Answer | RequestListener)[]
+): Promise<readonly IncomingMessage[]> {
   const requests: IncomingMessage[] = [];
   const server = createServer((request, response) => {
-    const [status, code] = answers[requests.length] ?? answers.at(-1) ?? [200];
+    const answer = answers[requests.length] ?? answers.at(-1) ?? [200];
     requests.push(request);
+    if (typeof answer === 'function') return answer(request, response);
+    const [status, code] = answer;
     response.writeHead(status).end(code && `<Error><Code>${code}</Code></Error>`);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -179,6 +179,40 @@ it('names the backup before a damaged manifest, and the repair', () =>
     expect((await verifyBackup(bucket)).topics).toMatchObject([{ messages: 2 }]);
   }));
 
+it.each(['.manifest', '.image', '.segment'])(
+  'says that a run removed the backup before a read of a %s',
+  (end) =>
+    withShop(async ({ cluster, objects, grow }) => {
+      await grow(1, {});
+      await cluster.admin.topics.delete('orders');
+      await cluster.admin.topics.create({ name: 'orders', partitions: 1 });
+      const overtaken = memoryBucket(objects, (request) => request.endsWith(end) && grow(1, {}));
+      await expect(verifyBackup(overtaken)).rejects.toThrow(/^`backup create` removed .*T01:00.*--keep/);
+    }),
+);
+
+it('advises a repair only for the newest backup', () =>
+  withShop(async ({ objects, bucket, grow }) => {
+    await grow(2, LONG);
+    for (const atMs of [HOUR, 2 * HOUR])
+      objects.delete(`shards/${(await openBackup(bucket, { atMs })).manifest.partitions[0]?.image.name}`);
+    const { advice } = await verifyBackup(bucket, { atMs: HOUR });
+    expect(advice).toContain('later backups');
+    expect(advice).not.toContain('--repair');
+    expect((await verifyBackup(bucket)).advice).toContain('--repair');
+  }));
+
+it.each([{}, LONG])('advises a repair for a damaged meta image: %j', (options) =>
+  withShop(async ({ objects, bucket, backUp, grow }) => {
+    await grow(1, options);
+    const { name, bytes } = (await openBackup(bucket)).manifest.meta;
+    objects.set(`shards/${name}`, new Uint8Array(bytes));
+    await expect(verifyBackup(bucket)).rejects.toThrow(/wrong checksum.*create --repair/);
+    await backUp({ repair: true });
+    expect((await verifyBackup(bucket)).topics).toMatchObject([{ messages: 1, problems: [] }]);
+  }),
+);
+
 it('copies a partition again when its list of small segments has become too long', () =>
   withShop(async ({ objects, bucket, grow }) => {
     await grow(1, LONG);
