@@ -34,7 +34,7 @@ import { removeUnfinished, removeUnused } from './unused-files.ts';
 export interface BackupRunOptions extends BackupFileOptions {
   /** Begins a history, and removes the backups that are older. Without it, a history only grows. */
   readonly keepMs?: number | undefined;
-  /** Ends all requests to S3, also those that clean up. The next run does that then. */
+  /** Ends all requests to S3, also those that clean up. The next run removes what is left. */
   readonly cutOff?: AbortSignal | undefined;
 }
 

@@ -1,5 +1,5 @@
 /** Says what to do when a reader finds a file of its backup missing or damaged. */
-import { BackupDamage, type BackupDirectory, BackupError } from './backup-directory.ts';
+import { BackupDamage, type BackupDirectory } from './backup-directory.ts';
 import { type Catalog, type CatalogEntry, readCatalog } from './catalog.ts';
 
 /** A backup, and the catalog in which a reader found it. */
@@ -9,41 +9,31 @@ export interface ChosenBackup {
   readonly entry: CatalogEntry;
 }
 
-type DamagedPart = 'manifest' | 'files';
-
 const timeOf = ({ timeMs }: CatalogEntry): string => new Date(timeMs).toISOString();
 
-/** Rejects if there is no damage, but a run has taken the files away: readers hold no lock. */
-export async function adviceOnDamage(
-  { directory, catalog, entry }: ChosenBackup,
-  part: DamagedPart,
-): Promise<string> {
+/** Readers hold no lock, so a run may also have taken sound files away. */
+export async function adviceOnDamage({ directory, catalog, entry }: ChosenBackup): Promise<string> {
   // A failure of this read must not hide the damage.
   const now = await readCatalog(directory).catch(() => catalog);
   const { entries, single } = now.entries.length > 0 ? now : catalog;
   const at = entries.findIndex(({ run }) => run === entry.run);
   const backup = `the backup as of ${timeOf(entry)}`;
   if (at < 0)
-    throw new BackupError(
-      `\`backup create\` removed ${backup} while this command read it. Try again with one that \`backup list\` shows, and restore all nodes from the same one. To have more time, pause the schedule or give it a longer --keep`,
-    );
+    return `\`backup create\` removed ${backup} while this command read it. Try again with one that \`backup list\` shows, and restore all nodes from the same one. To have more time, pause the schedule or give it a longer --keep`;
   if (catalog.single?.entry === entry && single === null)
-    throw new BackupError(
-      `\`backup create\` moved ${backup} into a history while this command read it; try again with --at ${timeOf(entry)}`,
-    );
+    return `\`backup create\` moved ${backup} into a history while this command read it; try again with --at ${timeOf(entry)}`;
   const before = entries[at - 1];
   const earlier = before === undefined ? '' : `Use --at ${timeOf(before)} for the backup before it. `;
-  if (at < entries.length - 1)
-    return `${earlier}\`backup list\` shows the later backups. Verify the newest too: only files that it shares can be replaced`;
-  // Without a history, a run refuses to replace a backup that it can't compare with the cluster.
-  const canRepair = part === 'files' || entries.some(({ keepMs }) => keepMs !== null);
-  return `${earlier}Run \`backup create ${canRepair ? '--repair' : '--keep TIME'}\` to get a sound backup`;
+  if (at < entries.length - 1) return `${earlier}\`backup list\` shows the later backups`;
+  // Without a history, a run would replace what may be the only copy of a deleted topic.
+  const keep = entries.some(({ keepMs }) => keepMs !== null) ? '' : ' --keep TIME';
+  return `${earlier}Run \`backup create --repair${keep}\` to add a sound backup`;
 }
 
 /** For `catch`: adds the advice to a {@link BackupDamage}, and passes other errors on. */
-export function explainDamage(backup: ChosenBackup, part: DamagedPart): (cause: unknown) => Promise<never> {
+export function explainDamage(backup: ChosenBackup): (cause: unknown) => Promise<never> {
   return async (cause) => {
     if (!(cause instanceof BackupDamage)) throw cause;
-    throw new BackupDamage(`${cause.message}. ${await adviceOnDamage(backup, part)}`, { cause });
+    throw new BackupDamage(`${cause.message}. ${await adviceOnDamage(backup)}`, { cause });
   };
 }

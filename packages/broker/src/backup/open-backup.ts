@@ -29,9 +29,7 @@ export async function openBackup(location: BackupLocation, choice: BackupChoice 
   const { directory, catalog, newest } = await findBackups(location, choice);
   const entry = choice.atMs === undefined ? newest : entryAt(catalog.entries, choice.atMs, choice);
   const chosen = { directory, catalog, entry };
-  const manifest = await manifestOf(directory.store, catalog, entry.run).catch(
-    explainDamage(chosen, 'manifest'),
-  );
+  const manifest = await manifestOf(directory.store, catalog, entry.run).catch(explainDamage(chosen));
   return { ...chosen, manifest };
 }
 

@@ -19,8 +19,8 @@ export interface VerifiedTopic {
 }
 
 /**
- * Reads every byte of a backup. Rejects if the manifest or the meta state can't be read, or if a
- * run removes the backup meanwhile. Only a damaged backup has `advice`.
+ * Reads every byte of a backup. Rejects if the manifest or the meta state can't be read. Only a
+ * backup with problems has `advice`.
  */
 export async function verifyBackup(
   location: BackupLocation,
@@ -28,7 +28,7 @@ export async function verifyBackup(
 ): Promise<{ readonly timeMs: number; readonly topics: readonly VerifiedTopic[]; readonly advice?: string }> {
   const backup = await openBackup(location, choice);
   const { directory, manifest } = backup;
-  const meta = await readMeta(directory, manifest).catch(explainDamage(backup, 'files'));
+  const meta = await readMeta(directory, manifest).catch(explainDamage(backup));
   const topics: VerifiedTopic[] = [];
   for (const topic of meta.placedTopics()) {
     const { id, name } = topic;
@@ -49,5 +49,5 @@ export async function verifyBackup(
   }
   const { timeMs } = manifest;
   if (topics.every(({ problems }) => problems.length === 0)) return { timeMs, topics };
-  return { timeMs, topics, advice: await adviceOnDamage(backup, 'files') };
+  return { timeMs, topics, advice: await adviceOnDamage(backup) };
 }

@@ -53,7 +53,7 @@ export async function restoreBackup(
   if (!nodes.includes(node)) throw new BackupError(`\`peers\` must name all new nodes, also node ${node}`);
   const opened = typeof backup === 'string' ? await openBackup(backup) : backup;
   const { directory, manifest } = opened;
-  const explain = explainDamage(opened, 'files');
+  const explain = explainDamage(opened);
   // The nodes tell their labels only when they start. Nodes with the same host share a machine.
   const labels = new Map(
     config.peers.map(({ id, address }) => [id as NodeId, { machine: splitAddress(address).host }]),

@@ -58,7 +58,7 @@ it('tells a restore that a run has replaced its backup', async () => {
       SERIATIM_PEERS: '1=127.0.0.1:7401',
     },
   });
-  await expect(restoreBackup(backup, config, [])).rejects.toThrow('is missing');
+  await expect(restoreBackup(backup, config, [])).rejects.toThrow(/is missing.*--repair --keep TIME/);
   await directory.commit({ ...LOCAL, timeMs: 2 });
   await expect(restoreBackup(backup, config, [])).rejects.toThrow('`backup create` removed');
 });

@@ -187,7 +187,10 @@ it.each(['.manifest', '.image', '.segment'])(
       await cluster.admin.topics.delete('orders');
       await cluster.admin.topics.create({ name: 'orders', partitions: 1 });
       const overtaken = memoryBucket(objects, (request) => request.endsWith(end) && grow(1, {}));
-      await expect(verifyBackup(overtaken)).rejects.toThrow(/^`backup create` removed .*T01:00.*--keep/);
+      const verifying = verifyBackup(overtaken);
+      const advice = /`backup create` removed .*T01:00.*--keep/;
+      if (end === '.segment') expect((await verifying).advice).toMatch(advice);
+      else await expect(verifying).rejects.toThrow(advice);
     }),
 );
 
@@ -226,6 +229,27 @@ it('copies a partition again when its list of small segments has become too long
       expect((await openBackup(bucket)).manifest.partitions[0]?.segments.length).toBe(segments);
     }
     expect((await verifyBackup(bucket)).topics).toMatchObject([{ messages: 4, problems: [] }]);
+  }));
+
+it('copies only one such partition again in a run', () =>
+  withShop(async ({ cluster, objects, bucket, grow }) => {
+    await cluster.admin.topics.create({ name: 'mail', partitions: 1 });
+    const mail = () => cluster.producer().send('mail', { group: 'g', value: 'x' });
+    await mail();
+    await grow(1, LONG);
+    const [key = ''] = keysOf(objects, '.manifest');
+    const kept = JSON.parse(gunzipSync(objects.get(key) ?? '').toString());
+    for (const copy of kept.manifest.partitions) copy.segments = Array(4_096).fill(copy.segments[0]);
+    objects.set(key, gzipSync(JSON.stringify(kept)));
+    for (const counts of [
+      [1, 4_097],
+      [2, 1],
+    ]) {
+      await mail();
+      await grow(1, LONG);
+      const { partitions } = (await openBackup(bucket)).manifest;
+      expect(partitions.map(({ segments }) => segments.length)).toEqual(counts);
+    }
   }));
 
 /** The run dies after it has written its segments and images. */
