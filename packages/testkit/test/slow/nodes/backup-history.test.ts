@@ -242,8 +242,8 @@ it('copies only one such partition again in a run', () =>
     for (const copy of kept.manifest.partitions) copy.segments = Array(4_096).fill(copy.segments[0]);
     objects.set(key, gzipSync(JSON.stringify(kept)));
     for (const counts of [
-      [1, 4_097],
-      [2, 1],
+      [4_097, 1],
+      [1, 2],
     ]) {
       await mail();
       await grow(1, LONG);
