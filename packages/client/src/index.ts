@@ -49,6 +49,8 @@ export type {
 export type { AuditCalls } from './admin/audit-calls.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
 export type { ClusterCalls } from './admin/cluster-calls.ts';
+export type { EnsureReport } from './admin/ensure.ts';
+export type { EnsuringAdmin } from './admin/ensuring-admin.ts';
 export type { GroupCalls, ParkedGroupsOptions } from './admin/group-calls.ts';
 export type { GroupResolution } from './admin/group-resolution.ts';
 export type { IdentityCalls, NewIdentity } from './admin/identity-calls.ts';
@@ -57,6 +59,7 @@ export type { NodeCalls } from './admin/node-calls.ts';
 export type { OperationCalls } from './admin/operation-calls.ts';
 export type { NewRepair, RepairCalls } from './admin/repair-calls.ts';
 export type { RouteCalls, RouteFilter } from './admin/route-calls.ts';
+export type { SettingDifference } from './admin/safe-direction.ts';
 export type { ListedState, StateListOptions } from './admin/state-list.ts';
 export type {
   SubscriptionCalls,

@@ -227,8 +227,16 @@ const SETTINGS: Checks<SubscriptionChanges> = {
     longDuration(value === Number.POSITIVE_INFINITY ? FOREVER : value, field),
 };
 const CHANGES = fields<SubscriptionChanges>(SETTINGS);
+/** The checks of a subscription to create. */
+export const SUBSCRIPTION_FIELDS: Checks<Omit<NewSubscription, keyof LegacyLeaseOption>> = {
+  topic: nameText,
+  name: nameText,
+  start: optional(START),
+  steps: optional(flag),
+  ...SETTINGS,
+};
 const NEW_FIELDS = fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
-  { topic: nameText, name: nameText, start: optional(START), steps: optional(flag), ...SETTINGS },
+  SUBSCRIPTION_FIELDS,
   ['id', 'generation', 'paused', 'ready'],
   { leaseMilliseconds: 'holdMilliseconds' },
   { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max, retryFor: FOREVER },
@@ -239,7 +247,7 @@ export const NEW_SUBSCRIPTION: Check<NewSubscription> = (value, field) =>
   NEW_FIELDS(withForeverAsNumber(value, field), field);
 
 /** No other duration takes this word. */
-function withForeverAsNumber(value: unknown, field: string): object {
+export function withForeverAsNumber(value: unknown, field: string): object {
   const given = object(value, field);
   if (given['retryFor'] !== 'forever') return given;
   return { ...given, retryFor: undefined, retryForMilliseconds: FOREVER };

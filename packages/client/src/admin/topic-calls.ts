@@ -189,14 +189,17 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   compress: optional(uint64()),
 };
 
+/** The checks of a topic to create. */
+export const TOPIC_FIELDS: Checks<Omit<NewTopic, keyof LegacyRetentionOption>> = {
+  name: nameText,
+  partitions: partitionCount,
+  replicas: optional(uint32('INVALID_REPLICA_COUNT')),
+  ...SETTINGS,
+};
+
 /** A described topic has an `id`, and may be passed back. */
 const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
-  {
-    name: nameText,
-    partitions: partitionCount,
-    replicas: optional(uint32('INVALID_REPLICA_COUNT')),
-    ...SETTINGS,
-  },
+  TOPIC_FIELDS,
   ['id'],
   { retentionMs: 'retentionMilliseconds' },
   { retention: Number.MAX_SAFE_INTEGER, idWindow: Number.MAX_SAFE_INTEGER },

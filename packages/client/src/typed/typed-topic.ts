@@ -1,10 +1,13 @@
 import type { TopicInfo } from '@seriatim/protocol';
-import type { ClusterAdmin } from '../admin/cluster-admin.ts';
+import type { EnsureReport } from '../admin/ensure.ts';
+import type { EnsuringAdmin } from '../admin/ensuring-admin.ts';
 import { type ListedState, STATE_LIST_OPTIONS } from '../admin/state-list.ts';
+import type { SubscriptionDeclaration } from '../admin/subscription-declaration.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
 import type { NewTopic, TopicChanges } from '../admin/topic-calls.ts';
+import type { TopicDeclaration } from '../admin/topic-declaration.ts';
 import type { AwaitedReceipt } from '../calls/call-error.ts';
-import { beginNow, optionsReader } from '../connection/cluster-client.ts';
+import { beginNow, type CreateOptions, optionsReader } from '../connection/cluster-client.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
@@ -38,7 +41,7 @@ export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> 
 
 /** What a topic uses of its `Cluster`. */
 type Cluster = ClusterConnection & {
-  readonly admin: ClusterAdmin;
+  readonly admin: EnsuringAdmin;
   consumer(options: ConsumerOptions): Consumer;
 };
 
@@ -103,6 +106,25 @@ export class TypedTopic<Input, Output = Input> {
   ): Promise<Subscription> {
     object(settings ?? {}, 'settings');
     return this.#cluster.admin.subscriptions.create({ ...settings, topic: this.name, name });
+  }
+
+  /** Creates the topic, or raises its settings. See {@link EnsuringAdmin}. */
+  async ensure(
+    settings: Omit<TopicDeclaration, 'name'> = {},
+    options?: CreateOptions,
+  ): Promise<EnsureReport> {
+    object(settings ?? {}, 'settings');
+    return this.#cluster.admin.topics.ensure({ ...settings, name: this.name }, options);
+  }
+
+  /** Creates a subscription, or raises its settings. See {@link EnsuringAdmin}. */
+  async ensureSubscription(
+    name: string,
+    settings: Omit<SubscriptionDeclaration, 'topic' | 'name'> = {},
+    options?: CreateOptions,
+  ): Promise<EnsureReport> {
+    object(settings ?? {}, 'settings');
+    return this.#cluster.admin.subscriptions.ensure({ ...settings, topic: this.name, name }, options);
   }
 
   /** Creates a producer. Keep it and use it for all messages: order holds within one producer. */

@@ -95,7 +95,7 @@ describe('a value of a wrong type fails its call alone, and the error names the 
       one.method === 'send' && /^messages?$/.test(path.join()) ? (['array', 'object', 'bytes'] as const) : [];
     const takesIds =
       firstWord(one.title) in LEGACY_SUBJECTS ||
-      /^(admin|Reader|TypedTopic: (create|read|state))/.test(one.title);
+      /^(admin|Reader|TypedTopic: (create|ensure|read|state))/.test(one.title);
     const values = fc.tuple(
       ...paths.map((path) => wrongAt(one.given(scene), path, alsoRight(path), takesIds)),
     );

@@ -198,6 +198,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       create: () => ({ settings: { ...topicSettings(), replicas: 1 } }),
       createSubscription: () => ({ name: 'new', settings: { ...subscriptionSettings(), start: 'latest' } }),
+      ensure: () => ({ settings: topicSettings(), options: call() }),
+      ensureSubscription: () => ({ name: 's', settings: subscriptionSettings(), options: call() }),
       producer: now(() => ({ config: producerConfig() })),
       consumer: now(() => ({ options: consuming() })),
       ...TYPED_CALLING,
@@ -251,6 +253,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         topic: { name: 'new', replicas: 1, ...topicSettings() },
         options: { ...call(), onHint: () => {} },
       }),
+      ensure: () => ({
+        topic: { name: topic, ...topicSettings() },
+        options: { ...call(), onHint: () => {} },
+      }),
       get: () => ({ name: topic, options: call() }),
       list: onlyOptions,
       alter: () => ({ name: topic, changes: topicSettings(), options: call() }),
@@ -274,6 +280,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         subscription: { topic, name: 'new', start: { offset: 0 }, ...subscriptionSettings() },
         options: { ...call(), onHint: () => {} },
       }),
+      ensure: () => ({ subscription: { ...place, ...subscriptionSettings() }, options: call() }),
       get: () => ({ ...place, options: { ...call(), topGroups: 5 } }),
       list: () => ({ topic, options: call() }),
       alter: () => ({ ...place, changes: subscriptionSettings(), options: actor() }),

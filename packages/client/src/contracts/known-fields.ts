@@ -1,0 +1,18 @@
+import { nearestName } from '@seriatim/protocol';
+import { type Check, type Checks, fields, invalidArgument, object, shortName } from './arguments.ts';
+
+/** Like {@link fields}, but an unknown field is an error. */
+export function knownFields<T>(checks: Checks<T>): Check<T> {
+  const copy = fields(checks);
+  const shortNames = Object.keys(checks).map(shortName);
+  return (value, field) => {
+    for (const [name, given] of Object.entries(object(value, field))) {
+      if (given === undefined || Object.hasOwn(checks, name) || shortNames.includes(name)) continue;
+      throw invalidArgument(
+        name,
+        `no such option; the nearest known one is "${nearestName(name, shortNames)}"`,
+      );
+    }
+    return copy(value, field);
+  };
+}
