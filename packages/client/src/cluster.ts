@@ -3,6 +3,8 @@ import { ClusterConnection } from './connection/cluster-connection.ts';
 import { Consumer, type StepConsumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumer-config.ts';
 import { options as optionsOf } from './contracts/arguments.ts';
+import { Entity } from './entity/entity.ts';
+import type { EntityDefinition } from './entity/entity-types.ts';
 import { PartitionProducer } from './producer/partition-producer.ts';
 import { OrderedProducer } from './producer/producer.ts';
 import { type ProducerSettings, producerConfigOf } from './producer/producer-config.ts';
@@ -76,5 +78,16 @@ export class Cluster extends ClusterConnection {
   ): TypedTopic<Input, Output> {
     const { schema } = TOPIC_OPTIONS(options, 'options');
     return new TypedTopic(this, name, schema as StandardSchema<Input, Output>);
+  }
+
+  /**
+   * Gives typed access to an entity: a state for each key, and methods that change it. This call
+   * creates nothing in the cluster; {@link Entity.serve} does. Throws INVALID_ARGUMENT.
+   */
+  entity<const Definition extends EntityDefinition>(
+    name: string,
+    definition: Definition,
+  ): Entity<Definition> {
+    return new Entity(this, name, definition);
   }
 }

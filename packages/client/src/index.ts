@@ -1,6 +1,7 @@
 /**
  * The client for TypeScript and JavaScript. Begin with {@link Cluster}, which creates the rest.
  *
+ * - {@link Entity} keeps a state for each key, and has typed methods that change it.
  * - {@link OrderedProducer} sends messages, sets timers and makes calls.
  * - {@link Consumer} handles messages. With steps, its handler also gets a {@link Step}.
  * - {@link Reader} reads and follows stored messages.
@@ -156,6 +157,19 @@ export type {
   SettleStart,
   TracingEvents,
 } from './contracts/tracing.ts';
+export type { Entity } from './entity/entity.ts';
+export type {
+  EntityCallOptions,
+  EntityCalls,
+  EntityDefinition,
+  EntityHandlers,
+  EntityMethod,
+  EntitySelf,
+  EntitySends,
+  EntityState,
+} from './entity/entity-types.ts';
+export type { EntityWorker } from './entity/entity-worker.ts';
+export { Refusal } from './entity/refusal.ts';
 export type { GroupPosition } from './producer/lane-opener.ts';
 export { PartitionProducer, type PartitionReceipt } from './producer/partition-producer.ts';
 export {

@@ -237,6 +237,25 @@ export class OpenStep implements ReplyingStep {
     return this.#canShareTimers;
   }
 
+  /** Call it before the first effect. Its result drops all effects. Not for applications. */
+  savepoint(): () => void {
+    const state = this.#state;
+    const live = this.#live;
+    const hadChanged = this.#hasChanged;
+    return () => {
+      if (this.#hasEnded) return;
+      this.#replace(state);
+      this.#live = live;
+      this.#hasChanged = hadChanged;
+      this.#firstDue = Number.POSITIVE_INFINITY;
+      this.#emits.length = 0;
+      this.#timers = [];
+      this.#replies = null;
+      this.#bytes = 0;
+      this.#traced = null;
+    };
+  }
+
   checkOpen(): void {
     if (!this.#hasEnded) return;
     const { sequence, group } = this.#first;

@@ -1,0 +1,114 @@
+/** Checks what an application says about an entity. */
+import { plainName } from '../consumer/consumer-config.ts';
+import {
+  accepting,
+  type Check,
+  callback,
+  flag,
+  fromDuration,
+  invalidArgument,
+  object,
+  optional,
+  text,
+} from '../contracts/arguments.ts';
+import { checkSchema } from '../typed/schema-check.ts';
+import type { StandardSchema } from '../typed/standard-schema.ts';
+import { isMethodName } from './envelope.ts';
+
+/** An entity's definition, after its checks and with its defaults. */
+export interface CheckedDefinition {
+  readonly name: string;
+  readonly state: StandardSchema;
+  readonly methods: ReadonlyMap<string, CheckedMethod>;
+  readonly idWindowMs: number;
+  readonly retryForMilliseconds: number;
+}
+
+export interface CheckedMethod {
+  readonly name: string;
+  readonly input: StandardSchema;
+  readonly output: StandardSchema | undefined;
+  readonly internal: boolean;
+}
+
+export interface ServedMethod extends CheckedMethod {
+  readonly handler: (self: unknown, input: unknown) => unknown;
+}
+
+/** The definition of each `Entity`, for the sends of other entities. */
+export const definitions: WeakMap<object, CheckedDefinition> = new WeakMap();
+
+const DEFAULT_ID_WINDOW = '1h';
+const DEFAULT_RETRY_FOR = '1h';
+
+/** It refuses `{ id }`, because a caller who means the options would get no protection from them. */
+const NO_INPUT: StandardSchema = {
+  '~standard': {
+    version: 1,
+    validate: (value) =>
+      value === undefined || (typeof value === 'object' && Object.keys(value ?? {}).length === 0)
+        ? { value: undefined }
+        : { issues: [{ message: 'the method takes no input; options are the second argument' }] },
+  },
+};
+
+const schema: Check<StandardSchema> = (value, field) => {
+  checkSchema(value as StandardSchema, field);
+  return value as StandardSchema;
+};
+const positive = accepting<number>('a time above 0', (value) => typeof value === 'number' && value > 0);
+const duration: Check<number> = (value, field) => positive(fromDuration(value, field), field);
+
+/** Throws INVALID_ARGUMENT. */
+export function checkDefinition(name: unknown, given: unknown): CheckedDefinition {
+  const known = ['state', 'methods', 'idWindow', 'retryFor'];
+  const { state, methods, idWindow, retryFor } = withOnly(known, given, 'definition');
+  const entries = Object.entries(object(methods, 'methods'));
+  return {
+    name: plainName(name, 'name'),
+    state: schema(state, 'state'),
+    methods: new Map(entries.map(([method, parts]) => [method, checkMethod(method, parts)])),
+    idWindowMs: duration(text(idWindow ?? DEFAULT_ID_WINDOW, 'idWindow'), 'idWindow'),
+    retryForMilliseconds:
+      retryFor === 'forever' ? Number.POSITIVE_INFINITY : duration(retryFor ?? DEFAULT_RETRY_FOR, 'retryFor'),
+  };
+}
+
+/** Gives each method its handler. Throws INVALID_ARGUMENT. */
+export function withHandlers({ methods }: CheckedDefinition, given: unknown): Map<string, ServedMethod> {
+  const handlers = object(given, 'handlers');
+  const served = new Map<string, ServedMethod>();
+  for (const [name, method] of methods) {
+    const handler = callback<ServedMethod['handler']>()(handlers[name], `handlers.${name}`);
+    served.set(name, { ...method, handler: handler.bind(handlers) });
+  }
+  return served;
+}
+
+function checkMethod(name: string, given: unknown): CheckedMethod {
+  const field = `methods.${name}`;
+  if (!isMethodName(name)) {
+    const rule = 'a name is a letter and up to 63 of [A-Za-z0-9_]';
+    throw invalidArgument(field, `${rule}, and not "then", "toJSON" or a member of every object`);
+  }
+  if ('~standard' in Object(given)) throw invalidArgument(field, 'it is a schema; write { input }');
+  const { input, output, internal } = withOnly(['input', 'output', 'internal'], given, field);
+  return {
+    name,
+    input: schema(input ?? NO_INPUT, `${field}.input`),
+    output: optional(schema)(output, `${field}.output`),
+    internal: flag(internal ?? false, `${field}.internal`),
+  };
+}
+
+/** An unknown field is refused: a misspelt `internal` would offer the method to every visitor. */
+function withOnly(
+  known: readonly string[],
+  given: unknown,
+  field: string,
+): Readonly<Record<string, unknown>> {
+  const fields = object(given, field);
+  const unknown = Object.keys(fields).find((name) => !known.includes(name));
+  if (unknown === undefined) return fields;
+  throw invalidArgument(`${field}.${unknown}`, `no such field; there are ${known.join(', ')}`);
+}

@@ -1,0 +1,62 @@
+/** The JSON of an entity's messages and replies. `docs/build/entities.md` describes it. */
+import type { StoredMessage } from '../contracts/record.ts';
+import { readValue, type ValueObserver } from '../typed/json-value.ts';
+import { ANY_JSON } from '../typed/schema-check.ts';
+import type { SchemaResult, StandardSchema } from '../typed/standard-schema.ts';
+import { andThen } from './eventually.ts';
+import { Refusal } from './refusal.ts';
+
+/** The name of every entity's subscription. */
+export const ENTITY_SUBSCRIPTION = 'entity';
+
+/** What a message asks for. */
+export interface Envelope {
+  /** Nobody waits for the reply to a `send`. */
+  readonly type: 'call' | 'send';
+  /** Undefined: the message names none. */
+  readonly method: string | undefined;
+  readonly input: unknown;
+}
+
+export interface ReplyEnvelope {
+  readonly output?: unknown;
+  readonly refusal?: Refusal;
+}
+
+/** JavaScript itself calls the excluded names, for example when a program awaits an object. */
+export const isMethodName = (name: string): boolean =>
+  /^[A-Za-z]\w{0,63}$/.test(name) && name !== 'then' && name !== 'toJSON' && !(name in Object.prototype);
+
+/** Takes any bytes. */
+export function envelopeOf({ value, timer }: StoredMessage, warnings: ValueObserver): Envelope {
+  const json = readValue(ANY_JSON, value, warnings) as { readonly value?: unknown };
+  const { call, send = null, input } = Object(json.value);
+  const method: unknown = send ?? call;
+  return {
+    type: send === null && timer === undefined ? 'call' : 'send',
+    method: typeof method === 'string' ? method : undefined,
+    input,
+  };
+}
+
+export const refusalJson = ({ code, message }: Refusal): string =>
+  JSON.stringify({ refusal: { code, message } });
+
+/** The schema of a method's replies. */
+export function replySchema(
+  outputSchema: StandardSchema | undefined,
+): StandardSchema<unknown, ReplyEnvelope> {
+  const wrapped = (result: SchemaResult<unknown>): SchemaResult<ReplyEnvelope> =>
+    result.issues === undefined ? { value: { output: result.value } } : result;
+  return {
+    '~standard': {
+      version: 1,
+      validate(reply) {
+        const { output, refusal } = Object(reply);
+        if (refusal) return { value: { refusal: new Refusal(refusal.message, { code: refusal.code }) } };
+        if (outputSchema === undefined) return { value: {} };
+        return andThen(outputSchema['~standard'].validate(output), wrapped);
+      },
+    },
+  };
+}

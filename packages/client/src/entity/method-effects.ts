@@ -1,0 +1,130 @@
+import { Buffer } from 'node:buffer';
+import { DEFAULT_LIMITS } from '@seriatim/protocol';
+import { isPromise } from '../consumer/handler-pool.ts';
+import type { OpenStep } from '../consumer/steps/open-step.ts';
+import { invalidArgument } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import { reasonOf } from '../contracts/reason.ts';
+import { checkLimit } from '../contracts/timer-input.ts';
+import { fitting, writeValue } from '../typed/json-value.ts';
+import type { StandardSchema } from '../typed/standard-schema.ts';
+import { emitTargets } from '../typed/typed-step.ts';
+import type { TopicWarnings } from '../typed/value-warnings.ts';
+import type { CheckedMethod } from './definition.ts';
+import { andThen, type Eventually, orElse } from './eventually.ts';
+import type { MutableState } from './mutable-state.ts';
+import { plainCopy } from './plain-copy.ts';
+import { Refusal } from './refusal.ts';
+
+/** Checks the effects of one run of a handler, and passes them to its step. */
+export class MethodEffects {
+  /** The topic of each send. */
+  readonly targets: string[] = [];
+  readonly #step: OpenStep;
+  readonly #state: MutableState;
+  readonly #warnings: TopicWarnings;
+  /** The checks of asynchronous schemas. They never reject. */
+  readonly #checks: Promise<unknown>[] = [];
+  /** The first invalid effect. Without it, the others must not be committed. */
+  #refusal: Refusal | null = null;
+  #hasEnded = false;
+
+  constructor(step: OpenStep, state: MutableState, warnings: TopicWarnings) {
+    this.#step = step;
+    this.#state = state;
+    this.#warnings = warnings;
+  }
+
+  get state(): MutableState {
+    this.#checkOpen();
+    return this.#state;
+  }
+
+  send(entity: string, key: unknown, method: CheckedMethod, input: unknown): void {
+    this.#add(() => this.#emit(entity, { group: key, value: this.#sendJson(method, input) }));
+  }
+
+  emit(topic: string | { readonly name: string }, message: { readonly value: unknown }): void {
+    this.#add(() => {
+      if (typeof topic === 'string') return this.#emit(topic, message);
+      const target = emitTargets.get(topic);
+      if (target === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
+      const value = fitting(writeValue(message.value, target.warnings), 'the emitted value');
+      this.#check(target.schema, JSON.parse(value), 'the emitted value');
+      this.#emit(topic.name, { ...message, value });
+    });
+  }
+
+  setTimer(name: string, dueTime: () => unknown, method: CheckedMethod, input: unknown): void {
+    this.#add(() => this.#step.setTimer(name, { at: dueTime(), value: this.#sendJson(method, input) }));
+  }
+
+  cancelTimer(name: string): void {
+    this.#add(() => this.#step.cancelTimer(name));
+  }
+
+  reply({ name, output: schema }: CheckedMethod, output: unknown): void {
+    this.#add(() => {
+      if (schema === undefined) return this.#step.reply('{}');
+      const subject = `the output of ${name}`;
+      const json = fitting(writeValue({ output }, this.#warnings.replies), subject);
+      this.#check(schema, JSON.parse(json).output, subject);
+      this.#step.reply(json);
+    });
+  }
+
+  /** Refuses all further use by the handler. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
+  /** Stores the state, and waits for all checks. Throws or rejects with INVALID_RESULT. */
+  finish(): Eventually<void> {
+    this.end();
+    this.#watch(() => this.#state.store());
+    return andThen<unknown, void>(this.#checks.length > 0 && Promise.all(this.#checks), () => {
+      if (this.#refusal !== null) throw this.#refusal;
+    });
+  }
+
+  #emit(topic: string, message: { readonly group?: unknown; readonly value: unknown }): void {
+    this.#step.emit(topic, message);
+    // The broker would refuse the step too, but as a failure that is tried again.
+    const bytes = Buffer.byteLength(message.value as string | Uint8Array);
+    checkLimit('MESSAGE_TOO_LARGE', bytes, 'bytes in a message', DEFAULT_LIMITS.messageBytesMax);
+    this.targets.push(topic);
+  }
+
+  #sendJson({ name, input: schema }: CheckedMethod, input: unknown): string {
+    const subject = `the input of ${name}`;
+    const envelope = { send: name, input: plainCopy(input, 'as given') };
+    const json = fitting(writeValue(envelope, this.#warnings.messages), subject);
+    this.#check(schema, JSON.parse(json).input, subject);
+    return json;
+  }
+
+  #check(schema: StandardSchema, value: unknown, subject: string): void {
+    this.#watch(() =>
+      andThen(schema['~standard'].validate(value), (result) => void fitting(result, subject)),
+    );
+  }
+
+  #add(effect: () => void): void {
+    this.#checkOpen();
+    this.#watch(effect);
+    if (this.#refusal !== null) throw this.#refusal;
+  }
+
+  #watch(work: () => Eventually<void>): void {
+    const done = orElse(work, (cause) => {
+      this.#refusal ??= new Refusal(reasonOf(cause), { code: 'INVALID_RESULT', cause });
+    });
+    if (isPromise(done)) this.#checks.push(done);
+  }
+
+  #checkOpen(): void {
+    this.#step.checkOpen();
+    if (this.#hasEnded)
+      throw new SeriatimError('CLOSED', 'the handler has ended; await all work before it returns');
+  }
+}

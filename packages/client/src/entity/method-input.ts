@@ -1,0 +1,33 @@
+import { reasonOf } from '../contracts/reason.ts';
+import { describeIssues } from '../typed/json-value.ts';
+import type { SchemaResult } from '../typed/standard-schema.ts';
+import type { CheckedMethod } from './definition.ts';
+import { andThen, type Eventually, orElse } from './eventually.ts';
+import { plainCopy } from './plain-copy.ts';
+import { Refusal } from './refusal.ts';
+
+/** Parses an input that has come from JSON. It neither throws nor rejects. */
+export function readInput(method: CheckedMethod, input: unknown): Eventually<{ value: unknown } | Refusal> {
+  // The copy keeps a handler from changing the schema's own default.
+  const accepted = (result: SchemaResult<unknown>): { value: unknown } | Refusal =>
+    result.issues === undefined
+      ? { value: plainCopy(result.value, 'as given') }
+      : invalidInput(describeIssues(result.issues, `the input of ${method.name}`));
+  return orElse(
+    () => andThen(method.input['~standard'].validate(input), accepted),
+    // A transformation such as `new URL(text)` throws for bad input. Its text is not for visitors.
+    (cause) => invalidInput(`the schema can't read the input of ${method.name}`, { cause }),
+  );
+}
+
+/** The broker compares the bytes of a repeated call, so equal inputs must give equal JSON. */
+export function sortedInput(method: CheckedMethod, input: unknown): unknown {
+  try {
+    return plainCopy(input, 'sorted');
+  } catch (error) {
+    throw invalidInput(`the input of ${method.name} can't be written as JSON: ${reasonOf(error)}`);
+  }
+}
+
+export const invalidInput = (message: string, options: ErrorOptions = {}): Refusal =>
+  new Refusal(message, { ...options, code: 'INVALID_INPUT' });

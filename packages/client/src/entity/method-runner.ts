@@ -1,0 +1,82 @@
+import type { DeliveredMessage } from '../consumer/delivery.ts';
+import type { OpenStep } from '../consumer/steps/open-step.ts';
+import { isError } from '../contracts/reason.ts';
+import { readValue } from '../typed/json-value.ts';
+import type { SchemaResult } from '../typed/standard-schema.ts';
+import { StateWarnings } from '../typed/state/state-warnings.ts';
+import { StepState } from '../typed/state/step-state.ts';
+import { UnfitStates } from '../typed/state/unfit-states.ts';
+import type { TopicWarnings } from '../typed/value-warnings.ts';
+import { defaultState, unshared } from './default-state.ts';
+import type { CheckedDefinition, ServedMethod } from './definition.ts';
+import type { EntitySetup } from './entity-setup.ts';
+import type { Envelope } from './envelope.ts';
+import { andThen, type Eventually, orElse } from './eventually.ts';
+import { MethodEffects } from './method-effects.ts';
+import { MutableState } from './mutable-state.ts';
+import { Self } from './self.ts';
+
+/** A message that a worker is handling. */
+export interface EntityRequest {
+  readonly type: Envelope['type'];
+  readonly message: DeliveredMessage;
+  readonly step: OpenStep;
+}
+
+/** Runs handlers on the states of their keys. */
+export class MethodRunner {
+  readonly #definition: CheckedDefinition;
+  readonly #setup: EntitySetup;
+  readonly #warnings: TopicWarnings;
+  readonly #stateWarnings = new StateWarnings();
+  readonly #unfitStates = new UnfitStates();
+
+  constructor(definition: CheckedDefinition, setup: EntitySetup, warnings: TopicWarnings) {
+    this.#definition = definition;
+    this.#setup = setup;
+    this.#warnings = warnings;
+  }
+
+  /** If it throws or rejects, the step has no effects. */
+  run(request: EntityRequest, method: ServedMethod, input: unknown): Eventually<unknown> {
+    const { type, message, step } = request;
+    return andThen(this.#stateOf(request), (state) => {
+      // The lease may have ended while an asynchronous schema was at work.
+      if (message.settled) return undefined;
+      const dropEffects = step.savepoint();
+      const effects = new MethodEffects(step, state, this.#warnings);
+      const finish = (output: unknown): Eventually<unknown> => {
+        // A forgotten `throw` must not commit what the handler meant to refuse.
+        if (typeof output === 'object' && isError(output)) throw output;
+        if (type === 'call') effects.reply(method, output);
+        return andThen(effects.finish(), () =>
+          this.#setup.ensureTargets(effects.targets, message.attempt > 1),
+        );
+      };
+      return orElse(
+        () => andThen(method.handler(new Self(this.#definition, message, effects), input), finish),
+        (error) => {
+          effects.end();
+          dropEffects();
+          throw error;
+        },
+      );
+    });
+  }
+
+  #stateOf({ message, step }: EntityRequest): Eventually<MutableState> {
+    const schema = this.#definition.state;
+    const mutable = (value: unknown): MutableState =>
+      new MutableState(new StepState(step, schema, this.#stateWarnings, value), value);
+    if (step.sharedState.length === 0) return andThen(defaultState(schema), ({ value }) => mutable(value));
+    const reading = orElse<SchemaResult<unknown>>(
+      () => readValue(schema, step.sharedState, this.#warnings.states),
+      (error) => this.#unfitStates.threw(message, error),
+    );
+    return andThen(reading, (result) => {
+      if (result.issues !== undefined) return this.#unfitStates.hasIssues(message, result.issues);
+      this.#unfitStates.fits(message);
+      return mutable(unshared(result.value));
+    });
+  }
+}

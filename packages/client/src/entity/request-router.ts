@@ -1,0 +1,123 @@
+import type { DeliveredMessage } from '../consumer/delivery.ts';
+import type { OpenStep } from '../consumer/steps/open-step.ts';
+import type { ClientClock } from '../contracts/ports.ts';
+import { Postpone } from '../contracts/postpone.ts';
+import { reasonOf } from '../contracts/reason.ts';
+import { RejectMessage } from '../contracts/reject-message.ts';
+import { emitWarning } from '../contracts/standard-error.ts';
+import type { ValueObserver } from '../typed/json-value.ts';
+import type { ServedMethod } from './definition.ts';
+import { type Envelope, envelopeOf, isMethodName, refusalJson } from './envelope.ts';
+import { andThen, type Eventually, orElse } from './eventually.ts';
+import { invalidInput, readInput } from './method-input.ts';
+import type { EntityRequest, MethodRunner } from './method-runner.ts';
+import { isRefusal, Refusal } from './refusal.ts';
+import { spread, UnknownCalls } from './unknown-calls.ts';
+
+/** It is below the default of `maxDeliveries`, so not even a call that crashes workers parks. */
+const CALL_ATTEMPTS_MAX = 4;
+/** The pauses of a send that waits for a newer worker grow by this much, up to the limit. */
+const SEND_PAUSE_MILLISECONDS = 100;
+const SEND_PAUSE_MILLISECONDS_MAX = 10_000;
+const WARNINGS_PER_MINUTE_MAX = 10;
+
+/** Decides for each message whether its method runs, it waits, or it is refused. */
+export class RequestRouter {
+  readonly #methods: ReadonlyMap<string, ServedMethod>;
+  readonly #runner: MethodRunner;
+  readonly #clock: ClientClock;
+  readonly #observer: ValueObserver;
+  readonly #unknownCalls: UnknownCalls;
+  #warnings = { minute: 0, count: 0 };
+
+  constructor(
+    methods: ReadonlyMap<string, ServedMethod>,
+    runner: MethodRunner,
+    clock: ClientClock,
+    observer: ValueObserver,
+  ) {
+    this.#methods = methods;
+    this.#runner = runner;
+    this.#clock = clock;
+    this.#observer = observer;
+    this.#unknownCalls = new UnknownCalls(clock);
+  }
+
+  /** The handler of the entity's consumer. */
+  handle(message: DeliveredMessage, step: OpenStep): Eventually<unknown> {
+    const envelope = envelopeOf(message, this.#observer);
+    const request = { type: envelope.type, message, step };
+    return orElse(
+      () => this.#route(request, envelope),
+      (error) => {
+        if (!isRefusal(error)) throw error;
+        if (error.code === 'INVALID_RESULT') this.#refuseAndWarn(request, error);
+        else refuse(request, error);
+      },
+    );
+  }
+
+  #route(request: EntityRequest, { method: name, input }: Envelope): Eventually<unknown> {
+    const { type, message } = request;
+    if (message.group === '') return this.#refuseAndWarn(request, invalidInput('the message has no group'));
+    if (name === undefined)
+      return this.#refuseAndWarn(
+        request,
+        invalidInput('the message is no JSON with a method in "call" or "send"'),
+      );
+    const method = this.#methods.get(name);
+    if (method === undefined) return this.#awaitMethod(request, name);
+    if (type === 'call' && method.internal) return refuse(request, unknownMethod(name));
+    if (type === 'call' && message.attempt > CALL_ATTEMPTS_MAX) {
+      const problem = `${name} has failed ${CALL_ATTEMPTS_MAX} times; the worker's log has the cause`;
+      return this.#refuseAndWarn(request, new Refusal(problem, { code: 'FAILED' }));
+    }
+    return andThen(readInput(method, input), (parsed) => {
+      if (!(parsed instanceof Refusal)) return this.#runner.run(request, method, parsed.value);
+      // The sender has checked the input, so its schema might be newer than this worker's.
+      return type === 'send' ? this.#retrySend(message, parsed) : refuse(request, parsed);
+    });
+  }
+
+  #awaitMethod(request: EntityRequest, name: string): void {
+    const { type, message } = request;
+    const refusal = unknownMethod(name);
+    if (!isMethodName(name)) refuse(request, refusal);
+    else if (type === 'send') this.#retrySend(message, refusal);
+    else {
+      const pause = this.#unknownCalls.pauseFor(message);
+      if (pause !== null) throw new Postpone(pause, refusal.message, { keepFailures: message.attempt > 1 });
+      this.#refuseAndWarn(request, refusal);
+    }
+  }
+
+  /** The subscription's back-off grows too fast to find one new worker among many old ones. */
+  #retrySend(message: DeliveredMessage, refusal: Refusal): void {
+    const pause = Math.min(message.attempt * SEND_PAUSE_MILLISECONDS, SEND_PAUSE_MILLISECONDS_MAX);
+    const reason = reasonOf(refusal);
+    message.nack({ delay: spread(pause, this.#clock), reason });
+    // The consumer reports what is thrown, and once is enough.
+    if (message.attempt === 1) throw new Error(reason);
+  }
+
+  /** For refusals that point to a mistake in a program. */
+  #refuseAndWarn(request: EntityRequest, refusal: Refusal): void {
+    refuse(request, refusal);
+    const minute = Math.floor(this.#clock.now() / 60_000);
+    if (minute !== this.#warnings.minute) this.#warnings = { minute, count: 0 };
+    if (++this.#warnings.count > WARNINGS_PER_MINUTE_MAX) return;
+    const { topic, group, sequence } = request.message;
+    const text = `entity ${topic} refused message ${sequence} of ${JSON.stringify(group)}: ${refusal.message}`;
+    emitWarning(text.replace(/\p{Cc}/gu, ' '), { type: 'SeriatimWarning', code: 'SERIATIM_ENTITY_REFUSED' });
+  }
+}
+
+/** The sender of a send has committed its own step, so that message must not vanish. */
+function refuse({ type, message, step }: EntityRequest, refusal: Refusal): void {
+  if (type === 'send')
+    throw new RejectMessage(`a ${message.timer ? 'timer' : 'send'} was refused: ${refusal.message}`);
+  if (message.group !== '') step.reply(refusalJson(refusal));
+}
+
+const unknownMethod = (name: string): Refusal =>
+  new Refusal(`the worker offers no method ${JSON.stringify(name)}`, { code: 'UNKNOWN_METHOD' });
