@@ -16,9 +16,10 @@ import { spread, UnknownCalls } from './unknown-calls.ts';
 
 /** It is below the default of `maxDeliveries`, so not even a call that crashes workers parks. */
 const CALL_ATTEMPTS_MAX = 4;
-/** The pauses of a send that waits for a newer worker grow by this much, up to the limit. */
+/** The pauses of a send that waits for a newer worker begin with this, and grow slowly. */
 const SEND_PAUSE_MILLISECONDS = 100;
-const SEND_PAUSE_MILLISECONDS_MAX = 10_000;
+const SEND_PAUSE_GROWTH = 1.15;
+const SEND_PAUSE_MILLISECONDS_MAX = 30_000;
 const WARNINGS_PER_MINUTE_MAX = 10;
 
 /** Decides for each message whether its method runs, it waits, or it is refused. */
@@ -93,7 +94,10 @@ export class RequestRouter {
 
   /** The subscription's back-off grows too fast to find one new worker among many old ones. */
   #retrySend(message: DeliveredMessage, refusal: Refusal): void {
-    const pause = Math.min(message.attempt * SEND_PAUSE_MILLISECONDS, SEND_PAUSE_MILLISECONDS_MAX);
+    const pause = Math.min(
+      SEND_PAUSE_MILLISECONDS * SEND_PAUSE_GROWTH ** message.attempt,
+      SEND_PAUSE_MILLISECONDS_MAX,
+    );
     const reason = reasonOf(refusal);
     message.nack({ delay: spread(pause, this.#clock), reason });
     // The consumer reports what is thrown, and once is enough.

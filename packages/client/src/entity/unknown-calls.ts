@@ -7,7 +7,7 @@ const WAIT_MILLISECONDS = 5 * 60_000;
 /** After a refusal, the key's unknown calls don't wait until this time has passed without one. */
 const NO_WAIT_MILLISECONDS = 60 * 60_000;
 const PAUSE_MILLISECONDS_MIN = 100;
-const PAUSE_MILLISECONDS_MAX = 2_000;
+const PAUSE_MILLISECONDS_MAX = 5_000;
 /** Beyond this many waiting keys, a wait begins to count when another one is over. */
 const KEYS_MAX = 100_000;
 

@@ -80,6 +80,10 @@ const identity = (): Arguments => ({
 const reading = () => ({ partition: 0, group: 'g', from: 0, untilEnd: true, ...call() });
 const producerConfig = () => ({ ...client.DEFAULT_PRODUCER_CONFIG, producerName: 'named' });
 const consuming = () => ({ ...client.DEFAULT_CONSUMER_CONFIG, subscription: 's', name: 'worker' });
+const entity = () => ({
+  state: SCHEMA,
+  methods: { add: { input: SCHEMA, output: SCHEMA, internal: false } },
+});
 const node = (): Arguments => ({ id: 9, options: call() });
 
 const CLOSING = { close: () => ({ options: limit() }), 'Symbol.asyncDispose': none };
@@ -147,6 +151,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       partitionProducer: none,
       reader: none,
       topic: now(() => ({ topic, options: { schema: SCHEMA } })),
+      entity: now(() => ({ name: 'e', definition: entity() })),
       close: none,
     },
   },
@@ -210,6 +215,16 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         options: { ...call(), prefix: 'g', onError: () => {} },
       })),
       parse: () => ({ message: { value: content().value } }),
+    },
+  },
+  Entity: {
+    make: ({ cluster }) => cluster.entity('e', entity()),
+    calls: {
+      // Each call checks the key.
+      of: none,
+      serve: () => ({ handlers: { add: () => {} }, options: { concurrency: 2, closeMilliseconds: 1_000 } }),
+      state: refused('UNKNOWN_TOPIC', () => ({ key: 'g' })),
+      states: refused('UNKNOWN_TOPIC', () => ({ options: { ...call(), onError: () => {} } })),
     },
   },
   TypedProducer: {

@@ -1,0 +1,83 @@
+import { Cluster } from '@seriatim/client';
+import { expect, it } from 'vitest';
+import { HANDLERS, startBank, WALLET } from './bank.ts';
+
+const NEWER = { ...WALLET, methods: { ...WALLET.methods, bonus: WALLET.methods.deposit } };
+const NEWER_HANDLERS = { ...HANDLERS, bonus: HANDLERS.deposit };
+
+it('brings a new method to the one new worker among old ones', async () => {
+  const { broker, cluster, serve, send } = await startBank();
+  const newer = cluster.entity('wallets', NEWER);
+  for (let old = 0; old < 3; old++) await serve();
+  await newer.serve(NEWER_HANDLERS);
+  const book = async (key: string): Promise<number> => {
+    await send('{"send":"bonus","input":{"cents":1}}', key);
+    return newer.of(key).bonus({ cents: 1 }, { timeout: '10s' });
+  };
+  expect(await book('alone')).toBe(2);
+  const keys = Array.from({ length: 20 }, (_, at) => `key-${at}`);
+  expect(await Promise.all(keys.map(book))).toEqual(keys.map(() => 2));
+  expect(await broker.parked()).toEqual([]);
+});
+
+it('lets an unknown call wait for minutes, however old it is', async () => {
+  const { broker, cluster, serve, send, ann } = await startBank();
+  await (await serve()).close();
+  await send('{"call":"bonus","input":{"cents":1}}');
+  await broker.advance('2h');
+  await serve();
+  await broker.advance('4m');
+  await cluster.entity('wallets', NEWER).serve(NEWER_HANDLERS);
+  expect(await ann.balance()).toBe(1);
+});
+
+it('waits only once for a stream of nonsense methods', async () => {
+  const { broker, serve, send, call, ann } = await startBank();
+  await serve();
+  for (let at = 0; at < 20; at++) await send(`{"call":"nonsense${at}"}`);
+  await broker.advance('5m');
+  expect(await ann.balance()).toBe(0);
+  expect(await call('{"call":"more"}')).toMatchObject({ refusal: { code: 'UNKNOWN_METHOD' } });
+  await broker.advance('61m');
+  await expect(call('{"call":"bonus"}')).rejects.toMatchObject({ code: 'DEADLINE' });
+});
+
+it('retries a send that no worker understands for `retryFor`, and then parks it', async () => {
+  const { broker, cluster, serve, send, failures } = await startBank();
+  await serve();
+  expect(await cluster.admin.subscriptions.list()).toMatchObject([{ retryForMilliseconds: 3_600_000 }]);
+  await cluster.admin.subscriptions.alter('wallets', 'entity', { retryFor: '10s' });
+  await send('{"send":"bonus"}');
+  await send('{"send":"credit","input":{"euros":1}}', 'bob');
+  await broker.advance('9s');
+  expect(await broker.parked()).toEqual([]);
+  await broker.advance('5s');
+  expect(await broker.parked()).toMatchObject([{ group: 'ann' }, { group: 'bob' }]);
+  expect(failures).toHaveLength(2);
+});
+
+it('keeps the longer settings of a newer deploy, and changes nothing at a restart', async () => {
+  const { broker, cluster, serve, warnings } = await startBank();
+  await serve();
+  await cluster.entity('wallets', { ...WALLET, idWindow: '2h', retryFor: 'forever' }).serve(HANDLERS);
+  for (const call of ['CreateTopic', 'AlterTopic', 'CreateSubscription', 'AlterSubscription'] as const)
+    broker.failNext('PERMISSION_DENIED', { call });
+  await serve();
+  expect(await cluster.admin.topics.list()).toMatchObject([{ idWindowMs: 7_200_000, retentionMs: 0 }]);
+  expect(await cluster.admin.subscriptions.list()).toMatchObject([
+    { retryForMilliseconds: Number.MAX_SAFE_INTEGER },
+  ]);
+  expect(warnings).not.toHaveBeenCalled();
+});
+
+it('rejects `closed` after a fatal error, and resolves it with the cluster', async () => {
+  const { broker, cluster, serve } = await startBank();
+  const other = new Cluster(broker.clientOptions);
+  const { closed } = await other.entity('wallets', WALLET).serve(HANDLERS);
+  other.close();
+  await closed;
+  const failure = (await serve()).closed.catch(({ code }) => code);
+  await cluster.admin.subscriptions.delete('wallets', 'entity');
+  await broker.advance('1m');
+  expect(await failure).toBe('UNKNOWN_SUBSCRIPTION');
+});
