@@ -4,6 +4,7 @@ import { about, count, size, span } from '@seriatim/protocol/words';
 import type { ComponentChildren } from 'preact';
 import type { Json } from './api.ts';
 import { decoded, indented, visible, visibleName } from './bytes.ts';
+import { isRefusalReply } from './entity-method.ts';
 import { may } from './live.ts';
 import type { StoredMessage } from './messages.ts';
 import { clockTime, number } from './parts.tsx';
@@ -38,6 +39,8 @@ export type Standing = 'settled' | 'parked' | 'waiting';
 
 interface EntryProps {
   readonly message: StoredMessage;
+  /** For an entity's message, such as `call deposit`. */
+  readonly method: string | undefined;
   readonly standing: Standing;
   readonly parts: readonly RecordPart[];
   /** What to say if no commit has settled the message. */
@@ -52,17 +55,21 @@ export function timerNameOf({ headers }: StoredMessage): string | undefined {
   return header && decoded(header.value);
 }
 
-export function TimelineEntry({ message, standing, parts, otherwise, movedFrom }: EntryProps) {
+export function TimelineEntry({ message, method, standing, parts, otherwise, movedFrom }: EntryProps) {
   const { headers, key, partition, sequence, timeMs, value } = message;
   const timerName = timerNameOf(message);
   const fields = [...(key === '' ? [] : [{ name: '(key)', value: key }]), ...headers];
   const hasCommit = parts.some(({ record }) => record.messages > 0);
+  const lastReply = parts.findLast(({ reply }) => reply?.value)?.reply?.value;
+  const isRefused = method !== undefined && isRefusalReply(lastReply?.beginning ?? '');
   const bytes = Math.floor((value.replace(/=+$/, '').length * 3) / 4);
   return (
     <li class={standing} data-sequence={sequence}>
       <div class="message">
         <p>
           <strong>#{number(sequence)}</strong> <span class="muted whole">{clockTime(timeMs)}</span>{' '}
+          {method !== undefined && <b class="method long">{method}</b>}{' '}
+          {isRefused && <span class="badge warning">refused</span>}{' '}
           {timerName !== undefined && <span class="badge long">timer {timerName}</span>}{' '}
           {standing !== 'settled' && (
             <span class={standing === 'parked' ? 'badge bad' : 'badge'}>

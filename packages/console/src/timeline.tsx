@@ -4,6 +4,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { Json } from './api.ts';
 import { visible } from './bytes.ts';
 import { isUnavailable } from './coverage.ts';
+import { ENTITY_SUBSCRIPTION, methodOf } from './entity-method.ts';
 import { may } from './live.ts';
 import { PAGE_MESSAGES, type StoredMessage } from './messages.ts';
 import { GROUP_STATES, Loaded, number, onFields, Unknown } from './parts.tsx';
@@ -98,7 +99,7 @@ function Pages({ place, found, start, setStart }: PagesProps) {
     <section class="card timeline" aria-label="History" aria-busy={answer.value === undefined}>
       <Pager page={page} last={found.lastSequence} go={go} />
       <Gaps page={page} searchOn={searchOn} />
-      <Entries page={page} />
+      <Entries page={page} isEntity={place.name === ENTITY_SUBSCRIPTION} />
       <Removed after={page.messages.at(-1)?.sequence ?? 0} before={page.next} />
     </section>
   );
@@ -240,7 +241,7 @@ function Removed({ after, before }: { after: number; before: number }) {
   );
 }
 
-function Entries({ page }: { page: Page }) {
+function Entries({ page, isEntity }: { page: Page; isEntity: boolean }) {
   const { found, messages, search } = page;
   const sequences = messages.map(({ sequence }) => sequence);
   const parts = partsBySequence(sequences, search?.records ?? []);
@@ -255,6 +256,7 @@ function Entries({ page }: { page: Page }) {
           <TimelineEntry
             key={`${routeEpoch} ${sequence}`}
             message={message}
+            method={isEntity ? methodOf(message.value) : undefined}
             standing={standing}
             parts={parts.get(sequence) ?? []}
             otherwise={standing === 'settled' ? withoutCommit(message, search) : ''}

@@ -1,6 +1,8 @@
 /** The history on a group's screen. TIMELINE_SCREENSHOTS names a folder for pictures of it. */
+import { Refusal } from '@seriatim/client';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
 import { openShop } from '../../../examples/checkout/shop.mjs';
 import { openBrowser } from '../../support/browser.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
@@ -92,6 +94,25 @@ test('the history shows what each step of the checkout did, as text, until the g
   await effect(9, 'Reply').toHaveLength(1);
   expect(await page.locator('main').textContent()).not.toContain('coffee');
   await shoot('deleted');
+});
+
+test('the history of an entity names its methods, and marks refusals', async () => {
+  const methods = { knock: {}, enter: {}, ring: { internal: true } } as const;
+  const doors = nodes.cluster.entity('doors', { state: z.int(), methods });
+  await using _worker = await doors.serve({
+    enter() {
+      throw new Refusal('locked');
+    },
+    knock: (self) => self.to(self.key).ring(),
+    ring() {},
+  });
+  await expect(doors.of('front').enter()).rejects.toThrow('locked');
+  await doors.of('front').knock();
+  await open('doors/entity/front');
+  await texts('.method').toEqual(['call enter', 'call knock', 'send ring']);
+  await texts('.badge').toEqual(['refused']);
+  await texts('[data-sequence="1"] .badge').toEqual(['refused']);
+  await shoot('entity');
 });
 
 test('the history of 10,000 steps comes in pages', async () => {
