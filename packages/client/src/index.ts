@@ -7,6 +7,7 @@
  * - {@link Reader} reads and follows stored messages.
  * - {@link TypedTopic} does all this with JSON values that fit a schema.
  * - {@link serveEvents} sends a group's messages to a browser.
+ * - {@link nodeHandler} and {@link fetchHandler} offer an entity over HTTP.
  * - {@link ClusterAdmin} manages topics, subscriptions, groups and nodes.
  *
  * Options for times take a {@link Duration}. Errors are of the class {@link SeriatimError}. In
@@ -196,6 +197,8 @@ export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts
 export type { TypedStateListOptions } from './typed/typed-states.ts';
 export type { TypedReplacingStep, TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
+export type { HttpHandlerOptions } from './web/http-handler-options.ts';
+export { fetchHandler, nodeHandler } from './web/http-handlers.ts';
 export { type ServeEventsOptions, serveEvents } from './web/serve-events.ts';
 
 // For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.

@@ -14,8 +14,8 @@ import {
 import { type SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import type { Identified, StoredMessage } from '../contracts/record.ts';
 import { nameText } from '../contracts/request-checks.ts';
-import { emitWarning } from '../contracts/standard-error.ts';
 import { Reader } from '../reader/reader.ts';
+import { errorReporter } from './error-reporter.ts';
 import { EventResponse } from './event-response.ts';
 import { GroupEvents } from './group-events.ts';
 
@@ -54,8 +54,6 @@ export interface ServeEventsOptions {
   readonly onError?: ((error: SeriatimError) => unknown) | undefined;
 }
 
-/** Each open page fails again every second while the cause lasts. */
-const WARNING_PAUSE_MILLISECONDS = 60_000;
 const FAILURE = { code: 'INTERNAL', message: 'the events are not available', outcome: 'not-applied' };
 
 const REQUEST = accepting('a request of node:http', (value) => hasMethods(value, 'on') && 'headers' in value);
@@ -73,9 +71,6 @@ const OPTIONS = fields<ServeEventsOptions>({
   data: optional(callback()),
   onError: optional(callback()),
 });
-
-/** When the last warning for each error code was given. */
-const warnedAt = new Map<string, number>();
 
 /**
  * Answers a request of `node:http` or Express with a group's messages, as server-sent events. The
@@ -106,16 +101,10 @@ export async function serveEvents(
 ): Promise<void> {
   REQUEST(request, 'request');
   RESPONSE(response, 'response');
-  const { cluster, topic, group, after, last, data, onError = warn } = OPTIONS(options, 'options');
+  const { cluster, topic, group, after, last, data, onError } = OPTIONS(options, 'options');
   const events = new EventResponse(request, response);
   if (!events.isOpen) return;
-  const report = async (error: SeriatimError): Promise<void> => {
-    try {
-      await onError(error);
-    } catch (failure) {
-      warn(failure);
-    }
-  };
+  const report = errorReporter('serveEvents', onError);
   try {
     // A read without a group would show all groups.
     if (nameText(group, 'group') === '') throw invalidArgument('group', 'it is empty');
@@ -139,12 +128,4 @@ export async function serveEvents(
 function lastEventIdOf({ headers, url = '' }: IncomingMessage): string | null {
   const query = new URLSearchParams(/\?.*/.exec(url)?.[0]);
   return headers['last-event-id']?.toString() || query.get('lastEventId');
-}
-
-function warn(error: unknown): void {
-  const { code, message } = toSeriatimError(error);
-  const now = performance.now();
-  if (now - (warnedAt.get(code) ?? Number.NEGATIVE_INFINITY) < WARNING_PAUSE_MILLISECONDS) return;
-  warnedAt.set(code, now);
-  emitWarning(`serveEvents: ${code}: ${message}`, 'SeriatimWarning');
 }

@@ -116,6 +116,10 @@ const connecting = ({ clientOptions: { endpoints, clock, transport } }: Scene) =
 });
 export const sharing = now(({ cluster }) => ({ options: { cluster } }));
 export const owning = now((scene) => ({ options: connecting(scene) }));
+const handling = now(({ cluster }) => ({
+  entity: cluster.entity('e', { state: SCHEMA, methods: { add: {} } }),
+  options: { authorize: Boolean, prefix: '/e', bodyBytesMax: 100, ...limit(), onError: String },
+}));
 
 /** The functions and constructors that the package exports. */
 export const EXPORTS: Subject['calls'] = {
@@ -127,6 +131,8 @@ export const EXPORTS: Subject['calls'] = {
   fakeMessage: now(() => ({
     message: { ...message(), topic, partition: 1, offset: 2, sequence: 3, attempt: 4, timestamp: 5 },
   })),
+  nodeHandler: handling,
+  fetchHandler: handling,
   // A wrong choice of messages does not reject. serve-events.test.ts covers those options.
   serveEvents: ({ cluster }) => {
     const request = Object.assign(new IncomingMessage(new Socket()), { method: 'HEAD' });
