@@ -350,6 +350,16 @@ importers:
         specifier: workspace:*
         version: link:../client
 
+  packages/postgres:
+    dependencies:
+      '@seriatim/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+    devDependencies:
+      '@seriatim/client':
+        specifier: workspace:*
+        version: link:../client
+
   packages/protocol:
     dependencies:
       '@grpc/grpc-js':

@@ -17,7 +17,7 @@ import { root } from './prepare.mjs';
 export const BUNDLES = `dist/node_modules/${SCOPE}`;
 
 /** The packages whose code is in `seriatim`. */
-export const bundled = () => withDependencies(['cli', 'testing', 'opentelemetry']);
+export const bundled = () => withDependencies(['cli', 'testing', 'opentelemetry', 'postgres']);
 
 /**
  * The packages of other projects that these packages of ours need, with their versions.
@@ -36,6 +36,7 @@ const ENTRIES = {
   index: '@seriatim/client',
   testing: '@seriatim/testing',
   opentelemetry: '@seriatim/opentelemetry',
+  postgres: '@seriatim/postgres',
   protocol: '@seriatim/protocol',
 };
 

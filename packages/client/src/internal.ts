@@ -6,7 +6,8 @@ export type { DeliveredMessage } from './consumer/delivery.ts';
 export type { OpenStep } from './consumer/steps/open-step.ts';
 export { StepChain } from './consumer/steps/step-chain.ts';
 export * as argumentChecks from './contracts/arguments.ts';
-export { UnreachableError } from './contracts/error.ts';
+export { toSeriatimError, UnreachableError } from './contracts/error.ts';
+export { groupProblem, type MessageInput, readMessages } from './contracts/message-input.ts';
 export type {
   BrokerConnection,
   BrokerTransport,
@@ -16,3 +17,5 @@ export type {
   IncomingStream,
   TimerKind,
 } from './contracts/ports.ts';
+export { reasonOf } from './contracts/reason.ts';
+export { emitWarning } from './contracts/standard-error.ts';

@@ -24,6 +24,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   console: ['protocol'],
   sqs: ['client', 'protocol'],
   opentelemetry: ['client'],
+  postgres: ['client', 'protocol'],
   cli: ['client', 'protocol', 'broker', 'sqs'],
   testing: ['client', 'protocol', 'broker', 'storage', 'multiraft'],
   testkit: ['bytes', 'raft', 'multiraft', 'storage', 'protocol', 'broker', 'client'],

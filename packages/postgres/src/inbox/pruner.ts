@@ -1,0 +1,42 @@
+import { type Queryable, queryJson } from '../database.ts';
+import { throttledWarning } from '../warnings.ts';
+
+const PRUNE_MILLISECONDS = 60_000;
+/** Rows that one statement deletes. Further statements follow at once. */
+const PRUNED_ROWS_MAX = 5_000;
+
+/** Deletes an inbox's expired rows while it is in use. It has no timer, so nobody has to close it. */
+export class Pruner {
+  readonly #database: Queryable;
+  readonly #statement: string;
+  readonly #pauseMilliseconds: number;
+  readonly #warn: (error: unknown) => void;
+  /** On the scale of `performance.now()`. Infinite while it prunes. */
+  #dueAt = 0;
+
+  constructor(database: Queryable, table: string, keepMilliseconds: number) {
+    this.#database = database;
+    this.#pauseMilliseconds = Math.min(keepMilliseconds, PRUNE_MILLISECONDS);
+    this.#warn = throttledWarning('SERIATIM_INBOX', `can't delete the expired rows of ${table}`);
+    this.#statement = `with pruned as (
+        delete from ${table} where ctid = any (array(
+          select ctid from ${table} where expires_at < statement_timestamp()
+          order by expires_at limit ${PRUNED_ROWS_MAX} for update skip locked))
+        returning 1
+      )
+      select count(*)::text as result from pruned`;
+  }
+
+  /** Never rejects. */
+  async pruneIfDue(): Promise<void> {
+    if (performance.now() < this.#dueAt) return;
+    this.#dueAt = Number.POSITIVE_INFINITY;
+    try {
+      let pruned = PRUNED_ROWS_MAX;
+      while (pruned === PRUNED_ROWS_MAX) pruned = await queryJson<number>(this.#database, this.#statement);
+    } catch (error) {
+      this.#warn(error);
+    }
+    this.#dueAt = performance.now() + this.#pauseMilliseconds;
+  }
+}

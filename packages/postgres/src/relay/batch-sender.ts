@@ -1,0 +1,99 @@
+import { type Cluster, SeriatimError } from '@seriatim/client';
+import { toSeriatimError } from '@seriatim/client/internal';
+import { type Batch, batchesBy, keyOf, keysOf, type Mark, type Outcome, type Position } from './batch.ts';
+import type { Lease } from './lease.ts';
+import { MarkResolver } from './mark-resolver.ts';
+import { NamedProducer } from './named-producer.ts';
+
+/** How long the relay leaves a topic out after a request for it has failed as a whole. */
+const TOPIC_PAUSE_MILLISECONDS = 1_000;
+/** With these errors, a relay on another machine might do better. */
+const CUT_OFF: readonly string[] = ['PEER_UNREACHABLE', 'DEADLINE', 'UNAUTHENTICATED', 'WRONG_CLUSTER'];
+
+/** Takes batches through their steps: ask for the position, write the mark, and send. */
+export class BatchSender {
+  /** Each batch puts one outcome here as soon as it has one. The term takes them out. */
+  readonly outcomes: Outcome[] = [];
+  /** Since when no request has reached the cluster, on the scale of `performance.now()`. */
+  cutOffSince: number = Number.POSITIVE_INFINITY;
+  readonly #cluster: Cluster;
+  readonly #lease: Lease;
+  readonly #signal: AbortSignal;
+  /** The lease's own name, and those of marks from before a restart of the database. */
+  readonly #producers = new Map<string, NamedProducer>();
+  readonly #pausedUntil = new Map<string, number>();
+
+  constructor(cluster: Cluster, lease: Lease, signal: AbortSignal) {
+    this.#cluster = cluster;
+    this.#lease = lease;
+    this.#signal = signal;
+  }
+
+  pausedTopics(): string[] {
+    for (const [topic, until] of this.#pausedUntil)
+      if (until <= performance.now()) this.#pausedUntil.delete(topic);
+    return [...this.#pausedUntil.keys()];
+  }
+
+  /** If this rejects, the term must end. */
+  async send(batches: readonly Batch[]): Promise<void> {
+    const nameOf = ({ mark }: Batch): string => mark?.producerName ?? this.#lease.producerName;
+    const rounds: Promise<void>[] = [];
+    for (const [topic, ofTopic] of batchesBy(batches, (batch) => batch.topic))
+      for (const [name, ofName] of batchesBy(ofTopic, nameOf)) rounds.push(this.#round(topic, name, ofName));
+    await Promise.all(rounds);
+  }
+
+  async #round(topic: string, producerName: string, batches: readonly Batch[]): Promise<void> {
+    const producer =
+      this.#producers.get(producerName) ?? new NamedProducer(this.#cluster, producerName, this.#signal);
+    this.#producers.set(producerName, producer);
+    const positions = await this.#positions(producer, topic, batches);
+    const resolver = new MarkResolver(this.#cluster, this.#signal);
+    const resolutions: Promise<unknown>[] = [];
+    const marks: { batch: Batch; mark: Mark }[] = [];
+    for (const [index, position] of positions.entries()) {
+      const batch = batches[index] as Batch;
+      if (position instanceof SeriatimError) this.outcomes.push(unanswered(batch, position));
+      else if (batch.mark === null)
+        marks.push({ batch, mark: { producerName, before: position, rows: keysOf(batch.rows) } });
+      else {
+        const resolved = resolver
+          .resolve(batch, batch.mark, position)
+          .catch((error) => unanswered(batch, toSeriatimError(error)));
+        resolutions.push(resolved.then((outcome) => this.outcomes.push(outcome)));
+      }
+    }
+    const marked = marks.length === 0 ? new Set() : await this.#lease.mark(marks);
+    const sends = marks.map(async ({ batch, mark }) => {
+      const outcome = marked.has(keyOf(batch))
+        ? await producer.send(batch, mark.before)
+        : { batch, stored: [] };
+      this.outcomes.push(outcome);
+    });
+    await Promise.all([...resolutions, ...sends]);
+  }
+
+  async #positions(
+    producer: NamedProducer,
+    topic: string,
+    batches: readonly Batch[],
+  ): Promise<(Position | SeriatimError)[]> {
+    try {
+      const positions = await producer.positions(topic, batches);
+      this.cutOffSince = Number.POSITIVE_INFINITY;
+      return positions;
+    } catch (error) {
+      if (!(error instanceof SeriatimError)) throw error;
+      if (CUT_OFF.includes(error.code)) this.cutOffSince = Math.min(this.cutOffSince, performance.now());
+      this.#pausedUntil.set(topic, performance.now() + TOPIC_PAUSE_MILLISECONDS);
+      return batches.map(() => error);
+    }
+  }
+}
+
+function unanswered(batch: Batch, error: SeriatimError): Outcome {
+  if (batch.mark !== null && error.code === 'WRITER_UNKNOWN')
+    return { batch, stored: [], failure: { type: 'forgotten', error, rows: batch.mark.rows } };
+  return { batch, stored: [], failure: { type: 'unknown', error, rows: batch.rows.slice(0, 1) } };
+}
