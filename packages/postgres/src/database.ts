@@ -5,7 +5,7 @@ import { argumentChecks as checks } from '@seriatim/client/internal';
 
 /** A pool or a connection of `pg`, or your adapter for another driver. */
 export interface Queryable {
-  /** Runs one statement with the parameters `$1`, `$2`, …. Resolves with `{ rows }` or the rows. */
+  /** Runs one statement with parameters `$1`, `$2`, …. Resolves with `{ rows }` or the rows. */
   query(text: string, values: string[]): PromiseLike<unknown>;
 }
 

@@ -1,4 +1,4 @@
-/** The header with the id of a message's row. It stays the same if a restore sends the row again. */
+/** The header with the id of a message's row. It stays if a restore sends the row again. */
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import type { StoredMessage } from '@seriatim/client';
@@ -7,7 +7,7 @@ export const OUTBOX_ID_HEADER = 'seriatim-outbox-id';
 
 type Target = Pick<StoredMessage, 'topic' | 'group'>;
 
-/** Follows the id in the header. A copy that is forwarded elsewhere is then a message of its own. */
+/** Follows the id in the header. A copy that is forwarded elsewhere then counts as new. */
 export const targetSuffix = ({ topic, group }: Target): string =>
   `:${crc32(`${topic} ${group}`).toString(16).padStart(8, '0')}`;
 

@@ -14,7 +14,7 @@ const MESSAGE_ID = checks.accepting<string>(
   (id) => typeof id === 'string' && /^[0-9a-f]{32}$/.test(id),
 );
 
-/** The 32 hex digits under which an inbox records a message. They are stored, so they can't change. */
+/** The 32 hex digits under which an inbox records a message. They must never change. */
 export function inboxKeyOf(message: InboxMessage): string {
   const messageId = MESSAGE_ID(checks.object(message, 'message')['messageId'], 'message.messageId');
   const outboxId = message.timer === undefined ? outboxIdOf(message) : undefined;

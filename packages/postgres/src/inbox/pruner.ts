@@ -5,7 +5,7 @@ const PRUNE_MILLISECONDS = 60_000;
 /** Rows that one statement deletes. Further statements follow at once. */
 const PRUNED_ROWS_MAX = 5_000;
 
-/** Deletes an inbox's expired rows while it is in use. It has no timer, so nobody has to close it. */
+/** Deletes an inbox's expired rows while it is in use. It has no timer, so it needs no close. */
 export class Pruner {
   readonly #database: Queryable;
   readonly #statement: string;

@@ -66,10 +66,11 @@ export const sameGroup = (one: string, other: string): string =>
 
 /**
  * A query for the `ctid` of each row of `group` that the JSON array `keys` names. `offset 0` forces
- * one look-up for each key, because the statistics of a queue are often far from the truth.
+ * one look-up for each key, because the statistics of a queue are often far from the truth. The
+ * limit only lowers the estimated cost, so that the server does not compile each statement.
  */
 export const rowsNamed = ({ messages }: OutboxTables, group: string, keys: string): string => `
   select found.ctid from json_to_recordset(${keys}) as named (number bigint, id uuid), lateral (
     select ctid from ${messages} m
     where ${sameGroup('m', group)} and m.number = named.number and m.id = named.id offset 0
-  ) found`;
+  ) found limit (select null::integer)`;

@@ -1,4 +1,4 @@
-/** Reads the table group by group. A group that is left out costs one look-up, whatever it holds. */
+/** Reads the table group by group. A group that is left out costs the same at any size. */
 import { Buffer } from 'node:buffer';
 import { type Queryable, queryJson } from '../database.ts';
 import { type OutboxTables, sameGroup } from '../outbox/outbox-tables.ts';
@@ -22,7 +22,7 @@ interface PageResult extends Pick<Page, 'last'> {
   readonly batches: readonly (Omit<Batch, 'group' | 'markedAt'> & { readonly markAge: number | null })[];
 }
 
-/** Leaves out the groups that wait for a retry. `leftOut` has names of topics and keys of groups. */
+/** Leaves out groups that wait for a retry. `leftOut` has names of topics and keys of groups. */
 export async function readPage(
   database: Queryable,
   tables: OutboxTables,
@@ -47,7 +47,10 @@ export async function readPage(
 
 const HAS_ROOM = `w.steps < ${PAGE_GROUPS_MAX} and w.taken < ${PAGE_ROWS_MAX} and w.bytes < ${PAGE_BYTES_MAX}`;
 
-/** UTF-8 has no byte `ff`, so that name comes after all groups of a topic. */
+/**
+ * UTF-8 has no byte `ff`, so that name comes after all groups of a topic. A limit that the planner
+ * can't see makes it follow the index, where it might otherwise sort all rows of a large group.
+ */
 const statementOf = ({ messages, groups }: OutboxTables): string => `
   with recursive seriatim_walk (topic, message_group, steps, taken, bytes, batch) as (
     select $1::text collate "C", decode($2, 'hex'), 0, 0::bigint, 0::bigint, null::json
@@ -74,7 +77,7 @@ const statementOf = ({ messages, groups }: OutboxTables): string => `
         select *, sum(m.bytes) over (order by m.number rows unbounded preceding) as total
         from (
           select * from ${messages} m where ${sameGroup('m', 'head')} and m.number >= head.number
-          order by m.number limit ${BATCH_ROWS_MAX}
+          order by m.number limit (select ${BATCH_ROWS_MAX})
         ) m
         limit case
           when g.retry_at > statement_timestamp() then 0

@@ -144,7 +144,7 @@ export class NamedProducer {
     this.#signal.addEventListener('abort', abort);
     const opened = new Promise<Opened>((resolve) => {
       producer.events.once('identity', (identity) => {
-        // In a new cluster, the producer takes a new epoch by itself. No mark covers its sends there.
+        // In a new cluster, the producer takes a new epoch by itself. No mark covers that.
         producer.events.once('identity', abort);
         resolve({ ...identity, producer, clusterId: this.#cluster.identity.id });
       });
