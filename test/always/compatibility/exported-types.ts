@@ -9,7 +9,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript-oldest';
 
-const PACKAGES = ['client', 'protocol', 'testing', 'opentelemetry', 'cli'] as const;
+const PACKAGES = ['client', 'protocol', 'testing', 'opentelemetry', 'postgres', 'cli'] as const;
 /** In an `index.ts`, the exports below this comment are not public. */
 const INTERNAL = /^\/\/ For (sister|the other) packages/m;
 const STRUCTURE = ts.TypeFlags.Object | ts.TypeFlags.Intersection;

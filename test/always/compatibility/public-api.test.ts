@@ -10,7 +10,7 @@ it('offers all that the record of the public API lists', async () => {
   const recorded = recordedLines();
   const kinds = new Set(recorded.map((line) => line.split(' ')[0]));
   expect([...kinds].join(' ')).toBe(
-    'cli client command json metric opentelemetry proto protocol route script setting testing variable',
+    'cli client command json metric opentelemetry postgres proto protocol route script setting testing variable',
   );
   expect(brokenLines(recorded, await offerOf(repository)), ADVICE).toEqual([]);
 });

@@ -5,8 +5,9 @@ import { expect, it } from 'vitest';
 import { repository, sourceFiles } from '../../support/source-files.ts';
 import { followPage } from './follow-page.ts';
 
-/** These pages need the tools of a language, or the machine for themselves. */
+/** These pages need other programs, or the machine for themselves. */
 const FOLLOWED_ELSEWHERE: Readonly<Record<string, string>> = {
+  'docs/build/postgres.md': 'test/always/manual/postgres-page.test.ts',
   'docs/build/test.md': 'test/always/manual/test-page.proof.ts',
   'docs/clients/go.md': 'test/always/languages/go-client.proof.ts',
   'docs/clients/java.md': 'test/always/languages/java-client.proof.ts',

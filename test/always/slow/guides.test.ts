@@ -18,7 +18,7 @@ const GUIDES = [
 ];
 
 /** The files from whose doc comments the API reference is generated. */
-const SOURCES = ['client', 'testing', 'opentelemetry'].flatMap((name) =>
+const SOURCES = ['client', 'testing', 'opentelemetry', 'postgres'].flatMap((name) =>
   sourceFiles(`packages/${name}/src`, ['.ts']),
 );
 

@@ -15,7 +15,7 @@ import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../../support/user-project.ts';
 
-const PUBLIC_PACKAGES = ['client', 'testing', 'opentelemetry', 'broker', 'cli'];
+const PUBLIC_PACKAGES = ['client', 'testing', 'opentelemetry', 'postgres', 'broker', 'cli'];
 const SLOW = { timeout: INSTALL_MILLISECONDS_MAX };
 const { version, dependencies, devDependencies } = JSON.parse(
   readFileSync(join(repository, 'package.json'), 'utf8'),
@@ -33,9 +33,11 @@ async function install(what: string, manifest?: object): Promise<string> {
 const USE_OF_ALL_ENTRIES = `
   import { SeriatimError } from 'seriatim';
   import { instrumentSeriatim } from 'seriatim/opentelemetry';
+  import { outbox } from 'seriatim/postgres';
   import { TestBroker } from 'seriatim/testing';
   async function main(): Promise<void> {
     instrumentSeriatim();
+    await outbox({ query: async () => [] }).ensure();
     const broker = await TestBroker.start();
     const send = () => broker.cluster.producer().send('sales', { group: 'order-17', value: 'paid' });
     await send().catch((error) => console.log(error instanceof SeriatimError && error.code));
@@ -274,6 +276,7 @@ describe('all packages in one project', () => {
     const names = {
       seriatim: 'client',
       'seriatim/testing': 'testing',
+      'seriatim/postgres': 'postgres',
       'seriatim/protocol': 'protocol',
       'seriatim/opentelemetry': 'opentelemetry',
       ...Object.fromEntries([...PUBLIC_PACKAGES, 'protocol'].map((name) => [`@seriatim/${name}`, name])),

@@ -1,0 +1,127 @@
+import type pg from 'pg';
+import { fakeMessage, Postpone } from 'seriatim';
+import { inbox } from 'seriatim/postgres';
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { begin, eventually, newPool, newScene, to, usePostgres } from './scene.ts';
+
+usePostgres();
+
+type Transaction = Pick<pg.Pool, 'query'>;
+const message = fakeMessage({ group: 'a', value: '1' });
+const book = (_: unknown, transaction: Transaction) => transaction.query('insert into booked default values');
+
+async function newInbox(given?: pg.Pool) {
+  const pool = given ?? (await newPool());
+  const handled = inbox(pool, { subscription: 'billing' });
+  await handled.ensure();
+  await pool.query('create table booked (cents integer)');
+  return {
+    pool,
+    handled,
+    count: async (table = 'booked') => (await pool.query(`select from ${table}`)).rowCount,
+  };
+}
+
+it('handles a message once for each subscription, also side by side', async () => {
+  const { pool, handled, count } = await newInbox();
+  await Promise.all([message, message, message].map(handled.handler(book)));
+  expect(await count()).toBe(1);
+  await inbox(pool, { subscription: 'audit' }).handler(book)(message);
+  expect(await count()).toBe(2);
+});
+
+it.each<[string, (transaction: Transaction) => unknown, string | typeof Postpone]>([
+  ['throws', () => Promise.reject(new Error('no')), 'no'],
+  ['swallows an error', (transaction) => transaction.query('select 1/0').catch(() => {}), 'savepoint'],
+  ['rolls back', (transaction) => transaction.query('rollback'), 'ended its transaction'],
+  [
+    'loses its connection',
+    (transaction) => transaction.query('select pg_terminate_backend(pg_backend_pid())'),
+    Postpone,
+  ],
+])('records nothing if the handler %s', async (_, act, error) => {
+  const { handled, count } = await newInbox();
+  const handle = handled.handler((one, transaction) => book(one, transaction).then(() => act(transaction)));
+  await expect(handle(message)).rejects.toThrow(error);
+  expect(await count()).toBe(0);
+  await handled.handler(book)(message);
+  expect(await count()).toBe(1);
+});
+
+it('frees the locks of a handler that hangs when its signal aborts', async () => {
+  const { handled, count } = await newInbox();
+  const lease = new AbortController();
+  const { messageId, topic, group, headers } = message;
+  const copy = { messageId, topic, group, headers, signal: lease.signal };
+  const hanging = await new Promise<Transaction>((resolve) => {
+    void handled.handler<typeof copy>((_, transaction) => new Promise(() => resolve(transaction)))(copy);
+  });
+  lease.abort();
+  await handled.handler(book)(message);
+  await expect(book(message, hanging)).rejects.toThrow('has ended');
+  expect(await count()).toBe(1);
+});
+
+it('commits durably, and limits the idle time, only in its own transaction', async () => {
+  const { pool, handled } = await newInbox(await newPool({ max: 1, options: '-c synchronous_commit=off' }));
+  const text =
+    "select current_setting('synchronous_commit') || ' ' || current_setting('idle_in_transaction_session_timeout') as both";
+  const seen: string[] = [];
+  await handled.handler(async (_, transaction) => seen.push((await transaction.query(text)).rows[0].both))(
+    message,
+  );
+  expect([...seen, (await pool.query(text)).rows[0].both]).toEqual(['on 1min', 'off 0']);
+});
+
+it('records in your own transaction, and refuses wrong arguments', async () => {
+  const { pool, handled } = await newInbox();
+  await expect(handled.add(pool, message)).rejects.toThrow('not a pool');
+  const connection = await begin(pool);
+  expect([await handled.add(connection, message), await handled.add(connection, message)]).toEqual([
+    true,
+    false,
+  ]);
+  await expect(handled.add(connection, {} as never)).rejects.toThrow('messageId');
+  expect(() => inbox(connection, { subscription: 'billing' }).handler(book)).toThrow('needs a pool');
+  expect(() => inbox(pool, { subscription: 'billing', keep: 7 })).toThrow('keep');
+  expect(() => inbox(pool, {} as never)).toThrow('subscription');
+});
+
+it('deletes all expired rows, and keeps a new one for 7 days', async () => {
+  const { pool, handled, count } = await newInbox();
+  await pool.query(
+    "insert into seriatim_inbox select 'gone', gen_random_uuid(), now() from generate_series(1, 6000)",
+  );
+  await handled.handler(book)(message);
+  await eventually(async () => (await count('seriatim_inbox')) === 1);
+  expect(await count("seriatim_inbox where expires_at - now() between '167 hours' and '168 hours'")).toBe(1);
+});
+
+it('skips a row that a restore sends again, but no forwarded copy', async () => {
+  const { pool, broker, commit, relay, drained } = await newScene();
+  const { handled } = await newInbox(pool);
+  const { cluster } = broker;
+  await cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
+  await commit(to('a', '1'));
+  await pool.query('create table backup as table seriatim_outbox');
+  relay();
+  await drained();
+  await pool.query('insert into seriatim_outbox overriding system value table backup');
+  await drained();
+  const stored = await broker.messages('orders');
+  await cluster.producer().send(
+    'orders',
+    stored.map(({ headers }) => ({ group: 'b', value: '2', headers })),
+  );
+  const consumer = cluster.topic('orders', { schema: z.number() }).consumer({ subscription: 'billing' });
+  void consumer.run(
+    handled.handler(({ value }, transaction) =>
+      transaction.query('insert into booked values ($1)', [value * 100]),
+    ),
+  );
+  await broker.drain();
+  expect((await pool.query('table booked order by 1')).rows.map(({ cents }) => cents)).toEqual([
+    100, 200, 200,
+  ]);
+});

@@ -1,0 +1,235 @@
+import { Cluster } from 'seriatim';
+import { outbox } from 'seriatim/postgres';
+import { TestBroker } from 'seriatim/testing';
+import { expect, it, onTestFinished } from 'vitest';
+import { ProcessCluster } from '../../../support/process-cluster.ts';
+import { begin, eventually, newScene, PAUSE_POINTS, to, usePostgres } from './scene.ts';
+
+usePostgres();
+
+it.each(PAUSE_POINTS)('doubles nothing if a relay pauses %s for longer than idWindow', async (point) => {
+  const { broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
+  await commit(to('a', '1', '2'));
+  const wake = await pausedRelay(point);
+  await broker.advance('11m');
+  await commit(to('a', '3'));
+  await expireLease();
+  relay();
+  await drained();
+  await wake();
+  await commit(to('a', '4'));
+  await drained();
+  expect(await values()).toEqual(['1', '2', '3', '4']);
+});
+
+it("does not let a relay that wakes remove its successor's mark", async () => {
+  const { pool, commit, pausedRelay, expireLease } = await newScene();
+  await commit(to('a', '1'));
+  const wake = await pausedRelay('before the deletion');
+  await commit(to('a', '2'));
+  await expireLease();
+  await pausedRelay('before the send');
+  await wake();
+  expect((await pool.query('select from seriatim_outbox_groups where mark is not null')).rowCount).toBe(1);
+});
+
+it('sends no row that the server has lost before the mark', async () => {
+  const { pool, commit, pausedRelay, values } = await newScene();
+  await commit([...to('a', 'lost'), ...to('b', 'kept')]);
+  const wake = await pausedRelay('before the mark');
+  await pool.query("update seriatim_outbox set id = default, value = 'new' where value = 'lost'");
+  await wake();
+  expect(await values()).toEqual(['kept']);
+});
+
+it('commits its marks durably under synchronous_commit=off', async () => {
+  const { pool, commit, relay, drained } = await newScene({ options: '-c synchronous_commit=off' });
+  await pool.query(`create table seen (setting text);
+    create function note() returns trigger language plpgsql as $$ begin
+      insert into seen values (current_setting('synchronous_commit')); return null; end $$;
+    create constraint trigger note after insert or delete on seriatim_outbox_groups
+      initially deferred for each row execute function note()`);
+  await commit(to('a', '1'));
+  relay();
+  await drained();
+  expect((await pool.query('table seen')).rows).toEqual([{ setting: 'on' }, { setting: 'on' }]);
+});
+
+it('does not take the messages of another table or producer for its own', async () => {
+  const { pool, broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
+  await commit(to('a', '1'));
+  await pausedRelay('before the send');
+  const second = outbox(pool, { table: 'second' });
+  await second.ensure();
+  await commit(to('a', 'table'), 'orders', second);
+  relay(second);
+  await drained(0, second);
+  await expireLease();
+  await (await pausedRelay('before the send'))();
+  await commit(to('a', '2'));
+  const wake = await pausedRelay('before the send');
+  await broker.cluster.producer().send('orders', to('a', 'producer'));
+  await wake();
+  expect(await values()).toEqual(['table', '1', 'producer', '2']);
+});
+
+it('resolves the mark of a restored table under its old name', async () => {
+  const { pool, commit, pausedRelay, relay, drained, values } = await newScene();
+  await commit(to('a', '1'));
+  await pausedRelay('before the deletion');
+  const copy = outbox(pool, { table: 'restored' });
+  await copy.ensure();
+  await pool.query(`begin; set local session_replication_role = replica;
+    insert into restored overriding system value table seriatim_outbox;
+    insert into restored_groups table seriatim_outbox_groups;
+    alter table restored alter number restart 3; commit`);
+  await commit(to('a', '2'), 'orders', copy);
+  relay(copy);
+  await drained(0, copy);
+  expect(await values()).toEqual(['1', '2']);
+});
+
+it("does not trust another cluster's count", async () => {
+  const { pool, commit, pausedRelay, expireLease, relay, drained } = await newScene();
+  const other = await TestBroker.start();
+  onTestFinished(() => other.close());
+  await other.cluster.admin.topics.create({ name: 'orders' });
+  other.cluster.identity.confirmed('restored');
+  await commit(to('a', 'new'));
+  await pausedRelay('before the send');
+  const { producerName } = (await pool.query('table seriatim_outbox_groups')).rows[0].mark;
+  await other.cluster.producer({ producerName }).send('orders', to('a', 'old'));
+  await expireLease();
+  relay(undefined, other.cluster);
+  await drained();
+  expect((await other.messages('orders')).map(({ value }) => `${value}`)).toEqual(['old', 'new']);
+});
+
+it.each([
+  ['retry', ['1', '2', '3']],
+  ['skip', ['3']],
+] as const)('waits for %s if the group has ended since an interrupted send', async (action, expected) => {
+  const { pool, broker, events, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
+  await broker.cluster.admin.topics.create({
+    name: 'brief',
+    partitions: 1,
+    retention: '10m',
+    groupTtl: '10m',
+    cleanupInterval: '1m',
+  });
+  await commit(to('a', '1', '2'), 'brief');
+  await pausedRelay('before the deletion');
+  await broker.advance('1h');
+  await pool.query("update seriatim_outbox_groups set marked_at = marked_at - interval '1 hour'");
+  await commit(to('a', '3'), 'brief');
+  await expireLease();
+  relay();
+  await eventually(async () => (await events.status()).stoppedGroups === 1);
+  const [stopped] = (await events.status()).stopped;
+  expect(stopped).toMatchObject({ group: 'a', code: 'WRITER_UNKNOWN', messages: 2 });
+  expect(await events[action](stopped?.id ?? '')).toBe(true);
+  await drained();
+  expect(await values('a', 'brief')).toEqual(expected);
+  expect(await events[action](stopped?.id ?? '')).toBe(false);
+});
+
+it('stores a message once if its send times out without an answer', async () => {
+  const { broker, commit, relay, drained, values } = await newScene();
+  const heal = broker.loseAnswer({ times: Number.POSITIVE_INFINITY });
+  await commit(to('a', '1', '2'));
+  relay();
+  await drained();
+  heal();
+  await commit(to('a', '3'));
+  await drained();
+  expect(await values()).toEqual(['1', '2', '3']);
+});
+
+it('goes on beside a missing topic, and into a topic that was created again', async () => {
+  const { broker, events, commit, relay, drained, values, errors } = await newScene();
+  const { topics } = broker.cluster.admin;
+  await commit(to('a', 'waits'), 'absent');
+  await commit(to('a', 'old 1', 'old 2'));
+  relay();
+  await drained(1);
+  expect((await events.status()).stopped).toMatchObject([{ topic: 'absent', code: 'UNKNOWN_TOPIC' }]);
+  expect(errors[0]).toMatchObject({ code: 'UNKNOWN_TOPIC', details: { topic: 'absent', group: 'a' } });
+  await topics.delete('orders');
+  for (const name of ['orders', 'absent']) await topics.create({ name });
+  await commit(to('a', 'new'));
+  await drained();
+  expect([await values('a'), await values('a', 'absent')]).toEqual([['new'], ['waits']]);
+});
+
+it('stops only the group of a refused row, and does not read the rows behind it', async () => {
+  const { pool, events, commit, relay, drained, values } = await newScene();
+  const behind = Array.from({ length: 3_000 }, (_, index) => `${index}`);
+  await commit(to('a', 'x', 'y', 'bad', ...behind));
+  const { rows } = await pool.query(
+    "update seriatim_outbox set value = repeat('x', 2000000)::bytea where value = 'bad' returning id",
+  );
+  let walk: [string, string[]] = ['', []];
+  const query = (text: string, given: string[]) => {
+    if (text.includes('recursive'))
+      walk = [`explain (analyze, timing off, costs off) ${text}`, ['', '', '{}']];
+    return pool.query(text, given);
+  };
+  relay(outbox({ query }));
+  await eventually(async () => (await events.status()).stoppedGroups === 1);
+  await commit(to('b', 'other'));
+  await drained(3_001);
+  expect(await values()).toEqual(['x', 'y', 'other']);
+  expect((await events.status()).stopped).toMatchObject([
+    { id: rows[0].id, code: 'MESSAGE_TOO_LARGE', messages: 1 },
+  ]);
+  expect(JSON.stringify((await pool.query(...walk)).rows)).not.toMatch(/(rows=|Filter: )\d\d/);
+  expect(await events.skip(rows[0].id)).toBe(true);
+  await drained();
+  expect(await values('a')).toEqual(['x', 'y', ...behind]);
+});
+
+it('sends to the other partitions while one has no leader', async () => {
+  const nodes = await ProcessCluster.start({ nodes: 3 });
+  onTestFinished(() => nodes.destroy());
+  const { events, commit, relay, drained } = await newScene();
+  await nodes.admin.topics.create({ name: 'orders', partitions: 3, replicas: 1 });
+  const messages = Array.from({ length: 30 }, (_, index) => ({ group: `${index}`, value: '' }));
+  const receipts = await nodes.cluster.producer().send('orders', messages);
+  const cutOff = receipts.filter(({ partition }) => partition === 0).length;
+  const node = await nodes.leaderOf('orders', 0);
+  await nodes.kill(node);
+  await commit(messages);
+  relay(events, nodes.cluster);
+  await drained(cutOff);
+  expect((await events.status()).stoppedGroups).toBe(cutOff);
+  nodes.launch(node);
+  await drained();
+  expect(await nodes.storedMessages('orders')).toBe(60);
+});
+
+it('outlasts lost connections and an onError that throws, and ends with its cluster', async () => {
+  const { pool, broker, events, commit, drained, values } = await newScene();
+  const lost = new Set<string>();
+  const query = async (text: string, given: string[]) => {
+    const answer = await pool.query(text, given);
+    if (lost.has(text) || !/(marked|deleted) as/.test(text)) return answer;
+    lost.add(text);
+    throw new Error('the connection has ended');
+  };
+  const cluster = new Cluster(broker.clientOptions);
+  outbox({ query }).relay(cluster, { onError: (error) => Promise.reject(error) });
+  await commit(to('a', '1'));
+  await drained();
+  cluster.close();
+  await eventually(async () => !(await events.status()).relayRunning);
+  expect([lost.size, await values()]).toEqual([2, ['1']]);
+});
+
+it('refuses to relay inside a transaction', async () => {
+  const { pool, events, relay, errors, values } = await newScene();
+  const connection = await begin(pool);
+  await events.add(connection, 'orders', to('a', 'not committed'));
+  relay(outbox(connection));
+  await eventually(() => errors.length > 0);
+  expect([errors[0], await values()]).toMatchObject([{ code: 'INVALID_ARGUMENT' }, []]);
+});
