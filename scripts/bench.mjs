@@ -17,6 +17,7 @@ const BENCHMARKS = {
   ids: 'bench/ids/run.ts',
   limits: 'bench/limits/run.ts',
   'one-address': 'bench/one-address.ts',
+  outbox: 'bench/outbox/run.ts',
   'partial-failures': 'bench/partial-failures.ts',
   peers: 'bench/peers/run.ts',
   retrying: 'bench/retrying.ts',

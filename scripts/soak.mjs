@@ -22,6 +22,7 @@ const PROGRAMS = {
   fuzz: 'test/always/slow/fuzz/run.ts',
   'index-damage': 'test/long/damage/index-main.ts',
   ledger: 'test/long/ledger/steps/run.ts',
+  outbox: 'test/long/postgres/run.ts',
   'power-loss': 'test/long/power-loss/run.ts',
   race: 'test/long/ledger/timers/run.ts',
 };

@@ -13,6 +13,7 @@ const COMMITS_MAX = 30;
 export const NEAR = {
   backup: /backup|restore/,
   sqs: /sqs/,
+  postgres: /postgres/,
   kubernetes: /^cluster\/(helm|kubernetes)|readiness|joining/,
   release: /^scripts\/(lib\/)?(release|artefacts|(set-)?version)|pom\.xml|pyproject/,
   site: /^scripts\/(docs|(lib\/)?site)/,

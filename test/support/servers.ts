@@ -26,6 +26,8 @@ export interface Server {
   readonly url: string;
   /** Ends the server, and removes its files. */
   stop(): Promise<void>;
+  /** Kills the server and these processes of it with SIGKILL, and starts it again on its files. */
+  crash(children: readonly number[]): Promise<void>;
 }
 
 /** The path of the server's program. Throws if it is not installed. */
@@ -42,12 +44,13 @@ export function startPostgres(
   return start('ready to accept connections', 'SIGQUIT', (directory, port) => {
     const path = findPostgres();
     const data = join(directory, 'data');
-    mkdirSync(data);
+    const isNew = !existsSync(data);
+    if (isNew) mkdirSync(data);
     const isRoot = process.getuid?.() === 0;
     if (isRoot) chownSync(data, NOBODY.uid, NOBODY.gid);
     const options = { cwd: data, env: { ...process.env, LC_ALL: 'C' }, ...(isRoot ? NOBODY : {}) };
     const setup = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync'];
-    execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
+    if (isNew) execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
     const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
     const program = new Program(
       path,
@@ -97,12 +100,31 @@ async function start(
     rmSync(directory, { recursive: true, force: true });
   };
   try {
-    const { program, url } = launch(directory, String((await freePorts(1))[0]));
-    running = program;
-    await program.printed(readyLine);
-    return { url, stop };
+    const port = String((await freePorts(1))[0]);
+    const run = async (): Promise<string> => {
+      const { program, url } = launch(directory, port);
+      running = program;
+      await program.printed(readyLine);
+      return url;
+    };
+    const crash = async (children: readonly number[]): Promise<void> => {
+      // A stopped server neither replaces its children nor frees their ids.
+      running?.signal('SIGSTOP');
+      for (const pid of children) killIfRunning(pid);
+      await running?.end('SIGKILL');
+      await run();
+    };
+    return { url: await run(), stop, crash };
   } catch (error) {
     await stop();
     throw error;
+  }
+}
+
+function killIfRunning(pid: number): void {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
   }
 }
