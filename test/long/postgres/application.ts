@@ -67,8 +67,8 @@ export class Application {
     await inbox(this.pool, { subscription: SUBSCRIPTION }).ensure();
     await this.pool.query(TABLES + DELETE_TRIGGER);
     const { topics, subscriptions } = this.#nodes.cluster.admin;
-    await topics.create({ name: TOPIC, idWindow: ID_WINDOW_MILLISECONDS });
-    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, lease: LEASE_MILLISECONDS });
+    await topics.create({ name: TOPIC, idWindowMs: ID_WINDOW_MILLISECONDS });
+    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, leaseMs: LEASE_MILLISECONDS });
   }
 
   async start(...roles: Role[]): Promise<void> {

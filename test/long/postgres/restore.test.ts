@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
@@ -33,7 +33,7 @@ async function restoreCluster(): Promise<void> {
 }
 
 function runTool({ postgres }: Application, name: string, ...args: string[]): void {
-  execFileSync(join(dirname(findPostgres()), name), ['--dbname', postgres.url, ...args]);
+  execFileSync(join(dirname(realpathSync(findPostgres())), name), ['--dbname', postgres.url, ...args]);
 }
 
 async function catchUp(application: Application): Promise<void> {
