@@ -10,10 +10,10 @@ import { median } from '../support/statistics.ts';
 import { type Contender, MODULE, RECIPE } from './contenders.ts';
 import { type Figures, turn } from './turn.ts';
 
-const WARM_UP_ROWS = 3_000;
+const WARM_UP_ROWS = 2_000;
 
 const { values } = parseArgs({
-  options: { rounds: { type: 'string', default: '3' }, rows: { type: 'string', default: '10000' } },
+  options: { rounds: { type: 'string', default: '2' }, rows: { type: 'string', default: '8000' } },
 });
 for (const [name, value] of Object.entries(values))
   if (!/^[1-9]\d*$/.test(value)) throw new Error(`--${name} needs a whole number above 0`);

@@ -27,7 +27,7 @@ export interface Server {
   /** Ends the server, and removes its files. */
   stop(): Promise<void>;
   /** Kills the server and these processes of it with SIGKILL, and starts it again on its files. */
-  crash(children: readonly number[]): Promise<void>;
+  crash(children: readonly number[], whileDown?: (directory: string) => void): Promise<void>;
 }
 
 /** The path of the server's program. Throws if it is not installed. */
@@ -107,11 +107,12 @@ async function start(
       await program.printed(readyLine);
       return url;
     };
-    const crash = async (children: readonly number[]): Promise<void> => {
+    const crash: Server['crash'] = async (children, whileDown) => {
       // A stopped server neither replaces its children nor frees their ids.
       running?.signal('SIGSTOP');
       for (const pid of children) killIfRunning(pid);
       await running?.end('SIGKILL');
+      whileDown?.(directory);
       await run();
     };
     return { url: await run(), stop, crash };

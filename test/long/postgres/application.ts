@@ -68,7 +68,7 @@ export class Application {
     await this.pool.query(TABLES + DELETE_TRIGGER);
     const { topics, subscriptions } = this.#nodes.cluster.admin;
     await topics.create({ name: TOPIC, idWindowMs: ID_WINDOW_MILLISECONDS });
-    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, leaseMs: LEASE_MILLISECONDS });
+    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, lease: `${LEASE_MILLISECONDS}ms` });
   }
 
   async start(...roles: Role[]): Promise<void> {

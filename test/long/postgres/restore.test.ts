@@ -1,11 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { seriatim } from '../../support/command.ts';
 import { newCluster } from '../../support/restored-cluster.ts';
-import { findPostgres } from '../../support/servers.ts';
 import { Application } from './application.ts';
 import { SUBSCRIPTION, TOPIC } from './books.ts';
 
@@ -32,8 +31,10 @@ async function restoreCluster(): Promise<void> {
   await nodes.start([backup]);
 }
 
-function runTool({ postgres }: Application, name: string, ...args: string[]): void {
-  execFileSync(join(dirname(realpathSync(findPostgres())), name), ['--dbname', postgres.url, ...args]);
+/** `cp` keeps the owner of the files, which PostgreSQL checks. */
+function replaceFiles(from: string, to: string): void {
+  rmSync(to, { recursive: true, force: true });
+  execFileSync('cp', ['-Rp', from, to]);
 }
 
 async function catchUp(application: Application): Promise<void> {
@@ -49,12 +50,12 @@ it('a restored database sends its waiting rows again, and the inbox applies them
     await application.killBeforeDelete(() => application.book('ann', inFlight));
     await application.killAll();
     await application.book('ann', waiting);
-    runTool(application, 'pg_dump', '--format=custom', '--file', backup);
+    await application.postgres.crash([], (files) => replaceFiles(files, backup));
     await application.book('ann', afterBackup);
     await catchUp(application);
     await application.killAll();
 
-    runTool(application, 'pg_restore', '--clean', backup);
+    await application.postgres.crash([], (files) => replaceFiles(backup, files));
     await nodes.admin.subscriptions.reset(TOPIC, SUBSCRIPTION, 'earliest');
     await application.book('ann', afterRestore);
     await catchUp(application);
