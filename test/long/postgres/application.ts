@@ -160,7 +160,10 @@ export class Application {
   settled(): Promise<void> {
     return this.countDown('unsettled messages', async () => {
       const { partitions } = await this.#nodes.cluster.admin.subscriptions.get(TOPIC, SUBSCRIPTION);
-      return partitions.reduce((sum, { code, unsettled }) => sum + (code === '' ? unsettled : Infinity), 0);
+      return partitions.reduce(
+        (sum, { code, unsettled }) => sum + (code === '' ? unsettled : Number.POSITIVE_INFINITY),
+        0,
+      );
     });
   }
 
@@ -179,7 +182,7 @@ export class Application {
 
   /** Waits until nothing is left. Throws if a process ends, or after a minute without progress. */
   async countDown(what: string, count: () => Promise<number>): Promise<void> {
-    let [least, fellAt] = [Infinity, performance.now()];
+    let [least, fellAt] = [Number.POSITIVE_INFINITY, performance.now()];
     for (; ; await sleep(POLL_MILLISECONDS)) {
       if (this.#unexpectedEnds.length > 0) throw new Error(this.#unexpectedEnds.join('\n'));
       const left = await count();

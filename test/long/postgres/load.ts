@@ -9,7 +9,7 @@ const CONNECTIONS = 16;
 const ACCOUNTS = 1_000;
 const HOT_ACCOUNTS = 8;
 /** The shares of the transactions with each trait. */
-const SHARES = { hot: 0.2, twoEntries: 0.05, slow: 0.05, rolledBack: 0.1 } as const;
+const SHARES = { hot: 0.2, twoEntries: 0.05, slowIfHot: 0.25, rolledBack: 0.1 } as const;
 const SLOW_MILLISECONDS_MAX = 100;
 const RECONNECT_MILLISECONDS = 100;
 const BOOKING = { name: 'booking', text: bookingStatement('') };
@@ -58,7 +58,8 @@ export class Load {
 
   async #transact(connection: PoolClient): Promise<void> {
     await connection.query('begin');
-    const group = `account-${randomBelow(random() < SHARES.hot ? HOT_ACCOUNTS : ACCOUNTS)}`;
+    const isHot = random() < SHARES.hot;
+    const group = `account-${randomBelow(isHot ? HOT_ACCOUNTS : ACCOUNTS)}`;
     const entries = Array.from({ length: random() < SHARES.twoEntries ? 2 : 1 }, () => ++this.#lastEntry);
     const transaction: Transaction = { entries, outcome: 'interrupted' };
     this.transactions.push(transaction);
@@ -66,7 +67,7 @@ export class Load {
     const messages = entries.map((entry) => ({ group, value: `${entry}` }));
     await this.#application.outbox.add(connection, TOPIC, messages);
     transaction.lastEntryWhenAdded = this.#lastEntry;
-    if (random() < SHARES.slow) await sleep(random() * SLOW_MILLISECONDS_MAX);
+    if (isHot && random() < SHARES.slowIfHot) await sleep(random() * SLOW_MILLISECONDS_MAX);
     await connection.query({ ...BOOKING, values: [group, entries] });
     const rollsBack = random() < SHARES.rolledBack;
     await connection.query(rollsBack ? 'rollback' : 'commit');
