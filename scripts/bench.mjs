@@ -10,6 +10,7 @@ const BENCHMARKS = {
   cliffs: 'bench/peers/cliffs/run-main.ts',
   console: 'bench/console.ts',
   costs: 'bench/costs/run.ts',
+  entities: 'bench/peers/entities/run-main.ts',
   fairness: 'bench/fairness.ts',
   followers: 'bench/followers.ts',
   growth: 'bench/growth.ts',

@@ -25,16 +25,16 @@ export interface Counters {
 }
 
 /** Puts the same calls on each system. */
-export class CounterLoads {
-  readonly #ways: Partial<Record<Way, Add>>;
+export class CounterLoads<Name extends string = Way> {
+  readonly #ways: Partial<Record<Name, Add>>;
   #calls = 0;
 
-  constructor(ways: Partial<Record<Way, Add>>) {
+  constructor(ways: Partial<Record<Name, Add>>) {
     this.#ways = ways;
   }
 
   /** Throws unless the system counts, and answers a repeated id with its first reply. */
-  async check(way: Way): Promise<void> {
+  async check(way: Name): Promise<void> {
     const key = `check-${this.#calls++}`;
     const totals: number[] = [];
     for (const id of ['a', 'a', 'b']) totals.push(await this.#add(way, key, id));
@@ -42,11 +42,11 @@ export class CounterLoads {
   }
 
   /** Each call has a random key and a new id. Returns the calls per second. */
-  call(way: Way, { callers, keys, seconds }: CallLoad): Promise<number> {
+  call(way: Name, { callers, keys, seconds }: CallLoad): Promise<number> {
     return closedLoop(callers, seconds, () => this.#add(way, `g${randomBelow(keys)}`, `id-${this.#calls++}`));
   }
 
-  async #add(way: Way, key: string, id: string): Promise<number> {
+  async #add(way: Name, key: string, id: string): Promise<number> {
     const total = await this.#ways[way]?.(key, id);
     if (total === undefined || !(total >= 1)) throw new Error(`${way}: the total of ${key} is ${total}`);
     return total;
