@@ -24,6 +24,7 @@ const PROGRAMS = {
   ledger: 'test/long/ledger/steps/run.ts',
   'power-loss': 'test/long/power-loss/run.ts',
   race: 'test/long/ledger/timers/run.ts',
+  wallet: 'test/long/ledger/wallet/run.ts',
 };
 
 /** @type {Record<string, string | import('./lib/suites.mjs').Suite>} */

@@ -22,7 +22,7 @@ export const NEAR = {
   security: /\/(access|net|proxies)\/|security|certificates|credentials|handshake/,
   subscriptions: /\/(dispatch|operator)\/|subscription/,
   consumers: /\/consumer?\/|^packages\/work\/|relay|hand-over/,
-  ledger: /\/(steps|timers|calls?|replies|ids|testing)\//,
+  ledger: /\/(steps|timers|calls?|replies|ids|testing|entity)\//,
   limits: /\/(server|net)\/|quota|heap-/,
   damage: /^packages\/(storage|bytes)\/|\/disk\/|damage/,
   installers: /^package\.json|^pnpm-|^scripts\/(lib\/)?(pack|prepare|carried)/,

@@ -45,8 +45,13 @@ export class StepCluster {
   }
 
   startWorker(handler: Handler, topic: string, variables: Readonly<Record<string, string>> = {}): Program {
-    const env = { ...variables, ENDPOINTS: this.nodes.endpoints.join(), TOPIC: topic, HANDLER: handler };
-    const worker = Program.node('test/long/ledger/steps/worker-main.ts', env);
+    const env = { ...variables, TOPIC: topic, HANDLER: handler };
+    return this.startProgram('test/long/ledger/steps/worker-main.ts', env);
+  }
+
+  /** Starts any client of the nodes. It counts as a worker, so it must not end by itself. */
+  startProgram(file: string, variables: Readonly<Record<string, string>>): Program {
+    const worker = Program.node(file, { ...variables, ENDPOINTS: this.nodes.endpoints.join() });
     this.workers.add(worker);
     void worker.ended.then(() => {
       if (this.workers.delete(worker))
@@ -81,12 +86,16 @@ export class StepCluster {
   }
 
   /** Waits until `isReached`. Throws if the subscription makes no progress for a minute. */
-  async progress(topic: string, isReached: (progress: Progress) => boolean = () => true): Promise<Progress> {
+  async progress(
+    topic: string,
+    isReached: (progress: Progress) => boolean = () => true,
+    subscription = SUBSCRIPTION,
+  ): Promise<Progress> {
     let [last, changed] = ['', performance.now()];
     for (; ; await sleep(POLL_MILLISECONDS)) {
       this.#checkProcesses();
       const answer = await this.nodes.cluster.admin.subscriptions
-        .get(topic, SUBSCRIPTION, { topGroups: 0 })
+        .get(topic, subscription, { topGroups: 0 })
         .catch(String);
       if (typeof answer !== 'string' && answer.partitions.every(({ code }) => code === '')) {
         const sum = (field: 'highWatermark' | 'unsettled' | 'unsent'): number =>
@@ -102,13 +111,14 @@ export class StepCluster {
   }
 
   /** Waits until all is settled and sent. It asks twice, as partitions answer one by one. */
-  async drained(topic: string): Promise<void> {
+  async drained(topic: string, subscription = SUBSCRIPTION): Promise<void> {
     let before: number | undefined;
-    await this.progress(topic, ({ stored, unsettled, unsent }) => {
+    const isDrained = ({ stored, unsettled, unsent }: Progress): boolean => {
       const isSame = stored === before;
       before = unsettled + unsent === 0 ? stored : undefined;
       return isSame && before !== undefined;
-    });
+    };
+    await this.progress(topic, isDrained, subscription);
   }
 
   /** The committed states of these groups. */

@@ -1,0 +1,24 @@
+/** A worker or a web server of the wallets. SIGTERM lets it finish its work. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { Cluster, nodeHandler } from '@seriatim/client';
+import { DEFINITIONS, type Release, serveWallets, TOPIC } from './wallets.ts';
+
+const { ENDPOINTS = '', ROLE, RELEASE, PORT } = process.env;
+const cluster = new Cluster({ endpoints: ENDPOINTS.split(',') });
+const release = RELEASE as Release;
+
+const service = ROLE === 'worker' ? await serveWallets(cluster, release) : await listen();
+console.log('serving wallets');
+await once(process, 'SIGTERM');
+await service[Symbol.asyncDispose]();
+cluster.close();
+
+async function listen(): Promise<AsyncDisposable> {
+  const handler = nodeHandler(cluster.entity(TOPIC, DEFINITIONS[release]), {
+    authorize: ({ headers }, { key }) => headers['x-user'] === key && { user: key },
+  });
+  const server = createServer(handler).listen(Number(PORT), '127.0.0.1');
+  await once(server, 'listening');
+  return server;
+}
