@@ -1,6 +1,6 @@
 /** Checks the stored wallets against what the visitors were told. */
 import { isDeepStrictEqual } from 'node:util';
-import { EMPTY, type Wallet } from './wallets.ts';
+import { EMPTY, type Wallet } from './wallets.mjs';
 import type { Answer, WalletRequest } from './web-client.ts';
 
 export interface Booking {

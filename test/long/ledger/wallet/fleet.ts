@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePortRange } from '../../../support/free-ports.ts';
 import type { Program } from '../../../support/program.ts';
 import { PATIENCE_MILLISECONDS, type StepCluster } from '../steps/step-cluster.ts';
-import type { Release } from './wallets.ts';
+import type { Release } from './wallets.mjs';
 
 type Role = 'worker' | 'web';
 
@@ -32,7 +32,7 @@ export class Fleet {
   async start(release: Release): Promise<void> {
     const port = await freePortRange(1);
     const variables = { ROLE: this.#role, RELEASE: release, PORT: `${port}` };
-    const program = this.#steps.startProgram('test/long/ledger/wallet/wallet-main.ts', variables);
+    const program = this.#steps.startProgram('test/long/ledger/wallet/wallet-main.mjs', variables);
     await program.printed('serving wallets');
     this.#members.push({ program, release, port });
   }

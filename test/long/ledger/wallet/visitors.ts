@@ -5,7 +5,7 @@ import { randomBelow } from '../../../support/random.mjs';
 import { PATIENCE_MILLISECONDS } from '../steps/step-cluster.ts';
 import type { Booking } from './audit.ts';
 import { BAD_ENVELOPES, BAD_REQUESTS } from './bad-requests.ts';
-import { HOLD_MILLISECONDS, TOPIC } from './wallets.ts';
+import { HOLD_MILLISECONDS, TOPIC } from './wallets.mjs';
 import type { Answer, WalletRequest, WebClient } from './web-client.ts';
 
 export const SUBSCRIPTION = 'entity';

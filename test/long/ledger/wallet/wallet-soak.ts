@@ -6,7 +6,7 @@ import { audit, oldStepsOnNewStates, total } from './audit.ts';
 import { BAD_ENVELOPES, BAD_REQUESTS } from './bad-requests.ts';
 import { Fleet } from './fleet.ts';
 import { SUBSCRIPTION, Visitors } from './visitors.ts';
-import { NEW, TOPIC, type Wallet } from './wallets.ts';
+import { NEW, TOPIC, type Wallet } from './wallets.mjs';
 import { WebClient } from './web-client.ts';
 
 const VISITORS = 48;
@@ -59,6 +59,7 @@ class Run {
     const { worker, web } = this.#fleets;
     await Promise.all([web, web, worker, worker].map((fleet) => fleet.start('old')));
     await this.#visitors.openAccounts();
+    this.#report('the accounts are open');
     const visits = Array.from({ length: VISITORS }, async () => {
       while (!this.#isOver) await this.#visitors.visit();
     });
@@ -76,12 +77,13 @@ class Run {
     const start = performance.now();
     const endOf = (third: number): number => start + (third * seconds * 1_000) / 3;
     await this.#killUntil('old release', 1, endOf(1));
-    await web.upgradeOne();
-    await web.upgradeOne();
+    await Promise.all([web.upgradeOne(), web.upgradeOne()]);
+    this.#report('the web servers have the new release');
     this.#visitors.sendsGifts = true;
-    await this.#untilPostponed('sendGift');
+    await this.#untilWaitingFor('sendGift');
     await worker.upgradeOne();
-    await this.#untilPostponed('receiveGift');
+    this.#report('one worker has the new release');
+    await this.#untilWaitingFor('receiveGift');
     await this.#killUntil('both releases', VICTIMS.length, endOf(2));
     await this.#untilOldStep('deposit');
     await this.#untilOldStep('transfer');
@@ -110,7 +112,7 @@ class Run {
     await nodes.startAll();
   }
 
-  #untilPostponed(method: string): Promise<void> {
+  #untilWaitingFor(method: string): Promise<void> {
     const name = `oldWorkerLacked.${method}`;
     return this.#until(name, async () => {
       for (const line of await this.#waitingAccounts()) if (line.includes(method)) this.#count(name);

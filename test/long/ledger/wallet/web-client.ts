@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PATIENCE_MILLISECONDS } from '../steps/step-cluster.ts';
 import type { Fleet } from './fleet.ts';
-import type { Slip } from './wallets.ts';
+import type { Slip } from './wallets.mjs';
 
 const RETRY_MILLISECONDS = 100;
 /** The kills explain no other status that asks for a repeat. A parked account gives 423. */

@@ -1,12 +1,15 @@
-/** A worker or a web server of the wallets. SIGTERM lets it finish its work. */
+/**
+ * A worker or a web server of the wallets. SIGTERM lets it finish its work. It is JavaScript,
+ * because a run starts it often, and tsx makes each start take seconds.
+ */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { Cluster, nodeHandler } from '@seriatim/client';
-import { DEFINITIONS, type Release, serveWallets, TOPIC } from './wallets.ts';
+import { DEFINITIONS, serveWallets, TOPIC } from './wallets.mjs';
 
 const { ENDPOINTS = '', ROLE, RELEASE, PORT } = process.env;
 const cluster = new Cluster({ endpoints: ENDPOINTS.split(',') });
-const release = RELEASE as Release;
+const release = RELEASE === 'new' ? 'new' : 'old';
 
 const service = ROLE === 'worker' ? await serveWallets(cluster, release) : await listen();
 console.log('serving wallets');
@@ -14,7 +17,7 @@ await once(process, 'SIGTERM');
 await service[Symbol.asyncDispose]();
 cluster.close();
 
-async function listen(): Promise<AsyncDisposable> {
+async function listen() {
   const handler = nodeHandler(cluster.entity(TOPIC, DEFINITIONS[release]), {
     authorize: ({ headers }, { key }) => headers['x-user'] === key && { user: key },
   });

@@ -1,10 +1,11 @@
 /** The application, in two releases. It sets no option, and never looks for repeats. */
-import { type Cluster, type EntityHandlers, type EntitySelf, Refusal } from '@seriatim/client';
+/** @import { Cluster, EntityHandlers, EntitySelf } from '@seriatim/client' */
+import { Refusal } from '@seriatim/client';
 import { z } from 'zod';
 
 export const TOPIC = 'wallets';
 export const HOLD_MILLISECONDS = 1_000;
-export type Release = 'old' | 'new';
+/** @typedef {'old' | 'new'} Release */
 
 const Amount = z.object({ cents: z.int().positive() });
 /** The payee can be any text, so the entity has to refuse what is no key. */
@@ -12,7 +13,7 @@ const Payment = Amount.extend({ to: z.string() });
 const Hold = z.object({ name: z.string() });
 /** No two steps have the same slip. */
 const Slip = z.object({ sequence: z.int(), timestamp: z.number(), release: z.string() });
-export type Slip = z.output<typeof Slip>;
+/** @typedef {z.output<typeof Slip>} Slip */
 
 const OldWallet = z.object({
   cents: z.int(),
@@ -21,7 +22,7 @@ const OldWallet = z.object({
   timeouts: z.int(),
 });
 const Wallet = OldWallet.extend({ gifts: z.int().default(0) });
-export type Wallet = z.output<typeof Wallet>;
+/** @typedef {z.output<typeof Wallet>} Wallet */
 export const EMPTY = { cents: 0, deposited: 0, holds: {}, timeouts: 0 };
 
 const OLD = {
@@ -35,7 +36,7 @@ const OLD = {
     credit: { input: Amount, internal: true },
     expire: { input: Hold, internal: true },
   },
-} as const;
+};
 
 export const NEW = {
   state: Wallet.default({ ...EMPTY, gifts: 0 }),
@@ -44,21 +45,28 @@ export const NEW = {
     sendGift: { input: Payment, output: Slip },
     receiveGift: { input: Amount, internal: true },
   },
-} as const;
+};
 
 export const DEFINITIONS = { old: OLD, new: NEW };
 
-type Self = Pick<EntitySelf<typeof OLD>, 'state' | 'sequence' | 'timestamp'>;
+/** @typedef {Pick<EntitySelf<typeof OLD>, 'state' | 'sequence' | 'timestamp'>} Self */
 
-export function serveWallets(cluster: Cluster, release: Release) {
-  const slip = ({ sequence, timestamp }: Self): Slip => ({ sequence, timestamp, release });
-  /** It refuses last, so that each refusal has effects to drop. */
-  const debit = (self: Self, cents: number): Slip => {
+/**
+ * @param {Cluster} cluster
+ * @param {Release} release
+ */
+export function serveWallets(cluster, release) {
+  /** @type {(self: Self) => Slip} */
+  const slip = ({ sequence, timestamp }) => ({ sequence, timestamp, release });
+  // It refuses last, so that each refusal has effects to drop.
+  /** @type {(self: Self, cents: number) => Slip} */
+  const debit = (self, cents) => {
     self.state.cents -= cents;
     if (self.state.cents < 0) throw new Refusal(`message ${self.sequence} lacks money`, { code: 'NO_MONEY' });
     return slip(self);
   };
-  const handlers: EntityHandlers<typeof OLD> = {
+  /** @type {EntityHandlers<typeof OLD>} */
+  const handlers = {
     deposit(self, { cents }) {
       // The other methods change the state in place. Both ways must keep the new release's field.
       self.state = {
@@ -95,8 +103,11 @@ export function serveWallets(cluster: Cluster, release: Release) {
     },
   };
   if (release === 'old') return cluster.entity(TOPIC, OLD).serve(handlers);
+  // The old handlers fit, because the new release only adds.
+  /** @type {Pick<EntityHandlers<typeof NEW>, keyof typeof handlers>} */
+  const unchanged = /** @type {never} */ (handlers);
   return cluster.entity(TOPIC, NEW).serve({
-    ...handlers,
+    ...unchanged,
     sendGift(self, { to, cents }) {
       self.to(to).receiveGift({ cents });
       self.state.gifts++;
@@ -109,8 +120,12 @@ export function serveWallets(cluster: Cluster, release: Release) {
   });
 }
 
-/** A timer that fires twice, or after its cancel, is refused here and parks its account. */
-function endHold({ state, sequence }: Self, name: string): number {
+/**
+ * A timer that fires twice, or after its cancel, is refused here and parks its account.
+ * @param {Self} self
+ * @param {string} name
+ */
+function endHold({ state, sequence }, name) {
   const cents = state.holds[name];
   if (cents === undefined) throw new Refusal(`message ${sequence} finds no hold`, { code: 'NO_HOLD' });
   delete state.holds[name];
