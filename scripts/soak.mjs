@@ -25,6 +25,7 @@ const PROGRAMS = {
   outbox: 'test/long/postgres/run.ts',
   'power-loss': 'test/long/power-loss/run.ts',
   race: 'test/long/ledger/timers/run.ts',
+  wallet: 'test/long/ledger/wallet/run.ts',
 };
 
 /** @type {Record<string, string | import('./lib/suites.mjs').Suite>} */
