@@ -19,7 +19,7 @@ const poisoned = 'account-7';
 
 const cluster = new Cluster({ endpoints });
 await cluster.admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
-await cluster.admin.subscriptions.create({ topic, name: subscription, maxDeliveries: 3, backoff: '10ms' });
+await cluster.admin.subscriptions.ensure({ topic, name: subscription, maxDeliveries: 3, backoff: '10ms' });
 
 const producer = cluster.producer();
 for (let payment = 1; payment <= payments; payment++) {

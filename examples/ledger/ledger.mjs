@@ -16,10 +16,10 @@ const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101').split(
 export async function openLedger(cluster = new Cluster({ endpoints })) {
   const accounts = cluster.topic('accounts', { schema: Entry });
   const receipts = cluster.topic('receipts', { schema: z.object({ id, result: z.string() }) });
-  await accounts.create({ retention: '30d' });
+  await accounts.ensure({ retention: '30d' });
   await receipts.create();
   const emitsTo = ['accounts', 'receipts'];
-  await accounts.createSubscription('ledger', { steps: true, timersInOrder: true, emitsTo });
+  await accounts.ensureSubscription('ledger', { steps: true, timersInOrder: true, emitsTo });
 
   /**
    * @param {{ group: string, value: z.infer<typeof Entry>, timestamp: number }} message

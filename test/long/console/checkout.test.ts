@@ -1,4 +1,5 @@
 /** examples/checkout in a browser, with three nodes and the built package. */
+import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openShop } from '../../../examples/checkout/shop.mjs';
@@ -6,10 +7,11 @@ import { openBrowser } from '../../support/browser.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Program } from '../../support/program.ts';
+import { repository } from '../../support/source-files.ts';
 
 interface Answer {
   readonly status: number;
-  readonly body: { readonly number?: number; readonly why?: string };
+  readonly body: { readonly number?: number };
 }
 
 const NOTE = '<img src=x onerror="document.title=1"> größer';
@@ -47,10 +49,10 @@ class Shop {
     return shop;
   }
 
-  async post(path: string, key: string | null, body: object | string): Promise<Answer> {
+  async post(path: string, key: string, body: object | string): Promise<Answer> {
     const response = await fetch(`${this.url}/customers/${path}`, {
       method: 'POST',
-      headers: key === null ? {} : { 'Idempotency-Key': key },
+      headers: { 'Content-Type': 'application/json', 'Idempotency-Key': key },
       body: typeof body === 'string' ? body : JSON.stringify(body),
     });
     return { status: response.status, body: await response.json() };
@@ -79,61 +81,64 @@ const shown = (page: Page): Promise<string[]> =>
         .reverse(),
     );
 
-async function storedTypes(group: string): Promise<string[]> {
-  const types: string[] = [];
-  for await (const { value } of nodes.cluster.reader().read({ topic: 'customers', group, untilEnd: true }))
-    types.push(JSON.parse(`${value}`).type);
-  return types;
+async function storedMethods(group: string): Promise<string[]> {
+  const methods: string[] = [];
+  for await (const { value } of nodes.cluster.reader().read({ topic: 'shop', group, untilEnd: true })) {
+    const { call, send } = JSON.parse(`${value}`);
+    methods.push(call ?? send);
+  }
+  return methods;
 }
 
 test('the shop does not blame a stored request for a wrong or missing reply', async () => {
   // A faulty worker handles both orders first. The shop's requests are then repeats.
-  const { customers } = await openShop(nodes.cluster, 3_600);
-  const worker = customers.consumer({ subscription: 'checkout', steps: true });
-  const running = worker.run(({ value }, step) => {
-    if (value.item === 'mug') step.reply('does not fit');
-  });
-  const order = (item: string) =>
-    customers.call('checkout', { group: 'joe', value: { type: 'place', item, note: '' } }, { id: item });
-  expect(await order('mug')).toBe('does not fit');
-  await expect(order('coffee')).rejects.toMatchObject({ code: 'NO_REPLY' });
+  const { customers, worker } = await openShop(nodes.cluster, 3_600);
   await worker.close();
+  const faulty = nodes.cluster.consumer({ topic: 'shop', subscription: 'entity', steps: true });
+  const running = faulty.run(({ value }, step) => {
+    if (value.includes('mug')) step.reply('{"output":"does not fit"}');
+  });
+  const order = (item: 'mug' | 'coffee') => customers.of('joe').place({ item }, { id: item });
+  await expect(order('mug')).rejects.toMatchObject({ code: 'INVALID_MESSAGE' });
+  await expect(order('coffee')).rejects.toMatchObject({ code: 'NO_REPLY' });
+  await faulty.close();
   await running;
 
   const shop = await Shop.start();
-  expect(await shop.post('joe/orders', 'mug', { item: 'mug' })).toMatchObject({ status: 500 });
-  expect(await shop.post('joe/orders', 'coffee', { item: 'coffee' })).toMatchObject({
-    status: 424,
-    body: { why: expect.stringContaining('We have handled') },
-  });
-  expect(await storedTypes('joe')).toEqual(['place', 'place']);
+  for (const item of ['mug', 'coffee'])
+    expect(await shop.post('joe/place', item, { item })).toMatchObject({
+      status: 424,
+      body: { error: { retry: false, stepOutcome: 'committed' } },
+    });
+  expect(await storedMethods('joe')).toEqual(['place', 'place']);
 });
 
 test('the shop refuses bad requests, stores none of them, and serves the next good one', async () => {
   const shop = await Shop.start();
   const mug = { item: 'mug' };
-  expect(await shop.post('eve/orders', 'first', mug)).toMatchObject({ status: 200 });
+  expect(await shop.post('eve/place', 'first', mug)).toMatchObject({ status: 200 });
   const refused: [number, ...Parameters<Shop['post']>][] = [
-    [400, 'eve/orders', null, mug],
-    [400, 'eve/orders', 'k'.repeat(2_000), mug],
-    [400, 'eve/orders', 'a', '{'],
-    [400, 'eve/orders', 'b', 'null'],
-    [400, 'eve/orders', 'c', { item: 'yacht' }],
-    [400, 'eve/orders', 'd', { item: 'mug', note: 'x'.repeat(201) }],
-    [400, 'eve/payments', 'e', { type: 'expire', number: '1' }],
-    [413, 'eve/orders', 'f', { item: 'mug', note: 'x'.repeat(5_000) }],
-    [422, 'eve/orders', 'first', { item: 'grinder' }],
-    [404, '/orders', 'g', mug],
+    [400, 'eve/place', 'k'.repeat(2_000), mug],
+    [400, 'eve/place', 'a', '{'],
+    [400, 'eve/place', 'b', 'null'],
+    [400, 'eve/place', 'c', { item: 'yacht' }],
+    [400, 'eve/place', 'd', { item: 'mug', note: 'x'.repeat(201) }],
+    [400, 'eve/pay', 'e', { type: 'expire', number: '1' }],
+    [413, 'eve/place', 'f', { item: 'mug', note: 'x'.repeat(5_000) }],
+    [409, 'eve/place', 'first', { item: 'grinder' }],
+    [404, '/place', 'g', mug],
     [404, 'eve/refunds', 'h', mug],
+    [404, 'eve/expire', 'i', { ...mug, number: 1, cents: 1 }],
+    [403, 'e.ve/place', 'j', mug],
   ];
   for (const [at, [status, ...request]] of refused.entries()) {
-    const answers = [await shop.post(...request), await shop.post('eve/orders', `good-${at}`, mug)];
+    const answers = [await shop.post(...request), await shop.post('eve/place', `good-${at}`, mug)];
     expect(answers, `request ${at}`).toMatchObject([
-      { status, body: { why: expect.any(String) } },
+      { status, body: { error: { message: expect.any(String), retry: false } } },
       { status: 200 },
     ]);
   }
-  const requests = (await storedTypes('eve')).filter((type) => type !== 'update');
+  const requests = (await storedMethods('eve')).filter((method) => method !== 'update');
   expect(requests).toEqual(Array(1 + refused.length).fill('place'));
 
   // The group has not reached this route epoch.
@@ -152,9 +157,9 @@ test('the shop takes chunked orders while bad ones of the same customer fail', a
   const items = Array.from({ length: 16 }, (_, at) => (at % 4 === 0 ? 'yacht' : 'mug'));
   const answers = await Promise.all(
     items.map((item, at) =>
-      fetch(`${shop.url}/customers/kim/orders`, {
+      fetch(`${shop.url}/customers/kim/place`, {
         method: 'POST',
-        headers: { 'Idempotency-Key': `${at}` },
+        headers: { 'Content-Type': 'application/json', 'Idempotency-Key': `${at}` },
         // Some clients begin with a byte order mark.
         body: new Blob([at === 1 ? '\uFEFF' : '', JSON.stringify({ item })]).stream(),
         duplex: 'half',
@@ -162,28 +167,54 @@ test('the shop takes chunked orders while bad ones of the same customer fail', a
     ),
   );
   expect(answers.map(({ status }) => status)).toEqual(items.map((item) => (item === 'mug' ? 200 : 400)));
-  expect(await answers[0].json()).toEqual({ why: 'The request is not valid.' });
+  expect(await answers[0].json()).toMatchObject({ error: { code: 'INVALID_INPUT' } });
   expect(answers[0].headers.get('keep-alive')).toBe('timeout=75');
 });
 
-test('the button Pay keeps its key until an answer is final, and then takes a new one', async () => {
+/** Each page with two answers that leave a payment open, a final one, and a success. */
+const PAGES = [
+  {
+    folder: 'examples/checkout',
+    customer: 'max',
+    answers: [
+      { status: 502, body: 'Bad Gateway' },
+      { status: 504, json: { error: { message: 'not yet', retry: true } } },
+      { status: 424, json: { error: { message: 'never', retry: false } } },
+      { status: 200, json: { number: 1, status: 'paid' } },
+    ],
+  },
+  {
+    folder: 'clients/go/examples/checkout',
+    customer: 'mia',
+    answers: [
+      { status: 502, body: 'Bad Gateway' },
+      { status: 202, json: { why: 'not yet' } },
+      { status: 424, json: { why: 'never' } },
+      { status: 200, json: { ok: true, number: 1, status: 'paid' } },
+    ],
+  },
+];
+
+test.each(PAGES)('the button Pay of $folder keeps its key until an answer is final', async (one) => {
   const browser = await openBrowser();
   onTestFinished(() => browser.close());
   const shop = await Shop.start();
-  await shop.post('max/orders', 'first', { item: 'mug' });
+  await shop.post(`${one.customer}/place`, 'first', { item: 'mug' });
   const page = await browser.newPage();
-  await page.goto(`${shop.url}/?customer=max`);
+  await page.route(/customer=/, (route) =>
+    route.fulfill({ path: join(repository, one.folder, 'page.html') }),
+  );
+  await page.goto(`${shop.url}/?customer=${one.customer}`);
   const keys: (string | undefined)[] = [];
-  await page.route('**/payments', (route) => {
-    const status = [202, 424][keys.length];
+  await page.route('**/{pay,payments}', (route) => {
     keys.push(route.request().headers()['idempotency-key']);
-    return status === undefined ? route.continue() : route.fulfill({ status, json: { why: `${status}` } });
+    return route.fulfill(one.answers[keys.length - 1]);
   });
-  for (const answer of ['202', '424', 'Order 1 is paid.']) {
+  for (const answer of ['does not answer', 'not yet', 'never', 'Order 1 is paid.']) {
     await page.getByRole('button', { name: 'Pay', exact: true }).click();
     await expect.poll(() => page.locator('#answer').textContent()).toContain(answer);
   }
-  expect(keys.map((key) => key === keys[0])).toEqual([true, true, false]);
+  expect(keys.map((key) => key === keys[0])).toEqual([true, true, true, false]);
 });
 
 test("the page shows each event once, although the partition's leader and the shop are killed", async () => {
@@ -202,13 +233,13 @@ test("the page shows each event once, although the partition's leader and the sh
 
   // The first order takes effect, but the browser loses the answer.
   const loseAnswer = { times: 1 };
-  await page.route('**/orders', (route) => route.fetch().then(() => route.abort()), loseAnswer);
+  await page.route('**/place', (route) => route.fetch().then(() => route.abort()), loseAnswer);
   await page.getByLabel('Item').selectOption('grinder');
   await page.getByLabel('Gift note').fill(NOTE);
   await button('Order').click();
   await text('#answer').toContain('press the button again');
   await text('#order-1 p').toBe(NOTE);
-  const payment = page.waitForRequest('**/payments');
+  const payment = page.waitForRequest('**/pay');
   await button('Pay').click();
   await text('#answer').toBe('Order 1 is paid.');
   const paymentKey = (await payment).headers()['idempotency-key'] ?? '';
@@ -216,30 +247,30 @@ test("the page shows each event once, although the partition's leader and the sh
   await showsExpected();
 
   // The leader dies while requests are on their way. The test itself never retries.
-  const { partition } = await nodes.admin.routes.get('customers', 'ann');
-  const leader = await nodes.leaderOf('customers', partition);
+  const { partition } = await nodes.admin.routes.get('shop', 'ann');
+  const leader = await nodes.leaderOf('shop', partition);
   for (let turn = 0; turn < 2 * PURCHASES; turn++) {
-    const number = await shop.postTwice('ann/orders', `order-${turn}`, { item: 'coffee' });
-    const paying = shop.postTwice('ann/payments', `payment-${turn}`, { number });
+    const number = await shop.postTwice('ann/place', `order-${turn}`, { item: 'coffee' });
+    const paying = shop.postTwice('ann/pay', `payment-${turn}`, { number });
     await Promise.all([paying, turn === PURCHASES && nodes.kill(leader)]);
     expected.push(`order-${number} placed paid`);
   }
   await showsExpected();
-  expect((await nodes.leaderOf('customers', partition)).id).not.toBe(leader.id);
+  expect((await nodes.leaderOf('shop', partition)).id).not.toBe(leader.id);
 
   // The new leader knows the keys and the replies from before the kill.
   await button('Order').click();
   await text('#answer').toBe('Order 1 is placed.');
-  expect(await shop.postTwice('ann/payments', paymentKey, { number: 1 })).toBe(1);
+  expect(await shop.postTwice('ann/pay', paymentKey, { number: 1 })).toBe(1);
 
   // While the page's server is dead, another one takes an order, which then expires.
   await shop.kill();
   await text('#connection').toBe('connecting');
   const other = await Shop.start({ paymentSeconds: 1 });
-  expect(await other.postTwice('ann/payments', paymentKey, { number: 1 })).toBe(1);
-  const unpaid = await other.postTwice('ann/orders', 'unpaid', { item: 'mug' });
-  await expect.poll(async () => (await storedTypes('ann')).includes('expire')).toBe(true);
-  expect(await other.post('ann/payments', 'late', { number: unpaid })).toMatchObject({ status: 409 });
+  expect(await other.postTwice('ann/pay', paymentKey, { number: 1 })).toBe(1);
+  const unpaid = await other.postTwice('ann/place', 'unpaid', { item: 'mug' });
+  await expect.poll(async () => (await storedMethods('ann')).includes('expire')).toBe(true);
+  expect(await other.post('ann/pay', 'late', { number: unpaid })).toMatchObject({ status: 422 });
   await other.kill();
   await showsExpected();
 
@@ -253,14 +284,14 @@ test("the page shows each event once, although the partition's leader and the sh
   await showsExpected();
   await text('#spent').toBe(`€${49 + 2 * PURCHASES * 9}.00`);
   // The first payment, those of the loop, and the late one.
-  expect((await storedTypes('ann')).filter((type) => type === 'pay')).toHaveLength(2 * PURCHASES + 2);
+  expect((await storedMethods('ann')).filter((method) => method === 'pay')).toHaveLength(2 * PURCHASES + 2);
   expect(await page.locator('img').count()).toBe(0);
   if (process.env['CHECKOUT_SCREENSHOT']) await page.screenshot({ path: process.env['CHECKOUT_SCREENSHOT'] });
 
   await Promise.all([page.waitForEvent('load'), button('Delete my data').click()]);
   await text('#connection').toBe('live');
-  expect(await storedTypes('ann')).toEqual([]);
-  expect(await nodes.admin.subscriptions.state('customers', 'checkout', 'ann')).toBeUndefined();
+  expect(await storedMethods('ann')).toEqual([]);
+  expect(await nodes.admin.subscriptions.state('shop', 'entity', 'ann')).toBeUndefined();
   await button('Order').click();
   await expect.poll(() => shown(page)).toEqual([expect.stringMatching(/^order-\d+ placed$/)]);
   await text('#spent').toBe('€0.00');

@@ -18,10 +18,10 @@ const blockAfter = (line: string): string => GUIDE.split(`${line}\n`)[1]?.split(
 
 const CHAT = { topic: 'chat', group: 'general', texts: 'li', path: '/channels/general', body: String };
 const SHOP = {
-  topic: 'customers',
+  topic: 'shop',
   group: 'ann',
   texts: 'main article p',
-  path: '/customers/ann/orders',
+  path: '/customers/ann/place',
   body: (note: string) => JSON.stringify({ item: 'mug', note }),
 };
 
@@ -47,7 +47,8 @@ async function openSite(browser: Browser, site: typeof SHOP, port: number, launc
   };
   /** Repeats a request with its key until it is confirmed, as the pages advise. */
   const post = (text: string): Promise<void> => {
-    const request = { method: 'POST', headers: { 'idempotency-key': text }, body: site.body(text) };
+    const headers = { 'content-type': 'application/json', 'idempotency-key': text };
+    const request = { method: 'POST', headers, body: site.body(text) };
     return expect.poll(async () => (await fetch(proxy.url + site.path, request)).status).toBe(200);
   };
   const kill = () =>

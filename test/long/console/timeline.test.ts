@@ -48,22 +48,20 @@ async function shoot(name: string): Promise<void> {
 }
 
 test('the history shows what each step of the checkout did, as text, until the group is deleted', async () => {
-  const { customers, work } = await openShop(nodes.cluster, 1);
-  work().catch(() => {});
-  const place = (item: 'mug' | 'coffee', note: string) =>
-    customers.call('checkout', { group: 'ann', value: { type: 'place', item, note } });
+  const { customers } = await openShop(nodes.cluster, 1);
+  const place = (item: 'mug' | 'coffee', note: string) => customers.of('ann').place({ item, note });
   // After a slow step, a timer of 1 s could come before the step's emit, or before the payment.
-  const holdTimers = (hold: 0 | 1) => nodes.admin.topics.alter('customers', { holdTimers: hold });
+  const holdTimers = (hold: 0 | 1) => nodes.admin.topics.alter('shop', { holdTimers: hold });
   await holdTimers(1);
   await place('mug', NOTE);
   // Two of the nodes must ask the leader.
   for (const node of [2, 1, 0]) {
-    await open('customers/checkout/ann', node);
+    await open('shop/entity/ann', node);
     await effect(1, 'State').toEqual([expect.stringContaining(JSON.stringify(NOTE))]);
   }
-  await effect(1, 'Emit').toEqual([expect.stringMatching(/^to customers \/ ann .*"type":"update"/)]);
+  await effect(1, 'Emit').toEqual([expect.stringMatching(/^to shop \/ ann .*"send":"update"/)]);
   await effect(1, 'Timer').toEqual([expect.stringMatching(/^order-1 set for 20.*"expire"/)]);
-  await effect(1, 'Reply').toEqual(['{"ok":true,"number":1,"status":"placed"}']);
+  await effect(1, 'Reply').toEqual(['{"output":{"number":1,"status":"placed"}}']);
   await texts('li.settled').toHaveLength(2);
 
   // The page follows the group.
@@ -73,20 +71,20 @@ test('the history shows what each step of the checkout did, as text, until the g
   await texts('[data-sequence="4"] .commits').toEqual([
     'No effects: its step had none, or no handler got it',
   ]);
-  const pay = () => customers.call('checkout', { group: 'ann', value: { type: 'pay', number: 5 } });
   await holdTimers(1);
-  await Promise.all([place('coffee', ''), pay()]);
+  await place('coffee', '');
+  await customers.of('ann').pay({ number: 5 });
   await texts('[data-effect=Timer] dd').toContain('order-5 cancelled');
   // The emits of these two steps are the last messages before the deletion.
   await texts('li.settled').toHaveLength(8);
   const state = '{"open":[],"spentCents":0}';
-  await nodes.admin.subscriptions.setState('customers', 'checkout', 'ann', state, { who: 'Eve', why: NOTE });
+  await nodes.admin.subscriptions.setState('shop', 'entity', 'ann', state, { who: 'Eve', why: NOTE });
   await texts('.commit.warning').toEqual([expect.stringContaining(`Eve: ${NOTE}State${state}`)]);
   await page.getByRole('cell', { name: 'set state' }).waitFor();
   expect(await page.locator('img').count()).toBe(0);
   await shoot('checkout');
 
-  await nodes.admin.groups.delete('customers', 'ann');
+  await nodes.admin.groups.delete('shop', 'ann');
   await shows('Messages #1 to #8 are not stored any more.');
   await texts('li').toEqual([]);
   await expect.poll(() => page.locator('tr:has-text("delete") a').allTextContents()).toEqual(['ann']);

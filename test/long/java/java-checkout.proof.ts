@@ -28,7 +28,9 @@ it('names no type of protobuf or gRPC', () => {
   expect(sources.filter(({ text }) => /seriatim\.proto|com\.google|io\.grpc/.test(text))).toEqual([]);
 });
 
-it('has the page of the checkout in JavaScript', () => {
+it('has the page of the checkout in Go', () => {
   const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
-  expect(read(`${EXAMPLE}/src/main/resources/page.html`)).toBe(read('examples/checkout/page.html'));
+  expect(read(`${EXAMPLE}/src/main/resources/page.html`)).toBe(
+    read('clients/go/examples/checkout/page.html'),
+  );
 });

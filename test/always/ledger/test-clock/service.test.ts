@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { Cluster, type Consumer } from '@seriatim/client';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { Customer, type Message, openShop, Reply } from '../../../../examples/checkout/shop.mjs';
+import { openShop, updateOf } from '../../../../examples/checkout/shop.mjs';
 import { openWork, type PlainTask, type PlainWorkStream } from '../../../support/plain-worker.ts';
 import { type DevProcess, startDev, TestingClient } from '../../../support/test-node.ts';
 
@@ -95,28 +95,26 @@ describe('the shop of examples/checkout', () => {
   let shop: Awaited<ReturnType<typeof openShop>>;
   beforeEach(async () => {
     shop = await openShop(cluster, 15 * 60);
-    void shop.work();
   });
 
-  const call = (id: string, value: Message) =>
-    shop.customers.call('checkout', { group: 'ann', value }, { id, schema: Reply });
-  const place = (id: string) => call(id, { type: 'place', item: 'mug', note: '' });
-  const state = () => shop.customers.state('checkout', 'ann', Customer);
+  const place = (id: string) => shop.customers.of('ann').place({ item: 'mug' }, { id });
+  const pay = (id: string) => shop.customers.of('ann').pay({ number: 1 }, { id });
+  const state = () => shop.customers.state('ann');
 
   async function statuses(): Promise<string[]> {
     await testing.drain();
     const seen = [];
-    for await (const { value } of shop.customers.read({ group: 'ann', untilEnd: true }))
-      if (value.type === 'update') seen.push(value.status);
-    return seen;
+    for await (const message of cluster.reader().read({ topic: 'shop', group: 'ann', untilEnd: true }))
+      seen.push(updateOf(message)?.status ?? []);
+    return seen.flat();
   }
 
   it('books a repeated payment once, also across a restart', async () => {
     await place('key-1');
-    const paid = { ok: true, number: 1, status: 'paid' };
-    expect(await call('key-2', { type: 'pay', number: 1 })).toEqual(paid);
+    const paid = { number: 1, status: 'paid' };
+    expect(await pay('key-2')).toEqual(paid);
     await testing.restart();
-    expect(await call('key-2', { type: 'pay', number: 1 })).toEqual(paid);
+    expect(await pay('key-2')).toEqual(paid);
     await testing.advance(HOUR);
     expect(await statuses()).toEqual(['placed', 'paid']);
     expect(await state()).toEqual({ open: [], spentCents: 1400 });
@@ -128,25 +126,21 @@ describe('the shop of examples/checkout', () => {
     expect(await statuses()).toEqual(['placed']);
     await testing.advance(MINUTE);
     expect(await statuses()).toEqual(['placed', 'expired']);
-    expect(await call('key-2', { type: 'pay', number: 1 })).toEqual({
-      ok: false,
-      why: 'Order 1 is not open.',
-    });
+    await expect(pay('key-2')).rejects.toThrow('Order 1 is not open.');
     expect(await state()).toEqual({ open: [], spentCents: 0 });
   });
 
   it('allows 20 open orders', async () => {
-    const accepted = [];
-    for (let count = 0; count < 21; count++) accepted.push((await place(`key-${count}`)).ok);
-    expect(accepted.indexOf(false)).toBe(20);
+    for (let count = 0; count < 20; count++) await place(`key-${count}`);
+    await expect(place('key-20')).rejects.toThrow('You have 20 open orders.');
   });
 
   it('keeps nothing of a deleted customer', async () => {
     await place('key-1');
-    await cluster.admin.groups.delete('customers', 'ann');
+    await cluster.admin.groups.delete('shop', 'ann');
     await testing.advance(HOUR);
-    expect(await stored('customers')).toEqual([]);
-    expect(await state()).toBeUndefined();
+    expect(await stored('shop')).toEqual([]);
+    expect(await cluster.admin.subscriptions.state('shop', 'entity', 'ann')).toBeUndefined();
   });
 });
 

@@ -20,9 +20,13 @@ describe('the Go client with test nodes', { timeout: INSTALL_MILLISECONDS_MAX },
     expect(imports).not.toMatch(/seriatimpb|seriatimadmin/);
   });
 
-  it('has the page of the TypeScript checkout', () => {
-    const page = (top: string): string => readFileSync(join(top, 'examples/checkout/page.html'), 'utf8');
-    expect(page(GO_MODULE)).toBe(page(repository));
+  it('has the page of the TypeScript checkout, apart from its two routes and their answers', () => {
+    const page = (top: string): string =>
+      readFileSync(join(top, 'examples/checkout/page.html'), 'utf8').replace(
+        /async function post.*?return true;/s,
+        '',
+      );
+    expect(page(GO_MODULE).replace('/orders', '/place').replace('/payments', '/pay')).toBe(page(repository));
   });
 
   it('has a module for OpenTelemetry that passes the linters and its tests', async () => {
