@@ -37,10 +37,11 @@ export async function turn(
       SERIATIM_ENDPOINTS: nodes.endpoints.join(),
       TOPIC: name,
     });
-    // The first tenth is left out, because it includes the start of the process.
+    // The recipe connects before it prints this line, and the module afterwards.
+    await relay.printed('relay started');
+    const startedAt = performance.now();
     const arrivals = (await traffic.collect()).map(({ handledAt }) => handledAt);
-    figures['relayed rows/s, backlog'] =
-      (0.9 * rows * 1000) / (percentile(arrivals, 100) - percentile(arrivals, 10));
+    figures['relayed rows/s, backlog'] = (rows * 1000) / (percentile(arrivals, 100) - startedAt);
     const addDelays = async (load: string): Promise<void> => {
       const delays = (await traffic.collect()).map(({ commitAt, handledAt }) => handledAt - commitAt);
       for (const percent of [50, 99])
