@@ -41,7 +41,7 @@ export const definitions: WeakMap<object, CheckedDefinition> = new WeakMap();
 const DEFAULT_ID_WINDOW = '1h';
 const DEFAULT_RETRY_FOR = '1h';
 
-/** It refuses `{ id }`, because a caller who means the options would get no protection from them. */
+/** It refuses `{ id }`, because the caller means the options, and a repeat would take effect. */
 const NO_INPUT: StandardSchema = {
   '~standard': {
     version: 1,

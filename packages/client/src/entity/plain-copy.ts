@@ -1,7 +1,7 @@
 import { isInstance } from '../typed/json-value.ts';
 import { DEPTH_MAX } from '../typed/state/snapshot.ts';
 
-/** Copies arrays and plain objects, and shares instances. Throws if the value is nested too deeply. */
+/** Copies arrays and plain objects, and shares instances. Throws if they nest too deeply. */
 export function plainCopy(value: unknown, fields: 'sorted' | 'as given', depth = 0): unknown {
   if (typeof value !== 'object' || value === null || isInstance(value)) return value;
   if (depth === DEPTH_MAX) throw new RangeError(`it is nested too deeply (limit ${DEPTH_MAX} levels)`);
