@@ -1,8 +1,10 @@
-import { type ClusterAdmin, clusterAdmin } from './admin/cluster-admin.ts';
+import { type EnsuringAdmin, ensuringAdmin } from './admin/ensuring-admin.ts';
 import { ClusterConnection } from './connection/cluster-connection.ts';
 import { Consumer, type StepConsumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumer-config.ts';
 import { options as optionsOf } from './contracts/arguments.ts';
+import { Entity } from './entity/entity.ts';
+import type { EntityDefinition } from './entity/entity-types.ts';
 import { PartitionProducer } from './producer/partition-producer.ts';
 import { OrderedProducer } from './producer/producer.ts';
 import { type ProducerSettings, producerConfigOf } from './producer/producer-config.ts';
@@ -40,7 +42,7 @@ const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) 
  */
 export class Cluster extends ClusterConnection {
   /** Creates, describes and changes topics, subscriptions, groups, nodes and more. */
-  readonly admin: ClusterAdmin = clusterAdmin(this);
+  readonly admin: EnsuringAdmin = ensuringAdmin(this);
 
   /** Creates a producer. Keep it: order holds within one producer. Throws INVALID_ARGUMENT. */
   producer(options: ProducerSettings = {}): OrderedProducer {
@@ -76,5 +78,16 @@ export class Cluster extends ClusterConnection {
   ): TypedTopic<Input, Output> {
     const { schema } = TOPIC_OPTIONS(options, 'options');
     return new TypedTopic(this, name, schema as StandardSchema<Input, Output>);
+  }
+
+  /**
+   * Gives typed access to an entity: a state for each key, and methods that change it. This call
+   * creates nothing in the cluster; {@link Entity.serve} does. Throws INVALID_ARGUMENT.
+   */
+  entity<const Definition extends EntityDefinition>(
+    name: string,
+    definition: Definition,
+  ): Entity<Definition> {
+    return new Entity(this, name, definition);
   }
 }

@@ -1,11 +1,13 @@
 /**
  * The client for TypeScript and JavaScript. Begin with {@link Cluster}, which creates the rest.
  *
+ * - {@link Entity} keeps a state for each key, and has typed methods that change it.
  * - {@link OrderedProducer} sends messages, sets timers and makes calls.
  * - {@link Consumer} handles messages. With steps, its handler also gets a {@link Step}.
  * - {@link Reader} reads and follows stored messages.
  * - {@link TypedTopic} does all this with JSON values that fit a schema.
  * - {@link serveEvents} sends a group's messages to a browser.
+ * - {@link nodeHandler} and {@link fetchHandler} offer an entity over HTTP.
  * - {@link ClusterAdmin} manages topics, subscriptions, groups and nodes.
  *
  * Options for times take a {@link Duration}. Errors are of the class {@link SeriatimError}. In
@@ -49,6 +51,8 @@ export type {
 export type { AuditCalls } from './admin/audit-calls.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
 export type { ClusterCalls } from './admin/cluster-calls.ts';
+export type { EnsureReport } from './admin/ensure.ts';
+export type { EnsuringAdmin } from './admin/ensuring-admin.ts';
 export type { GroupCalls, ParkedGroupsOptions } from './admin/group-calls.ts';
 export type { GroupResolution } from './admin/group-resolution.ts';
 export type { IdentityCalls, NewIdentity } from './admin/identity-calls.ts';
@@ -57,6 +61,7 @@ export type { NodeCalls } from './admin/node-calls.ts';
 export type { OperationCalls } from './admin/operation-calls.ts';
 export type { NewRepair, RepairCalls } from './admin/repair-calls.ts';
 export type { RouteCalls, RouteFilter } from './admin/route-calls.ts';
+export type { SettingDifference } from './admin/safe-direction.ts';
 export type { ListedState, StateListOptions } from './admin/state-list.ts';
 export type {
   SubscriptionCalls,
@@ -153,6 +158,19 @@ export type {
   SettleStart,
   TracingEvents,
 } from './contracts/tracing.ts';
+export type { Entity } from './entity/entity.ts';
+export type {
+  EntityCallOptions,
+  EntityCalls,
+  EntityDefinition,
+  EntityHandlers,
+  EntityMethod,
+  EntitySelf,
+  EntitySends,
+  EntityState,
+} from './entity/entity-types.ts';
+export type { EntityWorker } from './entity/entity-worker.ts';
+export { Refusal } from './entity/refusal.ts';
 export type { GroupPosition } from './producer/lane-opener.ts';
 export { PartitionProducer, type PartitionReceipt } from './producer/partition-producer.ts';
 export {
@@ -179,6 +197,8 @@ export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts
 export type { TypedStateListOptions } from './typed/typed-states.ts';
 export type { TypedReplacingStep, TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
+export type { HttpHandlerOptions } from './web/http-handler-options.ts';
+export { fetchHandler, nodeHandler } from './web/http-handlers.ts';
 export { type ServeEventsOptions, serveEvents } from './web/serve-events.ts';
 
 // For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.

@@ -116,6 +116,10 @@ const connecting = ({ clientOptions: { endpoints, clock, transport } }: Scene) =
 });
 export const sharing = now(({ cluster }) => ({ options: { cluster } }));
 export const owning = now((scene) => ({ options: connecting(scene) }));
+const handling = now(({ cluster }) => ({
+  entity: cluster.entity('e', { state: SCHEMA, methods: { add: {} } }),
+  options: { authorize: Boolean, prefix: '/e', bodyBytesMax: 100, ...limit(), onError: String },
+}));
 
 /** The functions and constructors that the package exports. */
 export const EXPORTS: Subject['calls'] = {
@@ -127,6 +131,8 @@ export const EXPORTS: Subject['calls'] = {
   fakeMessage: now(() => ({
     message: { ...message(), topic, partition: 1, offset: 2, sequence: 3, attempt: 4, timestamp: 5 },
   })),
+  nodeHandler: handling,
+  fetchHandler: handling,
   // A wrong choice of messages does not reject. serve-events.test.ts covers those options.
   serveEvents: ({ cluster }) => {
     const request = Object.assign(new IncomingMessage(new Socket()), { method: 'HEAD' });
@@ -198,6 +204,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       create: () => ({ settings: { ...topicSettings(), replicas: 1 } }),
       createSubscription: () => ({ name: 'new', settings: { ...subscriptionSettings(), start: 'latest' } }),
+      ensure: () => ({ settings: topicSettings(), options: call() }),
+      ensureSubscription: () => ({ name: 's', settings: subscriptionSettings(), options: call() }),
       producer: now(() => ({ config: producerConfig() })),
       consumer: now(() => ({ options: consuming() })),
       ...TYPED_CALLING,
@@ -251,6 +259,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         topic: { name: 'new', replicas: 1, ...topicSettings() },
         options: { ...call(), onHint: () => {} },
       }),
+      ensure: () => ({
+        topic: { name: topic, ...topicSettings() },
+        options: { ...call(), onHint: () => {} },
+      }),
       get: () => ({ name: topic, options: call() }),
       list: onlyOptions,
       alter: () => ({ name: topic, changes: topicSettings(), options: call() }),
@@ -274,6 +286,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         subscription: { topic, name: 'new', start: { offset: 0 }, ...subscriptionSettings() },
         options: { ...call(), onHint: () => {} },
       }),
+      ensure: () => ({ subscription: { ...place, ...subscriptionSettings() }, options: call() }),
       get: () => ({ ...place, options: { ...call(), topGroups: 5 } }),
       list: () => ({ topic, options: call() }),
       alter: () => ({ ...place, changes: subscriptionSettings(), options: actor() }),
