@@ -49,7 +49,8 @@ export class Lease {
     const values = [holder, `${term}`];
     const isTaken = `select exists (select from ${tables.relay} l where not (${isFree}))::text as result`;
     if (await queryJson<boolean>(database, isTaken, values)) return null;
-    if ((await transactionIdOf(database)) === (await transactionIdOf(database)))
+    const earlierId = await transactionIdOf(database);
+    if (earlierId === (await transactionIdOf(database)))
       throw checks.invalidArgument('database', 'it is inside a transaction; pass a pool to outbox()');
     const name = await queryJson<string | null>(
       database,

@@ -14,6 +14,11 @@ const BUSY_BYTES_MAX = 32 * 1024 * 1024;
 const POLL_SHARE = 0.05;
 const POLL_MILLISECONDS_MIN = 5;
 const POLL_MILLISECONDS_MAX = 50;
+/**
+ * After a walk, the relay waits at most this long for its sends. Meanwhile, rows gather into larger
+ * batches. Many small rounds side by side would slow a busy cluster down.
+ */
+const GATHER_MILLISECONDS = 200;
 const RENEW_MILLISECONDS = 1_000;
 const CLEAN_MILLISECONDS = 60_000;
 /** How long a term waits for its last sends. The next term resolves the rest. */
@@ -40,6 +45,7 @@ export class RelayTerm {
   /** A group is here from the read of its batch until the database has the outcome. */
   readonly #busy = new Map<string, Batch>();
   #cursor: GroupKey | null = null;
+  #newestPage: Promise<void> | null = null;
   #walkBeganAt = 0;
   #workedAt = performance.now();
   #renewAt = 0;
@@ -101,14 +107,16 @@ export class RelayTerm {
     const { batches, last } = await readPage(database, tables, this.#cursor, leftOut);
     this.#cursor = last;
     for (const batch of batches) this.#busy.set(keyOf(batch), batch);
-    if (batches.length > 0)
-      void this.#sender
-        .send(batches)
-        .catch((error) => this.#end.abort(error))
-        .then(() => this.#wake());
+    const sent = this.#sender.send(batches).catch((error) => this.#end.abort(error));
+    if (batches.length > 0) {
+      this.#newestPage = sent;
+      void sent.then(() => this.#newestPage === sent && this.#wake());
+    }
     if (last !== null) return 0;
-    // The end of a page's sends ends this pause. Until then, rows gather into larger batches.
-    if (this.#busy.size > 0) return POLL_MILLISECONDS_MAX;
+    if (batches.length > 0) {
+      await this.#sleep(GATHER_MILLISECONDS);
+      return 0;
+    }
     const now = performance.now();
     // A long walk over stopped groups must not keep the database busy all the time.
     const longest = Math.max(POLL_MILLISECONDS_MAX, Math.min(now - this.#walkBeganAt, RENEW_MILLISECONDS));
@@ -125,10 +133,13 @@ export class RelayTerm {
     return rows < BUSY_ROWS_MAX && bytes < BUSY_BYTES_MAX;
   }
 
-  /** The database lives in real time, also beside a test broker. */
   async #pause(milliseconds: number): Promise<void> {
-    if (milliseconds === 0 || this.#sender.outcomes.length > 0) return;
-    await new Promise<void>((resolve) => {
+    if (milliseconds > 0 && this.#sender.outcomes.length === 0) await this.#sleep(milliseconds);
+  }
+
+  /** Ends early when the newest page is sent. It uses real time, also beside a test broker. */
+  #sleep(milliseconds: number): Promise<void> {
+    return new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, milliseconds);
       this.#wake = () => {
         clearTimeout(timer);

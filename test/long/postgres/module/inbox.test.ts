@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { fakeMessage, Postpone } from 'seriatim';
+import { fakeMessage, Postpone, type TypedMessage } from 'seriatim';
 import { inbox } from 'seriatim/postgres';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
@@ -116,7 +116,7 @@ it('skips a row that a restore sends again, but no forwarded copy', async () => 
   );
   const consumer = cluster.topic('orders', { schema: z.number() }).consumer({ subscription: 'billing' });
   void consumer.run(
-    handled.handler(({ value }, transaction) =>
+    handled.handler(({ value }: TypedMessage<number>, transaction) =>
       transaction.query('insert into booked values ($1)', [value * 100]),
     ),
   );
