@@ -23,5 +23,7 @@ async function listen() {
   });
   const server = createServer(handler).listen(Number(PORT), '127.0.0.1');
   await once(server, 'listening');
+  // Otherwise a connection that is busy at the signal delays the end by its keep-alive time.
+  process.once('SIGTERM', () => setInterval(() => server.closeIdleConnections(), 100).unref());
   return server;
 }

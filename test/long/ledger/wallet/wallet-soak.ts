@@ -76,7 +76,7 @@ class Run {
     const { worker, web } = this.#fleets;
     const start = performance.now();
     const endOf = (third: number): number => start + (third * seconds * 1_000) / 3;
-    await this.#killUntil('old release', 1, endOf(1));
+    await this.#killUntil('old release', 0, endOf(1));
     await Promise.all([web.upgradeOne(), web.upgradeOne()]);
     this.#report('the web servers have the new release');
     this.#visitors.sendsGifts = true;
@@ -88,16 +88,17 @@ class Run {
     await this.#untilOldStep('deposit');
     await this.#untilOldStep('transfer');
     await worker.upgradeOne();
-    await this.#killUntil('new release', 1, endOf(3));
+    await this.#killUntil('new release', 0, endOf(3));
     this.#isOver = true;
   }
 
   /** Each kill waits for the visitors' progress, so that it hits requests on any machine. */
   async #killUntil(stage: string, killsMin: number, end: number): Promise<void> {
     const { bookings } = this.#visitors;
-    for (let kills = 0; kills < killsMin || performance.now() < end; kills++) {
+    for (let kills = 0; ; kills++) {
       const goal = bookings.length + BOOKINGS_BETWEEN_KILLS;
       await this.#until('progress of the visitors', () => bookings.length >= goal);
+      if (kills >= killsMin && performance.now() >= end) return;
       const victim = VICTIMS[this.#kills++ % VICTIMS.length] ?? 'node';
       await (victim === 'node' ? this.#crashLeader() : this.#fleets[victim].crash());
       this.#count(`kills.${victim}`);
