@@ -26,6 +26,7 @@ export async function turn(
   await nodes.admin.topics.create({ name });
   await nodes.admin.subscriptions.create({ topic: name, name });
   const pool = new pg.Pool({ connectionString: url, max: CONNECTIONS });
+  await pool.query('create table orders (name text)');
   const traffic = new Traffic(pool, await contender.create(pool, name));
   const consumer = nodes.cluster.consumer({ topic: name, subscription: name });
   const running = consumer.run(({ value }) => traffic.handle(`${value}`));
@@ -69,7 +70,7 @@ interface Timing {
   readonly handledAt: number;
 }
 
-/** Commits transactions of one message each, and times their way to the handler. */
+/** Commits transactions of one row and one message each, and times their way to the handler. */
 class Traffic {
   readonly #pool: pg.Pool;
   readonly #add: Add;
@@ -124,6 +125,7 @@ class Traffic {
     const connection = await this.#pool.connect();
     try {
       await connection.query('begin');
+      await connection.query('insert into orders values ($1)', [group]);
       await this.#add(connection, group, value);
       this.#pending.set(value, performance.now());
       await connection.query('commit');

@@ -1,16 +1,10 @@
 import { type Cluster, type OrderedMessage, SeriatimError } from '@seriatim/client';
 import { argumentChecks as checks } from '@seriatim/client/internal';
 import { TOPIC_NAME } from '@seriatim/protocol';
-import {
-  noTransaction,
-  type Queryable,
-  queryable,
-  queryJson,
-  TRANSACTION_ID,
-  transactionIdOf,
-} from '../database.ts';
+import { type Queryable, queryable } from '../database.ts';
 import { OutboxRelay, type OutboxRelayOptions } from '../relay/outbox-relay.ts';
 import { TABLE_CHECKS, type TableOptions } from '../tables.ts';
+import { insertRows } from './insert-rows.ts';
 import { type OutboxTables, outboxTables } from './outbox-tables.ts';
 import { rowsOf } from './row-codec.ts';
 import { type OutboxStatus, readStatus, resolveStopped } from './stopped-groups.ts';
@@ -59,21 +53,7 @@ export class Outbox {
     queryable(transaction, 'transaction');
     if (!TOPIC_NAME.test(checks.text(topic, 'topic')))
       throw new SeriatimError('INVALID_TOPIC_NAME', "a topic's name must have 1 to 128 of [A-Za-z0-9._-]");
-    const rows = JSON.stringify(rowsOf(messages));
-    const isOpen = await queryJson<boolean>(
-      transaction,
-      `with added as (
-         insert into ${this.#tables.messages} (topic, message_group, bytes, key, value, headers, producer_timestamp)
-         select $2::text, decode("group", 'base64'), bytes, decode(key, 'base64'), decode(value, 'base64'),
-           headers, "timestamp"
-         from json_to_recordset($3::text::json)
-           as given ("group" text, bytes integer, key text, value text, headers json, "timestamp" numeric)
-         where ${TRANSACTION_ID} = $1
-       )
-       select (${TRANSACTION_ID} = $1)::text as result`,
-      [await transactionIdOf(transaction), topic, rows],
-    );
-    if (!isOpen) throw noTransaction();
+    await insertRows(transaction, this.#tables, topic, rowsOf(messages));
   }
 
   /** Starts a relay. It needs the `produce` right on each topic. Throws INVALID_ARGUMENT. */

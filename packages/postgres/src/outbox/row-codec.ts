@@ -27,7 +27,7 @@ interface RowContent {
 
 export interface Row extends RowKey, RowContent {}
 
-type NewRow = RowContent & { readonly group: string };
+export type NewRow = RowContent & { readonly group: string };
 
 /** The messages of one call become one parameter of a statement. */
 const CALL_BYTES_MAX = 64 * 1024 * 1024;
