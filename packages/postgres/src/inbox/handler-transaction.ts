@@ -30,13 +30,13 @@ export async function inHandlerTransaction(
     });
   };
   const connection = await pool.connect().catch((error) => Promise.reject(outage(error)));
-  let state: 'open' | 'released' = 'open';
+  let state: 'open' | 'ending' | 'released' = 'open';
   let connectionError: unknown;
   const onError = (error: unknown): void => {
     connectionError ??= error;
   };
   const release = (destroys: boolean): void => {
-    if (state === 'open') connection.release(destroys);
+    if (state !== 'released') connection.release(destroys);
     state = 'released';
   };
   // The next attempt waits for this transaction's locks, even if the handler hangs.
@@ -53,7 +53,9 @@ export async function inHandlerTransaction(
     await work(
       guarded(connection, () => state === 'open'),
       id,
-    );
+    ).finally(() => {
+      if (state === 'open') state = 'ending';
+    });
     await commit(connection, id);
   } catch (error) {
     const isConnected = await connection.query('rollback', []).then(
@@ -70,7 +72,7 @@ export async function inHandlerTransaction(
   }
 }
 
-/** After its release, the connection may be inside the transaction of another message. */
+/** A query behind ROLLBACK or COMMIT would commit by itself, or with another message. */
 function guarded(connection: Queryable, isOpen: () => boolean): Queryable {
   return {
     query: (...given) =>
@@ -89,6 +91,5 @@ async function commit(connection: Queryable, id: string): Promise<void> {
   );
   if (current !== id)
     throw new Error('the handler has ended its transaction; leave COMMIT and ROLLBACK to the inbox');
-  // A statement that nobody awaits can still fail after the check.
-  if (Object(await connection.query('commit', [])).command === 'ROLLBACK') throw new Error(swallowed);
+  await connection.query('commit', []);
 }

@@ -125,3 +125,28 @@ it('skips a row that a restore sends again, but no forwarded copy', async () => 
     100, 200, 200,
   ]);
 });
+
+it('runs no query of a failed handler after its rollback', async () => {
+  const { handled, count } = await newInbox();
+  let other: Promise<unknown> = Promise.resolve();
+  const handle = handled.handler((one, transaction) => {
+    other = transaction.query('select').then(() => book(one, transaction));
+    return Promise.all([other, Promise.reject(new Error('no'))]);
+  });
+  await expect(handle(message)).rejects.toThrow('no');
+  await expect(other).rejects.toThrow('has ended');
+  expect(await count()).toBe(0);
+});
+
+it('runs no query of a handler after its commit', async () => {
+  const { handled, count } = await newInbox();
+  let late: Promise<unknown> = Promise.resolve();
+  await handled.handler((one, transaction) => {
+    late = transaction
+      .query('select')
+      .then(() => transaction.query('select'))
+      .then(() => book(one, transaction))
+      .catch(String);
+  })(message);
+  expect([await late, await count()]).toEqual([expect.stringContaining('has ended'), 0]);
+});
