@@ -78,7 +78,7 @@ export async function resolveStopped(
     database,
     `with seriatim_stopped as (
        select * from ${tables.groups} where failure #>> '{rows,0,id}' = $1 for update
-     ), resumed as (
+     ), seriatim_resumed as (
        update ${tables.groups} g
        set failure = null, retry_at = null, mark = case when isfinite(g.retry_at) then g.mark end
        from seriatim_stopped s where ${sameGroup('g', 's')}

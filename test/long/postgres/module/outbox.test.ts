@@ -144,3 +144,9 @@ it("runs an entity's method from its envelope", async () => {
   await broker.drain();
   expect(await wallets.state('ann')).toBe(500);
 });
+
+it('does not confuse a table with a part of its statements', async () => {
+  const box = outbox(await newPool(), { table: 'resumed' });
+  await box.ensure();
+  expect(await box.skip('absent')).toBe(false);
+});
