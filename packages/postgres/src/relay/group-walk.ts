@@ -3,6 +3,7 @@ import { Buffer } from 'node:buffer';
 import { type Queryable, queryJson } from '../database.ts';
 import { type OutboxTables, sameGroup } from '../outbox/outbox-tables.ts';
 import type { Batch, GroupKey } from './batch.ts';
+import { insideTransaction } from './relay-connection.ts';
 
 /** A page ends when it reaches one of these limits. One request can ask for all of its groups. */
 const PAGE_GROUPS_MAX = 1_000;
@@ -19,6 +20,8 @@ export interface Page {
 }
 
 interface PageResult extends Pick<Page, 'last'> {
+  /** The statement ran in a transaction that has written, so it might see uncommitted rows. */
+  readonly isDirty: boolean;
   readonly batches: readonly (Omit<Batch, 'group' | 'markedAt'> & { readonly markAge: number | null })[];
 }
 
@@ -30,11 +33,12 @@ export async function readPage(
   leftOut: readonly string[],
 ): Promise<Page> {
   const began = performance.now();
-  const { batches, last } = await queryJson<PageResult>(database, statementOf(tables), [
+  const { batches, last, isDirty } = await queryJson<PageResult>(database, statementOf(tables), [
     after?.topic ?? '',
     after?.hex ?? '',
     `{${leftOut.map((key) => `${JSON.stringify(key)}:0`).join()}}`,
   ]);
+  if (isDirty) throw insideTransaction();
   return {
     last,
     batches: batches.map((batch) => ({
@@ -90,6 +94,7 @@ const statementOf = ({ messages, groups }: OutboxTables): string => `
     where ${HAS_ROOM}
   )
   select json_build_object(
+    'isDirty', pg_current_xact_id_if_assigned() is not null,
     'batches', array(select batch from seriatim_walk where batch is not null),
     'last', (select json_build_object('topic', topic, 'hex', encode(message_group, 'hex'))
              from seriatim_walk w where not (${HAS_ROOM}))

@@ -1,8 +1,9 @@
-import { argumentChecks as checks, reasonOf } from '@seriatim/client/internal';
-import { COMMIT_DURABLY, type Queryable, queryJson, transactionIdOf } from '../database.ts';
+import { reasonOf } from '@seriatim/client/internal';
+import { COMMIT_DURABLY, queryJson, TRANSACTION_ID, transactionIdOf } from '../database.ts';
 import { type OutboxTables, rowsNamed, sameGroup } from '../outbox/outbox-tables.ts';
 import { toBase64 } from '../outbox/row-codec.ts';
 import { type Batch, keyOf, keysOf, type Mark, type Outcome } from './batch.ts';
+import { insideTransaction, type RelayConnection } from './relay-connection.ts';
 import { TermEnded } from './term-ended.ts';
 
 const EXPIRY = "clock_timestamp() + interval '5 seconds'";
@@ -14,6 +15,7 @@ const PRODUCER_NAME = `concat_ws('-', 'outbox',
   to_char(pg_postmaster_start_time() at time zone 'UTC', 'YYYYMMDD"T"HH24MISS.US'),
   (select oid from pg_catalog.pg_database where datname = current_database()), l.tableoid)`;
 const IS_HELD = `holder = $1 and term = $2::text::bigint and ${PRODUCER_NAME} = $3`;
+const HAS_COMMITTED = "select (pg_xact_status($1::text::xid8) = 'committed')::text as result";
 
 /**
  * The right to write to an outbox's tables for one term, and those writes. They throw TermEnded
@@ -24,12 +26,12 @@ const IS_HELD = `holder = $1 and term = $2::text::bigint and ${PRODUCER_NAME} = 
  */
 export class Lease {
   readonly producerName: string;
-  readonly #database: Queryable;
+  readonly #database: RelayConnection;
   readonly #tables: OutboxTables;
   /** The parameters of {@link IS_HELD}. */
   readonly #token: string[];
 
-  private constructor(database: Queryable, tables: OutboxTables, token: [string, string, string]) {
+  private constructor(database: RelayConnection, tables: OutboxTables, token: [string, string, string]) {
     this.#database = database;
     this.#tables = tables;
     this.#token = token;
@@ -38,7 +40,7 @@ export class Lease {
 
   /** Null while another relay has the lease. A holder's `term` must rise with each call. */
   static async take(
-    database: Queryable,
+    database: RelayConnection,
     tables: OutboxTables,
     holder: string,
     term: number,
@@ -50,8 +52,7 @@ export class Lease {
     const isTaken = `select exists (select from ${tables.relay} l where not (${isFree}))::text as result`;
     if (await queryJson<boolean>(database, isTaken, values)) return null;
     const earlierId = await transactionIdOf(database);
-    if (earlierId === (await transactionIdOf(database)))
-      throw checks.invalidArgument('database', 'it is inside a transaction; pass a pool to outbox()');
+    if (earlierId === (await transactionIdOf(database))) throw insideTransaction();
     const name = await queryJson<string | null>(
       database,
       `with taken as (
@@ -78,7 +79,7 @@ export class Lease {
    * gone: somebody has skipped them, or the server has lost their asynchronous commit.
    */
   async mark(marks: readonly { readonly batch: Batch; readonly mark: Mark }[]): Promise<Set<string>> {
-    const written = await this.#write<number[]>(
+    const written = await this.#write<{ places: number[]; transaction: string }>(
       marks.map(({ batch: { topic, hex }, mark }, place) => ({ topic, hex, mark, place })),
       'mark json, place integer',
       `seriatim_whole as (
@@ -92,9 +93,14 @@ export class Lease {
        )`,
       // A mark that is there already means that the tables have changed under this term.
       `case when (select count(*) from marked) = (select count(*) from seriatim_whole)
-         then array(select place from seriatim_whole) end`,
+         then json_build_object('places', array(select place from seriatim_whole), 'transaction', ${TRANSACTION_ID}) end`,
     );
-    const places = new Set(written);
+    if (
+      this.#database.mayBeShared &&
+      !(await queryJson(this.#database, HAS_COMMITTED, [written.transaction]))
+    )
+      throw insideTransaction();
+    const places = new Set(written.places);
     return new Set(marks.filter((_, place) => places.has(place)).map(({ batch }) => keyOf(batch)));
   }
 

@@ -233,3 +233,28 @@ it('refuses to relay inside a transaction', async () => {
   await eventually(() => errors.length > 0);
   expect([errors[0], await values()]).toMatchObject([{ code: 'INVALID_ARGUMENT' }, []]);
 });
+
+it.each([
+  ['read', 'recursive'],
+  ['mark', 'marked as'],
+])('sends only commits, once, if a transaction takes its connection before a %s', async (_, statement) => {
+  const { pool, events, commit, relay, drained, errors, values } = await newScene();
+  const connection = await begin(pool, 'select');
+  await commit(to('a', 'committed'));
+  let hasBegun = false;
+  const query = async (text: string, given: string[]) => {
+    if (!hasBegun && text.includes(statement)) {
+      hasBegun = true;
+      await connection.query('begin');
+      if (statement === 'recursive') await events.add(connection, 'orders', to('a', 'rolled back'));
+    }
+    return connection.query(text, given);
+  };
+  const shared = relay(outbox({ query }));
+  await eventually(async () => errors.length > 0 || (await values()).length > 0);
+  await shared.close();
+  await connection.query("rollback; update seriatim_outbox_relay set expires_at = '-infinity'");
+  relay();
+  await drained();
+  expect([await values(), errors[0]]).toMatchObject([['committed'], { code: 'INVALID_ARGUMENT' }]);
+});
