@@ -7,6 +7,8 @@ import { NamedProducer } from './named-producer.ts';
 
 /** How long the relay leaves a topic out after a request for it has failed as a whole. */
 const TOPIC_PAUSE_MILLISECONDS = 1_000;
+/** A cluster never forgets a name, so a table takes only so many for each start of its server. */
+const NAMES_MAX = 16;
 /** With these errors, a relay on another machine might do better. */
 const CUT_OFF: readonly string[] = ['PEER_UNREACHABLE', 'DEADLINE', 'UNAUTHENTICATED', 'WRONG_CLUSTER'];
 
@@ -19,9 +21,11 @@ export class BatchSender {
   readonly #cluster: Cluster;
   readonly #lease: Lease;
   readonly #signal: AbortSignal;
-  /** The lease's own name, and those of marks from before a restart of the database. */
+  /** By name: those of this term, and those of older marks. */
   readonly #producers = new Map<string, NamedProducer>();
   readonly #pausedUntil = new Map<string, number>();
+  /** Rises when a group has forgotten the name for new marks. Each term tries the same names. */
+  #nameNumber = 1;
 
   constructor(cluster: Cluster, lease: Lease, signal: AbortSignal) {
     this.#cluster = cluster;
@@ -37,11 +41,24 @@ export class BatchSender {
 
   /** If this rejects, the term must end. */
   async send(batches: readonly Batch[]): Promise<void> {
-    const nameOf = ({ mark }: Batch): string => mark?.producerName ?? this.#lease.producerName;
+    const nameOf = ({ mark }: Batch): string => mark?.producerName ?? this.#name();
     const rounds: Promise<void>[] = [];
     for (const [topic, ofTopic] of batchesBy(batches, (batch) => batch.topic))
       for (const [name, ofName] of batchesBy(ofTopic, nameOf)) rounds.push(this.#round(topic, name, ofName));
     await Promise.all(rounds);
+  }
+
+  #name(): string {
+    const { producerName } = this.#lease;
+    return this.#nameNumber === 1 ? producerName : `${producerName}-${this.#nameNumber}`;
+  }
+
+  /** Without a mark, nothing is in doubt. So the batch can start again under another name. */
+  #withoutPosition(batch: Batch, producerName: string, error: SeriatimError): Outcome {
+    if (batch.mark !== null || error.code !== 'WRITER_UNKNOWN' || this.#nameNumber === NAMES_MAX)
+      return unanswered(batch, error);
+    if (producerName === this.#name()) this.#nameNumber++;
+    return { batch, stored: [] };
   }
 
   async #round(topic: string, producerName: string, batches: readonly Batch[]): Promise<void> {
@@ -54,7 +71,8 @@ export class BatchSender {
     const marks: { batch: Batch; mark: Mark }[] = [];
     for (const [index, position] of positions.entries()) {
       const batch = batches[index] as Batch;
-      if (position instanceof SeriatimError) this.outcomes.push(unanswered(batch, position));
+      if (position instanceof SeriatimError)
+        this.outcomes.push(this.#withoutPosition(batch, producerName, position));
       else if (batch.mark === null)
         marks.push({ batch, mark: { producerName, before: position, rows: keysOf(batch.rows) } });
       else {

@@ -258,3 +258,17 @@ it.each([
   await drained();
   expect([await values(), errors[0]]).toMatchObject([['committed'], { code: 'INVALID_ARGUMENT' }]);
 });
+
+it('goes on in a group where other producers have displaced its name', async () => {
+  const { broker, commit, relay, errors, values } = await newScene();
+  const sent = (value: string) =>
+    eventually(async () => errors.length > 0 || (await values()).includes(value));
+  relay();
+  await commit(to('a', 'first'));
+  await sent('first');
+  for (let index = 0; index < 330; index++)
+    await broker.cluster.producer({ producerName: `other-${index}` }).send('orders', to('a', 'other'));
+  await commit(to('a', 'second'));
+  await sent('second');
+  expect((await values()).filter((value) => value !== 'other')).toEqual(['first', 'second']);
+});
