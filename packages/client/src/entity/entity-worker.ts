@@ -37,8 +37,9 @@ export async function startWorker(
   await setup.ensureEntity();
 
   const warnings = warningsOf(cluster, definition.name);
-  const runner = new MethodRunner(definition, setup, warnings);
-  const router = new RequestRouter(methods, runner, cluster.clock, warnings.messages);
+  const runner = new MethodRunner(definition, setup, warnings, cluster.clock);
+  const { retryForMilliseconds } = definition;
+  const router = new RequestRouter(methods, runner, cluster.clock, warnings.messages, retryForMilliseconds);
   const consumer = cluster.consumer({
     topic: definition.name,
     subscription: ENTITY_SUBSCRIPTION,

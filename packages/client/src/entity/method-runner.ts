@@ -1,7 +1,8 @@
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
+import type { ClientClock } from '../contracts/ports.ts';
 import { isError } from '../contracts/reason.ts';
-import { readValue } from '../typed/json-value.ts';
+import { describeIssues, readValue } from '../typed/json-value.ts';
 import type { SchemaResult } from '../typed/standard-schema.ts';
 import { StateWarnings } from '../typed/state/state-warnings.ts';
 import { StepState } from '../typed/state/step-state.ts';
@@ -9,6 +10,7 @@ import { UnfitStates } from '../typed/state/unfit-states.ts';
 import type { TopicWarnings } from '../typed/value-warnings.ts';
 import { defaultState, unshared } from './default-state.ts';
 import type { CheckedDefinition, ServedMethod } from './definition.ts';
+import { DeployWaits } from './deploy-waits.ts';
 import type { EntitySetup } from './entity-setup.ts';
 import type { Envelope } from './envelope.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
@@ -30,11 +32,18 @@ export class MethodRunner {
   readonly #warnings: TopicWarnings;
   readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
+  readonly #unknownStates: DeployWaits;
 
-  constructor(definition: CheckedDefinition, setup: EntitySetup, warnings: TopicWarnings) {
+  constructor(
+    definition: CheckedDefinition,
+    setup: EntitySetup,
+    warnings: TopicWarnings,
+    clock: ClientClock,
+  ) {
     this.#definition = definition;
     this.#setup = setup;
     this.#warnings = warnings;
+    this.#unknownStates = new DeployWaits(clock);
   }
 
   /** If it throws or rejects, the step has no effects. */
@@ -74,7 +83,12 @@ export class MethodRunner {
       (error) => this.#unfitStates.threw(message, error),
     );
     return andThen(reading, (result) => {
-      if (result.issues !== undefined) return this.#unfitStates.hasIssues(message, result.issues);
+      if (result.issues !== undefined) {
+        // A newer worker may have stored it, for example with a new value of an enum.
+        const reason = describeIssues(result.issues, 'the stored state');
+        this.#unknownStates.postponeUnlessOver(message, 'state', reason);
+        return this.#unfitStates.hasIssues(message, result.issues);
+      }
       this.#unfitStates.fits(message);
       return mutable(unshared(result.value));
     });

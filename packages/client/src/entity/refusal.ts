@@ -11,7 +11,7 @@ const refusalCode = accepting<string>(
 
 /**
  * An entity's handler throws this to refuse a request. The step then has no effects, and the call
- * throws an equal refusal. A send or a timer has no caller, so its refusal parks the entity.
+ * throws an equal refusal. A send or a timer has no caller, so its refusal parks its key.
  *
  * @example
  * ```ts
@@ -25,7 +25,7 @@ export class Refusal extends Error {
    * - `INVALID_INPUT`: the input does not fit its schema.
    * - `UNKNOWN_METHOD`: no worker has the method, or it is internal.
    * - `INVALID_RESULT`: the new state, the output, a send or a timer is invalid or too large.
-   * - `FAILED`: the handler has failed four times.
+   * - `FAILED`: the handler has failed at each attempt, at most four times.
    */
   readonly code: string;
 

@@ -1,18 +1,17 @@
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { Postpone } from '../contracts/postpone.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
 import { emitWarning } from '../contracts/standard-error.ts';
 import type { ValueObserver } from '../typed/json-value.ts';
 import type { ServedMethod } from './definition.ts';
+import { DeployWaits, spread } from './deploy-waits.ts';
 import { type Envelope, envelopeOf, isMethodName, refusalJson } from './envelope.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
 import { invalidInput, readInput } from './method-input.ts';
 import type { EntityRequest, MethodRunner } from './method-runner.ts';
 import { isRefusal, Refusal } from './refusal.ts';
-import { spread, UnknownCalls } from './unknown-calls.ts';
 
 /** It is below the default of `maxDeliveries`, so not even a call that crashes workers parks. */
 const CALL_ATTEMPTS_MAX = 4;
@@ -28,7 +27,8 @@ export class RequestRouter {
   readonly #runner: MethodRunner;
   readonly #clock: ClientClock;
   readonly #observer: ValueObserver;
-  readonly #unknownCalls: UnknownCalls;
+  readonly #unknownCalls: DeployWaits;
+  readonly #retryForMilliseconds: number;
   #warnings = { minute: 0, count: 0 };
 
   constructor(
@@ -36,12 +36,14 @@ export class RequestRouter {
     runner: MethodRunner,
     clock: ClientClock,
     observer: ValueObserver,
+    retryForMilliseconds: number,
   ) {
     this.#methods = methods;
     this.#runner = runner;
     this.#clock = clock;
     this.#observer = observer;
-    this.#unknownCalls = new UnknownCalls(clock);
+    this.#unknownCalls = new DeployWaits(clock);
+    this.#retryForMilliseconds = retryForMilliseconds;
   }
 
   /** The handler of the entity's consumer. */
@@ -69,15 +71,23 @@ export class RequestRouter {
     const method = this.#methods.get(name);
     if (method === undefined) return this.#awaitMethod(request, name);
     if (type === 'call' && method.internal) return refuse(request, unknownMethod(name));
-    if (type === 'call' && message.attempt > CALL_ATTEMPTS_MAX) {
-      const problem = `${name} has failed ${CALL_ATTEMPTS_MAX} times; the worker's log has the cause`;
+    if (type === 'call' && !this.#mayTry(message)) {
+      const problem = `${name} has failed at each attempt; the worker's log has the cause`;
       return this.#refuseAndWarn(request, new Refusal(problem, { code: 'FAILED' }));
     }
     return andThen(readInput(method, input), (parsed) => {
       if (!(parsed instanceof Refusal)) return this.#runner.run(request, method, parsed.value);
       // The sender has checked the input, so its schema might be newer than this worker's.
-      return type === 'send' ? this.#retrySend(message, parsed) : refuse(request, parsed);
+      if (type === 'send') return this.#retrySend(message, parsed);
+      return parsed.cause === undefined ? refuse(request, parsed) : this.#refuseAndWarn(request, parsed);
     });
+  }
+
+  /** A failure that comes `retryFor` after the first one parks the key, so a call stops earlier. */
+  #mayTry({ attempt, timestamp }: DeliveredMessage): boolean {
+    if (attempt === 1) return true;
+    const age = (this.#clock.wallTime?.() ?? timestamp) - timestamp;
+    return attempt <= CALL_ATTEMPTS_MAX && age < this.#retryForMilliseconds / 2;
   }
 
   #awaitMethod(request: EntityRequest, name: string): void {
@@ -86,8 +96,7 @@ export class RequestRouter {
     if (!isMethodName(name)) refuse(request, refusal);
     else if (type === 'send') this.#retrySend(message, refusal);
     else {
-      const pause = this.#unknownCalls.pauseFor(message);
-      if (pause !== null) throw new Postpone(pause, refusal.message, { keepFailures: message.attempt > 1 });
+      this.#unknownCalls.postponeUnlessOver(message, name, refusal.message);
       this.#refuseAndWarn(request, refusal);
     }
   }
@@ -111,7 +120,7 @@ export class RequestRouter {
     if (minute !== this.#warnings.minute) this.#warnings = { minute, count: 0 };
     if (++this.#warnings.count > WARNINGS_PER_MINUTE_MAX) return;
     const { topic, group, sequence } = request.message;
-    const text = `entity ${topic} refused message ${sequence} of ${JSON.stringify(group)}: ${refusal.message}`;
+    const text = `entity ${topic} refused message ${sequence} of ${JSON.stringify(group)}: ${reasonOf(refusal)}`;
     emitWarning(text.replace(/\p{Cc}/gu, ' '), { type: 'SeriatimWarning', code: 'SERIATIM_ENTITY_REFUSED' });
   }
 }

@@ -1,6 +1,7 @@
 import { accepting, hasMethods, invalidArgument } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
+import { isMethodName } from '../entity/envelope.ts';
 import { describeIssues, writeValue } from '../typed/json-value.ts';
 import { errorReporter } from './error-reporter.ts';
 import { failureOf, HttpFailure, invalidRequest, notFound, serverFault } from './http-failure.ts';
@@ -77,10 +78,10 @@ export class EntityEndpoint {
     const target = this.#targetOf(request.path);
     if (request.verb !== 'POST')
       throw new HttpFailure(405, 'INVALID_REQUEST', 'use POST', { headers: { allow: 'POST' } });
-    // The result of `of` has only the public methods, and inherits nothing from Object.
+    // The result of `of` has only the public methods. That of a wrapper can inherit from Object.
     const methods = this.#entity.of(target.key);
     const method: unknown = Reflect.get(methods, target.method);
-    if (typeof method !== 'function') throw notFound();
+    if (!isMethodName(target.method) || typeof method !== 'function') throw notFound();
     // A page of another site can't send this type with the visitor's cookies, unless CORS lets it.
     if (!/^application\/json\s*(;[^,]*)?$/i.test(request.header('content-type') ?? ''))
       throw new HttpFailure(415, 'INVALID_REQUEST', 'send the header Content-Type: application/json');

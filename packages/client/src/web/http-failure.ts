@@ -74,13 +74,14 @@ export function failureOf(error: unknown): HttpFailure {
   return unsent(toSeriatimError(error));
 }
 
-function refused({ code, message }: Refusal): HttpFailure {
+function refused({ code, message, cause }: Refusal): HttpFailure {
   if (code === 'UNKNOWN_METHOD') return notFound();
   if (code === 'FAILED') return new HttpFailure(500, code, message, { isFinal: true });
   // Its text can describe the state. The worker has logged it.
   if (code === 'INVALID_RESULT')
     return new HttpFailure(422, code, 'the request would have an invalid result');
-  return new HttpFailure(code === 'INVALID_INPUT' ? 400 : 422, code, message);
+  // A cause is an exception of the input's schema, which can be a bug or an outage.
+  return new HttpFailure(code === 'INVALID_INPUT' ? 400 : 422, code, message, { cause });
 }
 
 function unanswered(cause: CallError): HttpFailure {

@@ -159,6 +159,21 @@ describe.each(['node', 'fetch'] as const)('%sHandler', (kind) => {
     expect(await stored()).toEqual([]);
   });
 
+  it('offers nothing that the methods of a wrapped entity inherit', async () => {
+    const { post } = await serve(kind, fake(vi.fn()));
+    for (const name of ['constructor', 'valueOf', '__lookupGetter__'])
+      expect(await post(`/ann/${name}`, '1')).toEqual(failure(404, 'UNKNOWN_METHOD'));
+  });
+
+  it("gives the exception of an input's schema only to onError", async () => {
+    const { broker } = await setUp(kind);
+    const input = z.int().transform(() => JSON.parse('secret'));
+    const sums = broker.cluster.entity('sums', { state: z.int(), methods: { add: { input } } });
+    const { post, onError } = await serve(kind, sums);
+    expect(await post('/ann/add', '1')).toEqual(failure(400, 'INVALID_INPUT'));
+    expect(onError.mock.calls).toMatchObject([[{ message: expect.stringContaining('secret') }]]);
+  });
+
   it('refuses each content type that a page of another site can send', async () => {
     const { post } = await serve(
       kind,

@@ -78,11 +78,12 @@ it('applies each transformation once, also with asynchronous schemas', async () 
 });
 
 it('refuses an input for which the schema throws, without the text of the exception', async () => {
-  const { cluster, call } = await startBank();
+  const { cluster, call, warnings } = await startBank();
   const methods = { link: { input: z.string().transform((text) => new URL(text)) } };
   await cluster.entity('wallets', { ...WALLET, methods }).serve({ link() {} });
   const refusal = { code: 'INVALID_INPUT', message: "the schema can't read the input of link" };
   expect(await call('{"call":"link","input":"nonsense"}')).toEqual({ refusal });
+  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('Invalid URL'), expect.anything());
 });
 
 it("reports a committed step, and no refusal, if the caller can't read the output", async () => {
@@ -128,6 +129,29 @@ it('refuses a call whose handler keeps failing, and goes on', async () => {
   expect(error).toMatchObject({ code: 'FAILED', message: expect.not.stringContaining('secret') });
   expect(failures).toHaveLength(4);
   expect(await ann.balance()).toBe(0);
+});
+
+it('parks no failing call, although its worker was away for longer than `retryFor`', async () => {
+  const { broker, serve, ann, failures } = await startBank();
+  const balance = (): never => {
+    throw new TypeError('a bug');
+  };
+  const worker = await serve({ balance });
+  await expect(ann.balance(undefined, { id: 'a', timeout: '400ms' })).rejects.toBeInstanceOf(CallError);
+  await worker.close();
+  expect(failures).toHaveLength(1);
+  await broker.advance('2h');
+  await serve({ balance });
+  await expect(ann.balance(undefined, { id: 'a' })).rejects.toMatchObject({ code: 'FAILED' });
+  expect(await ann.deposit({ cents: 1 })).toBe(1);
+});
+
+it('parks no failing call with a short `retryFor`', async () => {
+  const { cluster } = await startBank();
+  const wallets = cluster.entity('wallets', { ...WALLET, methods: { fail: {} }, retryFor: '2s' });
+  const worker = await wallets.serve({ fail: () => Promise.reject(new TypeError('a bug')) });
+  worker.events.on('failed', () => {});
+  await expect(wallets.of('ann').fail()).rejects.toMatchObject({ code: 'FAILED' });
 });
 
 it('refuses reserved names, misspelt fields and missing handlers', async () => {

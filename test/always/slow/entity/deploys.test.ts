@@ -1,5 +1,6 @@
 import { Cluster } from '@seriatim/client';
 import { expect, it } from 'vitest';
+import { z } from 'zod';
 import { HANDLERS, startBank, WALLET } from './bank.ts';
 
 const NEWER = { ...WALLET, methods: { ...WALLET.methods, bonus: WALLET.methods.deposit } };
@@ -20,6 +21,24 @@ it('brings a new method to the one new worker among old ones', async () => {
   expect(await broker.parked()).toEqual([]);
 });
 
+it('brings a state with a new value to a new worker', async () => {
+  const { broker, cluster } = await startBank();
+  const ordersWith = (...statuses: string[]) =>
+    cluster.entity('orders', { state: z.enum(statuses), methods: { mark: { input: z.string() } } });
+  const mark = (self: { state: string | undefined }, status: string): void => {
+    self.state = status;
+  };
+  const [older, newer] = [ordersWith('paid'), ordersWith('paid', 'disputed')];
+  const worker = await newer.serve({ mark });
+  await newer.of('a').mark('disputed');
+  await worker.close();
+  await older.serve({ mark });
+  await expect(older.of('a').mark('paid')).rejects.toMatchObject({ code: 'DEADLINE' });
+  await newer.serve({ mark });
+  await broker.advance('1m');
+  expect([await newer.state('a'), await broker.parked()]).toEqual(['paid', []]);
+});
+
 it('lets an unknown call wait for minutes, however old it is', async () => {
   const { broker, cluster, serve, send, ann } = await startBank();
   await (await serve()).close();
@@ -31,11 +50,23 @@ it('lets an unknown call wait for minutes, however old it is', async () => {
   expect(await ann.balance()).toBe(1);
 });
 
-it('waits only once for a stream of nonsense methods', async () => {
+it('lets a new method wait, although a misspelt one has waited in vain', async () => {
+  const { broker, cluster, serve, send, call, ann } = await startBank();
+  await serve();
+  await send('{"call":"depsoit"}');
+  await broker.advance('6m');
+  expect(await call('{"call":"depsoit"}')).toMatchObject({ refusal: { code: 'UNKNOWN_METHOD' } });
+  await send('{"call":"bonus","input":{"cents":1}}');
+  await broker.advance('1m');
+  await cluster.entity('wallets', NEWER).serve(NEWER_HANDLERS);
+  expect(await ann.balance()).toBe(1);
+});
+
+it('waits only twice for a stream of nonsense methods', async () => {
   const { broker, serve, send, call, ann } = await startBank();
   await serve();
   for (let at = 0; at < 20; at++) await send(`{"call":"nonsense${at}"}`);
-  await broker.advance('5m');
+  await broker.advance('10m');
   expect(await ann.balance()).toBe(0);
   expect(await call('{"call":"more"}')).toMatchObject({ refusal: { code: 'UNKNOWN_METHOD' } });
   await broker.advance('61m');

@@ -170,7 +170,7 @@ it('parks a key whose stored state does not fit, and never gives it the default'
   await serve();
   await ann.deposit({ cents: 1 });
   await cluster.admin.subscriptions.setState('wallets', 'entity', 'ann', '{"cents":"1"}');
-  await expect(ann.balance()).rejects.toMatchObject({ code: 'GROUP_BLOCKED' });
+  await expect(ann.balance(undefined, { timeout: '6m' })).rejects.toMatchObject({ code: 'GROUP_BLOCKED' });
 });
 
 it('throws for an effect after the end of its handler', async () => {
