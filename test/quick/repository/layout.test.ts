@@ -36,7 +36,17 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'contracts',
     'runtime',
   ],
-  client: ['.', 'typed web', 'admin consumer producer reader', 'calls', 'connection', 'runtime', 'contracts'],
+  client: [
+    '.',
+    'web',
+    'entity',
+    'typed',
+    'admin consumer producer reader',
+    'calls',
+    'connection',
+    'runtime',
+    'contracts',
+  ],
   storage: [
     'conformance',
     '.',

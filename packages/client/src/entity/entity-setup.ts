@@ -1,6 +1,6 @@
-import type { Cluster } from '../cluster.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { CheckedDefinition } from './definition.ts';
+import type { EntityCluster } from './entity-cluster.ts';
 import { ENTITY_SUBSCRIPTION } from './envelope.ts';
 
 /**
@@ -13,13 +13,13 @@ const QUIET = { onHint: (): void => {} };
 
 /** Creates what a worker needs in the cluster. */
 export class EntitySetup {
-  readonly #admin: Cluster['admin'];
+  readonly #admin: EntityCluster['admin'];
   readonly #definition: CheckedDefinition;
   /** The topics that `emitsTo` had at the last look. */
   readonly #targets = new Set<string>();
   readonly #adding = new Map<string, Promise<void>>();
 
-  constructor(admin: Cluster['admin'], definition: CheckedDefinition) {
+  constructor(admin: EntityCluster['admin'], definition: CheckedDefinition) {
     this.#admin = admin;
     this.#definition = definition;
   }

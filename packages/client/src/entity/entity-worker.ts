@@ -1,4 +1,3 @@
-import type { Cluster } from '../cluster.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import { RUN_OPTIONS } from '../consumer/consumer-config.ts';
 import type { DeliveredMessage } from '../consumer/delivery.ts';
@@ -6,6 +5,7 @@ import type { OpenStep } from '../consumer/steps/open-step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
 import { warningsOf } from '../typed/value-warnings.ts';
 import { type CheckedDefinition, withHandlers } from './definition.ts';
+import type { EntityCluster } from './entity-cluster.ts';
 import { EntitySetup } from './entity-setup.ts';
 import { ENTITY_SUBSCRIPTION } from './envelope.ts';
 import { MethodRunner } from './method-runner.ts';
@@ -25,7 +25,7 @@ const DEFAULT_HANDLER_TIMEOUT_MILLISECONDS = 30_000;
 
 /** See `Entity.serve`. */
 export async function startWorker(
-  cluster: Cluster,
+  cluster: EntityCluster,
   definition: CheckedDefinition,
   handlers: unknown,
   givenOptions: unknown,

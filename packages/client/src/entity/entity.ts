@@ -1,5 +1,4 @@
 import { STATE_LIST_OPTIONS, type StateListOptions } from '../admin/state-list.ts';
-import type { Cluster } from '../cluster.ts';
 import { beginNow, optionsReader } from '../connection/cluster-client.ts';
 import type { RunOptions } from '../consumer/consumer-config.ts';
 import { text } from '../contracts/arguments.ts';
@@ -7,6 +6,7 @@ import { ANY_JSON } from '../typed/schema-check.ts';
 import type { TypedTopic } from '../typed/typed-topic.ts';
 import { defaultState } from './default-state.ts';
 import { type CheckedDefinition, checkDefinition, definitions } from './definition.ts';
+import type { EntityCluster } from './entity-cluster.ts';
 import type {
   EntityCallOptions,
   EntityCalls,
@@ -37,13 +37,13 @@ const listOptions = optionsReader<StateListOptions>(STATE_LIST_OPTIONS);
 export class Entity<Definition extends EntityDefinition> {
   /** Also the name of its topic. */
   readonly name: string;
-  readonly #cluster: Cluster;
+  readonly #cluster: EntityCluster;
   readonly #definition: CheckedDefinition;
   readonly #topic: TypedTopic<unknown>;
   readonly #callers: readonly MethodCaller[];
 
   /** @hidden Use `cluster.entity()` to create one. */
-  constructor(cluster: Cluster, name: string, definition: Definition) {
+  constructor(cluster: EntityCluster, name: string, definition: Definition) {
     this.#definition = checkDefinition(name, definition);
     this.name = name;
     this.#cluster = cluster;

@@ -1,12 +1,11 @@
-import { readCallOptions } from '../calls/call-options.ts';
-import type { Cluster } from '../cluster.ts';
+import { type MessageCallOptions, readCallOptions } from '../calls/call-options.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { DEFAULT_PRODUCER_CONFIG } from '../producer/producer-config.ts';
 import { describeIssues } from '../typed/json-value.ts';
 import type { SchemaIssue, StandardSchema } from '../typed/standard-schema.ts';
 import type { TypedTopic } from '../typed/typed-topic.ts';
 import type { CheckedMethod } from './definition.ts';
-import type { EntityCallOptions } from './entity-types.ts';
+import type { EntityCluster } from './entity-cluster.ts';
 import { ENTITY_SUBSCRIPTION, type ReplyEnvelope, replySchema } from './envelope.ts';
 import { andThen } from './eventually.ts';
 import { invalidInput, readInput, sortedInput } from './method-input.ts';
@@ -18,12 +17,12 @@ const MISSING_PAUSE_MILLISECONDS = 250;
 /** Makes the calls of one method, as typed calls. */
 export class MethodCaller {
   readonly name: string;
-  readonly #cluster: Cluster;
+  readonly #cluster: EntityCluster;
   readonly #method: CheckedMethod;
   readonly #topic: TypedTopic<unknown>;
   readonly #replySchema: StandardSchema<unknown, ReplyEnvelope>;
 
-  constructor(cluster: Cluster, entity: string, method: CheckedMethod) {
+  constructor(cluster: EntityCluster, entity: string, method: CheckedMethod) {
     this.name = method.name;
     this.#cluster = cluster;
     this.#method = method;
@@ -31,7 +30,7 @@ export class MethodCaller {
     this.#replySchema = replySchema(method.output);
   }
 
-  async call(key: string, input: unknown, given: EntityCallOptions | undefined): Promise<unknown> {
+  async call(key: string, input: unknown, given: MessageCallOptions | undefined): Promise<unknown> {
     const { clock } = this.#cluster;
     const checked = readCallOptions(given, ['id']);
     const options = {

@@ -27,6 +27,8 @@ export class MethodEffects {
   readonly #checks: Promise<unknown>[] = [];
   /** The first invalid effect. Without it, the others must not be committed. */
   #refusal: Refusal | null = null;
+  /** Timers whose method the handler has not named yet. */
+  #unsetTimers: readonly string[] = [];
   #hasEnded = false;
 
   constructor(step: OpenStep, state: MutableState, warnings: TopicWarnings) {
@@ -55,7 +57,12 @@ export class MethodEffects {
     });
   }
 
+  expectTimer(name: string): void {
+    this.#unsetTimers = [...this.#unsetTimers, name];
+  }
+
   setTimer(name: string, dueTime: () => unknown, method: CheckedMethod, input: unknown): void {
+    this.#unsetTimers = this.#unsetTimers.filter((other) => other !== name);
     this.#add(() => this.#step.setTimer(name, { at: dueTime(), value: this.#sendJson(method, input) }));
   }
 
@@ -73,6 +80,13 @@ export class MethodEffects {
     });
   }
 
+  /** Throws INVALID_RESULT. */
+  refuse(problem: string): void {
+    this.#add(() => {
+      throw new Error(problem);
+    });
+  }
+
   /** Refuses all further use by the handler. */
   end(): void {
     this.#hasEnded = true;
@@ -80,6 +94,8 @@ export class MethodEffects {
 
   /** Stores the state, and waits for all checks. Throws or rejects with INVALID_RESULT. */
   finish(): Eventually<void> {
+    if (this.#unsetTimers.length > 0)
+      this.refuse('a timer has no method; write self.timer(name, time).method(input)');
     this.end();
     this.#watch(() => this.#state.store());
     return andThen<unknown, void>(this.#checks.length > 0 && Promise.all(this.#checks), () => {

@@ -1,5 +1,6 @@
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
+import { signalIn } from '../consumer/wrapped-signals.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
@@ -15,6 +16,8 @@ import { isRefusal, Refusal } from './refusal.ts';
 
 /** It is below the default of `maxDeliveries`, so not even a call that crashes workers parks. */
 const CALL_ATTEMPTS_MAX = 4;
+/** Other callers of the key wait behind a failing call, and a long pause cures no bug. */
+const CALL_PAUSE_MILLISECONDS = 100;
 /** The pauses of a send that waits for a newer worker begin with this, and grow slowly. */
 const SEND_PAUSE_MILLISECONDS = 100;
 const SEND_PAUSE_GROWTH = 1.15;
@@ -53,7 +56,11 @@ export class RequestRouter {
     return orElse(
       () => this.#route(request, envelope),
       (error) => {
-        if (!isRefusal(error)) throw error;
+        if (!isRefusal(error)) {
+          if (envelope.type === 'call' && !message.settled && signalIn(error) === undefined)
+            message.nack({ delay: CALL_PAUSE_MILLISECONDS, reason: reasonOf(error) });
+          throw error;
+        }
         if (error.code === 'INVALID_RESULT') this.#refuseAndWarn(request, error);
         else refuse(request, error);
       },

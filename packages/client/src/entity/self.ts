@@ -1,15 +1,16 @@
 import { accepting, fromDuration, invalidArgument, object } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { type CheckedDefinition, type CheckedMethod, definitions } from './definition.ts';
-import type { EntityDefinition, EntitySelf } from './entity-types.ts';
 import type { MethodEffects } from './method-effects.ts';
 
-type Sends = Record<string, (input?: unknown) => void>;
+type Sends = Record<string, (input?: unknown, options?: unknown) => void>;
+
+const NO_OPTIONS = 'a send or a timer takes only its input; self.timer gives a delay';
 
 const delay = accepting<number>('a duration', Number.isFinite);
 
-/** See {@link EntitySelf}, which has the types. */
-export class Self implements Record<keyof EntitySelf<EntityDefinition>, unknown> {
+/** See `EntitySelf`, which has the types. */
+export class Self {
   readonly key: string;
   readonly sequence: number;
   readonly timestamp: number;
@@ -45,7 +46,9 @@ export class Self implements Record<keyof EntitySelf<EntityDefinition>, unknown>
   to(...given: readonly unknown[]): Sends {
     const target = given.length < 2 ? this.#definition : definitions.get(given[0] as object);
     if (target === undefined) throw invalidArgument('entity', 'give the result of cluster.entity()');
-    return sendsOf(target, (method, input) => this.#effects.send(target.name, given.at(-1), method, input));
+    return this.#sends(target, (method, input) =>
+      this.#effects.send(target.name, given.at(-1), method, input),
+    );
   }
 
   emit(topic: string | { readonly name: string }, message: { readonly value: unknown }): void {
@@ -53,8 +56,11 @@ export class Self implements Record<keyof EntitySelf<EntityDefinition>, unknown>
   }
 
   timer(name: string, time: unknown): Sends {
+    this.#effects.expectTimer(name);
     const dueTime = (): unknown => this.#dueTime(time);
-    return sendsOf(this.#definition, (method, input) => this.#effects.setTimer(name, dueTime, method, input));
+    return this.#sends(this.#definition, (method, input) =>
+      this.#effects.setTimer(name, dueTime, method, input),
+    );
   }
 
   cancelTimer(name: string): void {
@@ -67,13 +73,12 @@ export class Self implements Record<keyof EntitySelf<EntityDefinition>, unknown>
       throw invalidArgument('time', 'a timer needs exactly one of "after" and "at"');
     return at ?? this.timestamp + Math.max(0, delay(fromDuration(after, 'after'), 'after'));
   }
-}
 
-function sendsOf(
-  { methods }: CheckedDefinition,
-  send: (method: CheckedMethod, input: unknown) => void,
-): Sends {
-  const sends: Sends = {};
-  for (const method of methods.values()) sends[method.name] = (input) => send(method, input);
-  return sends;
+  #sends({ methods }: CheckedDefinition, send: (method: CheckedMethod, input: unknown) => void): Sends {
+    const sends: Sends = {};
+    for (const method of methods.values())
+      sends[method.name] = (input, options) =>
+        typeof options === 'object' ? this.#effects.refuse(NO_OPTIONS) : send(method, input);
+    return sends;
+  }
 }

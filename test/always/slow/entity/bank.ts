@@ -34,8 +34,6 @@ export async function startBank() {
   const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => broker.close().then(() => warnings.mockRestore()));
   const { cluster } = broker;
-  // A real client knows the time of day, and a worker takes the age of a call from it.
-  cluster.clock.wallTime = () => broker.now;
   const wallets = cluster.entity('wallets', WALLET);
   const producer = cluster.producer();
   const failures: unknown[] = [];

@@ -131,13 +131,36 @@ it('refuses a call whose handler keeps failing, and goes on', async () => {
   expect(await ann.balance()).toBe(0);
 });
 
+it('answers a call in time behind twenty whose handler fails', async () => {
+  const { serve, send, ann } = await startBank();
+  await serve({ balance: () => Promise.reject(new TypeError('a bug')) });
+  for (let at = 0; at < 20; at++) await send('{"call":"balance"}');
+  expect(await ann.deposit({ cents: 1 })).toBe(1);
+});
+
+it('refuses a timer without a method, and a send with options', async () => {
+  const { serve, ann } = await startBank();
+  await serve({
+    balance(self) {
+      self.timer('later', { after: '1s' });
+      return 0;
+    },
+    deposit(self, input) {
+      Reflect.apply(self.to('bob').credit, undefined, [input, { after: '1h' }]);
+      return 0;
+    },
+  });
+  await expect(ann.balance()).rejects.toThrow('a timer has no method');
+  await expect(ann.deposit({ cents: 1 })).rejects.toThrow('takes only its input');
+});
+
 it('parks no failing call, although its worker was away for longer than `retryFor`', async () => {
   const { broker, serve, ann, failures } = await startBank();
   const balance = (): never => {
     throw new TypeError('a bug');
   };
   const worker = await serve({ balance });
-  await expect(ann.balance(undefined, { id: 'a', timeout: '400ms' })).rejects.toBeInstanceOf(CallError);
+  await expect(ann.balance(undefined, { id: 'a', timeout: '50ms' })).rejects.toBeInstanceOf(CallError);
   await worker.close();
   expect(failures).toHaveLength(1);
   await broker.advance('2h');
@@ -148,7 +171,7 @@ it('parks no failing call, although its worker was away for longer than `retryFo
 
 it('parks no failing call with a short `retryFor`', async () => {
   const { cluster } = await startBank();
-  const wallets = cluster.entity('wallets', { ...WALLET, methods: { fail: {} }, retryFor: '2s' });
+  const wallets = cluster.entity('wallets', { ...WALLET, methods: { fail: {} }, retryFor: '250ms' });
   const worker = await wallets.serve({ fail: () => Promise.reject(new TypeError('a bug')) });
   worker.events.on('failed', () => {});
   await expect(wallets.of('ann').fail()).rejects.toMatchObject({ code: 'FAILED' });
