@@ -216,7 +216,7 @@ function accepted<Value>(result: SchemaResult<Value>): Value {
 function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<Value> {
   const { topic, partition, offset, group, sequence, routeEpoch, attempt } = message;
   const { timestamp, key, producerTimestamp, headers, timer } = message;
-  return {
+  const typed: TypedMessage<Value> = {
     ...{ topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt },
     ...{ timestamp, key, value, producerTimestamp, headers },
     ...(timer && { timer }),
@@ -239,12 +239,15 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     postpone: (delay, reason, options) => message.postpone(delay, reason, options),
     extend: (duration) => message.extend(duration),
   };
+  // For PostgreSQL's inbox. It is not enumerable, so it stays out of a message's JSON.
+  return Object.defineProperty(typed, 'subscription', { value: (message as DeliveredMessage).subscription });
 }
 
 const SOURCE = Symbol('source');
 const DELEGATES = {};
 for (const name of [
   'messageId',
+  'subscription',
   'token',
   'signal',
   'settled',
@@ -256,7 +259,7 @@ for (const name of [
   'extend',
 ] as const) {
   Object.defineProperty(DELEGATES, name, {
-    get(this: { readonly [SOURCE]: ConsumedMessage }): unknown {
+    get(this: { readonly [SOURCE]: DeliveredMessage }): unknown {
       const member = this[SOURCE][name];
       return typeof member === 'function' ? member.bind(this[SOURCE]) : member;
     },
