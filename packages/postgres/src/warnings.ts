@@ -1,3 +1,4 @@
+import { SeriatimError } from '@seriatim/client';
 import { emitWarning, reasonOf } from '@seriatim/client/internal';
 
 const REPEAT_MILLISECONDS = 60_000;
@@ -10,6 +11,8 @@ export function throttledWarning(code: string, subject: string): (error: unknown
     const now = performance.now();
     if (now - (warnedAt.get(kind) ?? Number.NEGATIVE_INFINITY) < REPEAT_MILLISECONDS) return;
     warnedAt.set(kind, now);
-    emitWarning(`${subject}: ${reasonOf(error)}`, { type: 'SeriatimWarning', code });
+    // The causes of a SeriatimError repeat its text.
+    const reason = reasonOf(error instanceof SeriatimError ? error.message : error);
+    emitWarning(`${subject}: ${reason}`, { type: 'SeriatimWarning', code });
   };
 }

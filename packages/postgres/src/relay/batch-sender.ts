@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { type Cluster, SeriatimError } from '@seriatim/client';
 import { toSeriatimError } from '@seriatim/client/internal';
 import { type Batch, batchesBy, keyOf, keysOf, type Mark, type Outcome, type Position } from './batch.ts';
@@ -10,13 +11,19 @@ const TOPIC_PAUSE_MILLISECONDS = 1_000;
 /** A cluster never forgets a name, so a table takes only so many for each start of its server. */
 const NAMES_MAX = 16;
 /** With these errors, a relay on another machine might do better. */
-const CUT_OFF: readonly string[] = ['PEER_UNREACHABLE', 'DEADLINE', 'UNAUTHENTICATED', 'WRONG_CLUSTER'];
+const CUT_OFF: readonly string[] = [
+  'PEER_UNREACHABLE',
+  'DEADLINE',
+  'UNAUTHENTICATED',
+  'PERMISSION_DENIED',
+  'WRONG_CLUSTER',
+];
 
 /** Takes batches through their steps: ask for the position, write the mark, and send. */
 export class BatchSender {
   /** Each batch puts one outcome here as soon as it has one. The term takes them out. */
   readonly outcomes: Outcome[] = [];
-  /** Since when no request has reached the cluster, on the scale of `performance.now()`. */
+  /** Since when the cluster has accepted no request, on the scale of `performance.now()`. */
   cutOffSince: number = Number.POSITIVE_INFINITY;
   readonly #cluster: Cluster;
   readonly #lease: Lease;
@@ -24,6 +31,8 @@ export class BatchSender {
   /** By name: those of this term, and those of older marks. */
   readonly #producers = new Map<string, NamedProducer>();
   readonly #pausedUntil = new Map<string, number>();
+  /** A name needs the right on its first topic. So a denied topic tries a name of its own. */
+  readonly #topicSuffixes = new Map<string, string>();
   /** Rises when a group has forgotten the name for new marks. Each term tries the same names. */
   #nameNumber = 1;
 
@@ -41,15 +50,15 @@ export class BatchSender {
 
   /** If this rejects, the term must end. */
   async send(batches: readonly Batch[]): Promise<void> {
-    const nameOf = ({ mark }: Batch): string => mark?.producerName ?? this.#name();
+    const nameOf = ({ mark, topic }: Batch): string => mark?.producerName ?? this.#name(topic);
     const rounds: Promise<void>[] = [];
     for (const [topic, ofTopic] of batchesBy(batches, (batch) => batch.topic))
       for (const [name, ofName] of batchesBy(ofTopic, nameOf)) rounds.push(this.#round(topic, name, ofName));
     await Promise.all(rounds);
   }
 
-  #name(): string {
-    const { producerName } = this.#lease;
+  #name(topic: string): string {
+    const producerName = this.#lease.producerName + (this.#topicSuffixes.get(topic) ?? '');
     return this.#nameNumber === 1 ? producerName : `${producerName}-${this.#nameNumber}`;
   }
 
@@ -57,7 +66,7 @@ export class BatchSender {
   #withoutPosition(batch: Batch, producerName: string, error: SeriatimError): Outcome {
     if (batch.mark !== null || error.code !== 'WRITER_UNKNOWN' || this.#nameNumber === NAMES_MAX)
       return unanswered(batch, error);
-    if (producerName === this.#name()) this.#nameNumber++;
+    if (producerName === this.#name(batch.topic)) this.#nameNumber++;
     return { batch, stored: [] };
   }
 
@@ -66,6 +75,11 @@ export class BatchSender {
       this.#producers.get(producerName) ?? new NamedProducer(this.#cluster, producerName, this.#signal);
     this.#producers.set(producerName, producer);
     const positions = await this.#positions(producer, topic, batches);
+    const isDenied = positions[0] instanceof SeriatimError && positions[0].code === 'PERMISSION_DENIED';
+    if (isDenied && !this.#topicSuffixes.has(topic)) {
+      this.#topicSuffixes.set(topic, `-${createHash('sha256').update(topic).digest('hex').slice(0, 12)}`);
+      return this.send(batches);
+    }
     const resolver = new MarkResolver(this.#cluster, this.#signal);
     const resolutions: Promise<unknown>[] = [];
     const marks: { batch: Batch; mark: Mark }[] = [];

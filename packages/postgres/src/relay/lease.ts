@@ -181,7 +181,7 @@ function recordOf({ batch: { topic, hex, attempts }, stored, failure }: Outcome)
     failure: {
       type,
       code: error.code,
-      reason: toBase64(reasonOf(error)),
+      reason: toBase64(reasonOf(error.message)),
       rows: keysOf(rows),
       attempts: attempts + 1,
     },

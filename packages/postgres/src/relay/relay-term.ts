@@ -23,7 +23,7 @@ const RENEW_MILLISECONDS = 1_000;
 const CLEAN_MILLISECONDS = 60_000;
 /** How long a term waits for its last sends. The next term resolves the rest. */
 const CLOSE_MILLISECONDS = 5_000;
-/** A relay that can't reach the cluster for this long lets another one try. */
+/** A relay that can't reach the cluster, or lacks rights, for this long lets another one try. */
 const CUT_OFF_MILLISECONDS = 5_000;
 /** A change of leader fails a group's first attempts. That needs no report. */
 const QUIET_ATTEMPTS = 3;
