@@ -49,8 +49,19 @@ export const noTransaction = (): SeriatimError =>
 export const isPool = (database: object): boolean =>
   checks.hasMethods(database, 'connect', 'on') && 'totalCount' in database;
 
-/** A pool of `pg` replaces a broken idle connection, but ends the process if nobody listens. */
+/**
+ * A broken connection of `pg` ends the process if nobody listens: to the pool while it is idle, and
+ * to the connection while it is checked out. Its queries fail anyway, and the pool replaces it.
+ */
 export function surviveRestarts(database: object): void {
   const pool = database as EventEmitter;
-  if (isPool(pool) && pool.listenerCount('error') === 0) pool.on('error', () => {});
+  if (!isPool(pool) || pool.listeners('acquire').includes(ignoreErrors)) return;
+  ignoreErrors(pool);
+  pool.on('acquire', ignoreErrors);
+}
+
+const ignore = (): void => {};
+
+function ignoreErrors(emitter: EventEmitter): void {
+  if (!emitter.listeners('error').includes(ignore)) emitter.on('error', ignore);
 }

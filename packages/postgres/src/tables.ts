@@ -1,6 +1,7 @@
 /** Names tables, and creates them. */
 import { Buffer } from 'node:buffer';
 import { argumentChecks as checks } from '@seriatim/client/internal';
+import { type Queryable, queryJson } from './database.ts';
 
 /** Where a table is. Names are quoted, so their case counts, and a dot is part of the name. */
 export interface TableOptions {
@@ -11,7 +12,7 @@ export interface TableOptions {
   readonly table?: string | undefined;
   /**
    * A schema that exists.
-   * @defaultValue the connection's `search_path` decides
+   * @defaultValue the connection's `search_path` decides; an outbox keeps what `ensure` finds
    */
   readonly schema?: string | undefined;
 }
@@ -38,6 +39,15 @@ export const TABLE_CHECKS: checks.Checks<TableOptions> = {
 
 export const quotedName = (schema: string | undefined, name: string): string =>
   (schema === undefined ? [name] : [schema, name]).map((part) => `"${part.replaceAll('"', '""')}"`).join('.');
+
+/** The schema in which `database` finds the table with this quoted name. */
+export const schemaOf = (database: Queryable, table: string): Promise<string> =>
+  queryJson(
+    database,
+    `select to_json(n.nspname)::text as result from pg_catalog.pg_class c
+     join pg_catalog.pg_namespace n on n.oid = c.relnamespace where c.oid = $1::text::regclass`,
+    [table],
+  );
 
 /** A string constant. Dollar quotes depend on no setting of the server. */
 export function quotedText(text: string): string {

@@ -20,8 +20,12 @@ import { Pruner } from './pruner.ts';
 
 /** Options of {@link inbox}. */
 export interface InboxOptions extends TableOptions {
-  /** The consumer's subscription. Subscriptions share the table, and each handles every message. */
-  readonly subscription: string;
+  /**
+   * The name under which it records messages that have no subscription, such as those of a reader.
+   * A consumer's message always counts for its own subscription.
+   * @defaultValue none, so the inbox refuses such messages
+   */
+  readonly subscription?: string | undefined;
   /**
    * How long the inbox remembers a message after it was handled: from 1 second to 36,500 days. Make
    * it longer than any outage of your workers, and than the age of a backup that you might restore.
@@ -31,6 +35,8 @@ export interface InboxOptions extends TableOptions {
   readonly keep?: Duration | undefined;
 }
 
+type PrimaryKey = readonly [subscription: string, messageId: string];
+
 const DAY_MILLISECONDS = 86_400_000;
 const KEEP = checks.accepting<number>(
   "a time from 1s to 36500d, such as '7d'",
@@ -38,23 +44,25 @@ const KEEP = checks.accepting<number>(
 );
 const OPTIONS = checks.fields<InboxOptions & { readonly keep?: number | undefined }>({
   ...TABLE_CHECKS,
-  subscription: checks.accepting(
-    "a subscription's name",
-    (name) => typeof name === 'string' && TOPIC_NAME.test(name),
+  subscription: checks.optional(
+    checks.accepting<string>(
+      "a subscription's name",
+      (name) => typeof name === 'string' && TOPIC_NAME.test(name),
+    ),
   ),
   keep: checks.optional((value, field) => KEEP(checks.fromDuration(value, field), field)),
 });
 
-/** Gives access to the inbox of a subscription, without a query. Throws INVALID_ARGUMENT. */
+/** Gives access to an inbox, without a query. Throws INVALID_ARGUMENT. */
 export function inbox<Database extends Queryable>(
   database: Database,
-  options: InboxOptions,
+  options: InboxOptions = {},
 ): Inbox<Database> {
   return new Inbox(database, options);
 }
 
 /**
- * A table of the messages that a subscription has handled. It knows a message by its `messageId`,
+ * A table of the messages that each subscription has handled. It knows a message by `messageId`,
  * and one from an outbox by the id of its row. While in use, it deletes expired rows once a minute.
  */
 export class Inbox<Database extends Queryable = Queryable> {
@@ -62,7 +70,7 @@ export class Inbox<Database extends Queryable = Queryable> {
   readonly sql: string;
   readonly #database: Queryable;
   readonly #table: string;
-  readonly #subscription: string;
+  readonly #subscription: string | undefined;
   readonly #keepMilliseconds: number;
   readonly #pruner: Pruner;
 
@@ -88,6 +96,7 @@ export class Inbox<Database extends Queryable = Queryable> {
       );
       create index on ${this.#table} (expires_at);`;
     this.sql = creation(this.#table, 'subscription, message_id, expires_at', definitions);
+    surviveRestarts(database);
   }
 
   /** Creates the table unless it exists. Several processes may call it at the same time. */
@@ -100,30 +109,30 @@ export class Inbox<Database extends Queryable = Queryable> {
    * repeat. Throws INVALID_ARGUMENT unless the inbox has a pool of `pg`.
    *
    * - If `handle` throws, or one of its statements fails, nothing commits, and the message fails.
-   * - Without a connection to the database, it postpones the message. That counts no failure.
+   * - A COMMIT in `handle` fails, and rolls everything back. To nest work, use a savepoint.
+   * - While the database is down or read-only, it postpones the message. That counts no failure.
    * - The transaction ends when `message.signal` aborts, or after 60 s without a statement. To
    *   change that time, set `idle_in_transaction_session_timeout` for the pool or the server.
    */
   handler<Message extends InboxMessage & Pick<ConsumedMessage, 'signal'> = Identified<ConsumedMessage>>(
     handle: (message: Message, transaction: Pick<Database, 'query'>) => unknown,
-  ): (message: Message) => Promise<void> {
+  ): (message: Message) => Promise<unknown> {
     checks.callback()(handle, 'handle');
     if (!isPool(this.#database))
       throw checks.invalidArgument(
         'database',
         'handler() needs a pool of pg; otherwise, call add() in your own transaction',
       );
-    surviveRestarts(this.#database);
-    const warn = throttledWarning('SERIATIM_INBOX', `the inbox of ${this.#subscription} has no connection`);
+    const warn = throttledWarning('SERIATIM_INBOX', `can't write to the inbox ${this.#table}`);
     return async (message) => {
-      const key = inboxKeyOf(message);
-      await inHandlerTransaction(
+      const key = this.#keyOf(message);
+      // The consumer gets the result, so that it warns of a RejectMessage that was not thrown.
+      return inHandlerTransaction(
         this.#database as Queryable & Pool,
         message.signal,
         warn,
-        async (transaction, id) => {
-          if (await this.#record(transaction, id, key)) await handle(message, transaction);
-        },
+        async (transaction, id) =>
+          (await this.#record(transaction, id, key)) ? handle(message, transaction) : undefined,
       );
     };
   }
@@ -135,12 +144,23 @@ export class Inbox<Database extends Queryable = Queryable> {
    */
   async add(transaction: Queryable, message: InboxMessage): Promise<boolean> {
     queryable(transaction, 'transaction');
-    const key = inboxKeyOf(message);
+    const key = this.#keyOf(message);
     return this.#record(transaction, await transactionIdOf(transaction), key);
   }
 
+  #keyOf(message: InboxMessage & { readonly subscription?: string }): PrimaryKey {
+    const id = inboxKeyOf(message);
+    // The subscription of a fake message is empty.
+    const subscription = message.subscription || (this.#subscription ?? message.subscription);
+    if (subscription !== undefined) return [subscription, id];
+    throw checks.invalidArgument(
+      'message',
+      "it has no subscription; pass a consumer's message itself, or give inbox() the option subscription",
+    );
+  }
+
   /** The commit must be durable, because an acknowledgement follows it. */
-  async #record(transaction: Queryable, transactionId: string, key: string): Promise<boolean> {
+  async #record(transaction: Queryable, transactionId: string, key: PrimaryKey): Promise<boolean> {
     const isNew = await queryJson<boolean | null>(
       transaction,
       `with added as (
@@ -150,7 +170,7 @@ export class Inbox<Database extends Queryable = Queryable> {
        )
        select case when ${TRANSACTION_ID} = $1 then exists (select from added)::text end as result,
          ${COMMIT_DURABLY}`,
-      [transactionId, this.#subscription, key, `${this.#keepMilliseconds}`],
+      [transactionId, ...key, `${this.#keepMilliseconds}`],
     );
     if (isNew === null) throw noTransaction();
     const pruned = this.#pruner.pruneIfDue();

@@ -1,9 +1,9 @@
 import { type Cluster, type OrderedMessage, SeriatimError } from '@seriatim/client';
 import { argumentChecks as checks } from '@seriatim/client/internal';
 import { TOPIC_NAME } from '@seriatim/protocol';
-import { type Queryable, queryable } from '../database.ts';
+import { type Queryable, queryable, surviveRestarts } from '../database.ts';
 import { OutboxRelay, type OutboxRelayOptions } from '../relay/outbox-relay.ts';
-import { TABLE_CHECKS, type TableOptions } from '../tables.ts';
+import { schemaOf, TABLE_CHECKS, type TableOptions } from '../tables.ts';
 import { insertRows } from './insert-rows.ts';
 import { type OutboxTables, outboxTables } from './outbox-tables.ts';
 import { rowsOf } from './row-codec.ts';
@@ -16,7 +16,7 @@ const OPTIONS = checks.options<TableOptions>(TABLE_CHECKS);
  * connection does not come back after a failure. Throws INVALID_ARGUMENT.
  */
 export function outbox(database: Queryable, options: TableOptions = {}): Outbox {
-  return new Outbox(queryable(database, 'database'), outboxTables(OPTIONS(options, 'options')));
+  return new Outbox(queryable(database, 'database'), OPTIONS(options, 'options'));
 }
 
 /** A table of messages that your transactions have committed, and that a relay has yet to send. */
@@ -24,33 +24,49 @@ export class Outbox {
   /** The statement of {@link ensure}, for a migration. */
   readonly sql: string;
   readonly #database: Queryable;
-  readonly #tables: OutboxTables;
+  readonly #table: string | undefined;
+  #tables: OutboxTables;
 
   /** @hidden */
-  constructor(database: Queryable, tables: OutboxTables) {
+  constructor(database: Queryable, options: TableOptions) {
     this.#database = database;
-    this.#tables = tables;
-    this.sql = tables.sql;
+    this.#table = options.table;
+    this.#tables = outboxTables(options);
+    this.sql = this.#tables.sql;
+    surviveRestarts(database);
   }
 
-  /** Creates the tables unless they exist. Several processes may call it at the same time. */
+  /**
+   * Creates the tables unless they exist. Several processes may call it at the same time. From then
+   * on, this outbox uses those tables, whatever the `search_path` of a transaction is.
+   */
   async ensure(): Promise<void> {
-    await this.#database.query(this.sql, []);
+    await this.#database.query(this.#tables.sql, []);
+    const schema = await schemaOf(this.#database, this.#tables.messages);
+    this.#tables = outboxTables({ schema, table: this.#table });
   }
 
   /**
    * Adds messages, which are sent if and only if `transaction` commits. Pass the connection that
    * has run BEGIN. The call takes no lock that another `add` waits for.
    *
-   * Throws INVALID_ARGUMENT if no transaction is open, or if a message has timers. It checks the
-   * messages as a send does. Each gets the header `seriatim-outbox-id`, so you can give 63 others.
+   * Throws INVALID_ARGUMENT if no transaction is open, or if a message has timers or an `id`. It
+   * checks the messages as a send does. Each gets the header `seriatim-outbox-id`, so you can give
+   * 63 others.
    */
-  async add(
+  add(
     transaction: Queryable,
     topic: string,
     messages: OrderedMessage | readonly OrderedMessage[],
-  ): Promise<void> {
+  ): Promise<void>;
+  async add(transaction: Queryable, topic: string, messages: unknown, options?: unknown): Promise<void> {
     queryable(transaction, 'transaction');
+    if ([messages, options].flat().some((one) => Object(one).id !== undefined))
+      throw checks.invalidArgument(
+        'id',
+        'an outbox sends each message that commits; to drop repeats, use a unique key in your own table',
+      );
+    if (options !== undefined) throw checks.invalidArgument('options', 'add() takes none');
     if (!TOPIC_NAME.test(checks.text(topic, 'topic')))
       throw new SeriatimError('INVALID_TOPIC_NAME', "a topic's name must have 1 to 128 of [A-Za-z0-9._-]");
     await insertRows(transaction, this.#tables, topic, rowsOf(messages));

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
 import type { Cluster } from '@seriatim/client';
 import { argumentChecks as checks } from '@seriatim/client/internal';
-import { type Queryable, surviveRestarts } from '../database.ts';
+import type { Queryable } from '../database.ts';
 import type { OutboxTables } from '../outbox/outbox-tables.ts';
 import { throttledWarning } from '../warnings.ts';
 import { Lease } from './lease.ts';
@@ -50,7 +50,6 @@ export class OutboxRelay {
         .then(onError)
         .catch(warn);
     const stopListening = CLUSTER(cluster, 'cluster').onClose(() => this.#closing.abort());
-    surviveRestarts(database);
     this.#closed = this.#run(database, tables, cluster, report).finally(stopListening);
   }
 

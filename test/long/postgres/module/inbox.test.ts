@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { fakeMessage, Postpone, type TypedMessage } from 'seriatim';
+import { fakeMessage, Postpone, RejectMessage, type TypedMessage } from 'seriatim';
 import { inbox } from 'seriatim/postgres';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
@@ -34,6 +34,8 @@ it('handles a message once for each subscription, also side by side', async () =
 it.each<[string, (transaction: Transaction) => unknown, string | typeof Postpone]>([
   ['throws', () => Promise.reject(new Error('no')), 'no'],
   ['swallows an error', (transaction) => transaction.query('select 1/0').catch(() => {}), 'savepoint'],
+  ['commits', (transaction) => transaction.query('begin; select; commit'), 'tried to commit'],
+  ['begins again', (transaction) => transaction.query('rollback; begin'), 'ended its transaction'],
   ['rolls back', (transaction) => transaction.query('rollback'), 'ended its transaction'],
   [
     'loses its connection',
@@ -85,7 +87,12 @@ it('records in your own transaction, and refuses wrong arguments', async () => {
   await expect(handled.add(connection, {} as never)).rejects.toThrow('messageId');
   expect(() => inbox(connection, { subscription: 'billing' }).handler(book)).toThrow('needs a pool');
   expect(() => inbox(pool, { subscription: 'billing', keep: 7 })).toThrow('keep');
-  expect(() => inbox(pool, {} as never)).toThrow('subscription');
+  expect(() => inbox(pool, { subscription: '' })).toThrow('subscription');
+  const { messageId, topic, group, headers } = message;
+  await expect(inbox(pool).add(connection, { messageId, topic, group, headers })).rejects.toThrow(
+    'no subscription',
+  );
+  expect(await inbox(pool).add(connection, message)).toBe(true);
 });
 
 it('deletes all expired rows, and keeps a new one for 7 days', async () => {
@@ -149,4 +156,57 @@ it('runs no query of a handler after its commit', async () => {
       .catch(String);
   })(message);
   expect([await late, await count()]).toEqual([expect.stringContaining('has ended'), 0]);
+});
+
+it.each([{}, { subscription: 'plain' }])(
+  'serves several subscriptions with the options %j',
+  async (options) => {
+    const { pool, broker } = await newScene();
+    const { count } = await newInbox(pool);
+    const { cluster } = broker;
+    const handled = inbox(pool, options);
+    for (const name of ['plain', 'typed', 'steps'])
+      await cluster.admin.subscriptions.create({ topic: 'orders', name, steps: name === 'steps' });
+    const orders = cluster.topic('orders', { schema: z.number() });
+    const handleTyped = handled.handler<TypedMessage<number>>(book);
+    void cluster.consumer({ topic: 'orders', subscription: 'plain' }).run(handled.handler(book));
+    void orders.consumer({ subscription: 'typed' }).run(handleTyped);
+    void orders.consumer({ subscription: 'steps', steps: true }).run(handleTyped);
+    await cluster.producer().send('orders', to('a', '1'));
+    await broker.drain();
+    expect(await count()).toBe(3);
+  },
+);
+
+it('passes a returned RejectMessage on, so that the consumer can warn', async () => {
+  const { handled } = await newInbox();
+  const rejection = new RejectMessage('no');
+  expect(await handled.handler(() => rejection)(message)).toBe(rejection);
+});
+
+it('postpones on a read-only session, and takes a new connection', async () => {
+  const { pool, handled, count } = await newInbox(await newPool({ max: 1 }));
+  await pool.query('set default_transaction_read_only = on');
+  await expect(handled.handler(book)(message)).rejects.toThrow(Postpone);
+  await handled.handler(book)(message);
+  expect(await count()).toBe(1);
+});
+
+it('counts a failure if the handler has made its own transaction read-only', async () => {
+  const { handled } = await newInbox();
+  const handle = handled.handler((_, transaction) =>
+    transaction.query('set transaction read only; delete from booked'),
+  );
+  await expect(handle(message)).rejects.toMatchObject({ code: '25006' });
+});
+
+it('counts a failure if transaction_timeout ends the session', async () => {
+  const { handled } = await newInbox();
+  // PostgreSQL 15 lacks that setting, so another fatal error gets its code.
+  const handle = handled.handler((_, transaction) =>
+    transaction
+      .query('select pg_terminate_backend(pg_backend_pid())')
+      .catch((error) => Promise.reject(Object.assign(error, { code: '25P04' }))),
+  );
+  await expect(handle(message)).rejects.toMatchObject({ code: '25P04' });
 });

@@ -69,6 +69,7 @@ it('refuses bad messages, and leaves the transaction usable', async () => {
     ['INVALID_GROUP', { group: '\ud800' }],
     ['INVALID_ARGUMENT', { value: {} }],
     ['INVALID_ARGUMENT', { timers: { remind: null } }],
+    ['INVALID_ARGUMENT', { id: '1' }],
     ['INVALID_MESSAGE', { headers: Array(64).fill({ name: 'n', value: '' }) }],
     ['MESSAGE_TOO_LARGE', { value: Buffer.alloc(2 ** 20 - 40) }],
   ] as const)
@@ -76,6 +77,8 @@ it('refuses bad messages, and leaves the transaction usable', async () => {
       events.add(connection, 'orders', [good, { ...good, ...change } as never]),
     ).rejects.toMatchObject({ code });
   await expect(events.add(connection, 'a b', good)).rejects.toMatchObject({ code: 'INVALID_TOPIC_NAME' });
+  // @ts-expect-error: a send has this option
+  await expect(events.add(connection, 'orders', good, { id: '1' })).rejects.toThrow('unique key');
   await events.add(connection, 'orders', good);
   await connection.query('commit');
   expect((await events.status()).waiting).toBe(1);
@@ -150,3 +153,31 @@ it('does not confuse a table with a part of its statements', async () => {
   await box.ensure();
   expect(await box.skip('absent')).toBe(false);
 });
+
+it('adds to its own table under another search_path', async () => {
+  const { pool, events } = await newScene();
+  const connection = await begin(pool, 'begin; create schema tenant; set local search_path = tenant');
+  await connection.query(events.sql);
+  await events.add(connection, 'orders', to('a', '1'));
+  await connection.query('commit');
+  expect((await events.status()).waiting).toBe(1);
+});
+
+it.each(['outbox', 'inbox'] as const)(
+  'survives the end of idle and busy connections with an %s',
+  async (kind) => {
+    const pool = await newPool({ application_name: kind });
+    if (kind === 'outbox') outbox(pool);
+    else inbox(pool);
+    const [busy, other, idle] = await Promise.all([begin(pool), begin(pool), pool.connect()]);
+    idle.release();
+    const ends = [busy, idle].map((one) => new Promise((resolve) => one.once('end', () => resolve(null))));
+    await other.query(
+      'select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1 and pid <> pg_backend_pid()',
+      [kind],
+    );
+    await Promise.all(ends);
+    await expect(busy.query('commit')).rejects.toThrow('not queryable');
+    expect((await pool.query('select')).rowCount).toBe(1);
+  },
+);
