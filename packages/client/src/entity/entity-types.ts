@@ -68,7 +68,7 @@ type Reply<Method> = Method extends { readonly output: infer Schema extends obje
 
 /** The state of one key. It includes `undefined` unless the schema has a default. */
 export type EntityState<Definition extends EntityDefinition> =
-  | OutputOf<Definition['state']>
+  | (Definition['state'] extends StandardSchema<unknown, infer Output> ? Output : never)
   | (unknown extends InputOf<Definition['state']>
       ? undefined
       : Exclude<undefined, InputOf<Definition['state']>>);

@@ -15,6 +15,8 @@ const refusalCode = accepting<string>(
  *
  * @example
  * ```ts
+ * import { Refusal } from 'seriatim';
+ *
  * throw new Refusal('not enough money', { code: 'NO_MONEY' });
  * ```
  */

@@ -239,15 +239,24 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     postpone: (delay, reason, options) => message.postpone(delay, reason, options),
     extend: (duration) => message.extend(duration),
   };
-  // For PostgreSQL's inbox. It is not enumerable, so it stays out of a message's JSON.
-  return Object.defineProperty(typed, 'subscription', { value: (message as DeliveredMessage).subscription });
+  return Object.defineProperty(typed, SUBSCRIPTION_OF, { value: (message as DeliveredMessage).subscription });
 }
 
+/** A symbol, because programs may give their messages a field `subscription` of their own. */
+const SUBSCRIPTION_OF = Symbol.for('seriatim.subscription');
+
+/** The subscription of a plain or typed message. A reader's message has none. */
+export const subscriptionOf = (message: object): string | undefined =>
+  Reflect.get(message, SUBSCRIPTION_OF) ?? Reflect.get(message, 'subscription');
+
 const SOURCE = Symbol('source');
-const DELEGATES = {};
+const DELEGATES = Object.defineProperty({}, SUBSCRIPTION_OF, {
+  get(this: { readonly [SOURCE]: DeliveredMessage }): string {
+    return this[SOURCE].subscription;
+  },
+});
 for (const name of [
   'messageId',
-  'subscription',
   'token',
   'signal',
   'settled',
@@ -259,7 +268,7 @@ for (const name of [
   'extend',
 ] as const) {
   Object.defineProperty(DELEGATES, name, {
-    get(this: { readonly [SOURCE]: DeliveredMessage }): unknown {
+    get(this: { readonly [SOURCE]: ConsumedMessage }): unknown {
       const member = this[SOURCE][name];
       return typeof member === 'function' ? member.bind(this[SOURCE]) : member;
     },

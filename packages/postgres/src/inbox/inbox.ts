@@ -1,5 +1,5 @@
 import type { ConsumedMessage, Duration, Identified } from '@seriatim/client';
-import { argumentChecks as checks } from '@seriatim/client/internal';
+import { argumentChecks as checks, subscriptionOf } from '@seriatim/client/internal';
 import { TOPIC_NAME } from '@seriatim/protocol';
 import {
   COMMIT_DURABLY,
@@ -148,10 +148,11 @@ export class Inbox<Database extends Queryable = Queryable> {
     return this.#record(transaction, await transactionIdOf(transaction), key);
   }
 
-  #keyOf(message: InboxMessage & { readonly subscription?: string }): PrimaryKey {
+  #keyOf(message: InboxMessage): PrimaryKey {
     const id = inboxKeyOf(message);
+    const own = subscriptionOf(message);
     // The subscription of a fake message is empty.
-    const subscription = message.subscription || (this.#subscription ?? message.subscription);
+    const subscription = own || (this.#subscription ?? own);
     if (subscription !== undefined) return [subscription, id];
     throw checks.invalidArgument(
       'message',
