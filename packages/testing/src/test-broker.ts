@@ -298,7 +298,6 @@ class OwningCluster extends Cluster {
 const clientClock = (clock: VirtualClock, random: () => number): ClientClock => ({
   jumps: true,
   now: () => clock.now(),
-  wallTime: () => clock.wallTime(),
   random,
   schedule: (milliseconds, task, kind) =>
     clock.after(milliseconds, task, kind === 'limit' ? 'idly' : kind === 'pause'),

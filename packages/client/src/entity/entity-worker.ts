@@ -38,8 +38,7 @@ export async function startWorker(
 
   const warnings = warningsOf(cluster, definition.name);
   const runner = new MethodRunner(definition, setup, warnings, cluster.clock);
-  const { retryForMilliseconds } = definition;
-  const router = new RequestRouter(methods, runner, cluster.clock, warnings.messages, retryForMilliseconds);
+  const router = new RequestRouter(methods, runner, cluster.clock, warnings.messages);
   const consumer = cluster.consumer({
     topic: definition.name,
     subscription: ENTITY_SUBSCRIPTION,

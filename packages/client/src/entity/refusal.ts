@@ -27,7 +27,7 @@ export class Refusal extends Error {
    * - `INVALID_INPUT`: the input does not fit its schema.
    * - `UNKNOWN_METHOD`: no worker has the method, or it is internal.
    * - `INVALID_RESULT`: the new state, the output, a send or a timer is invalid or too large.
-   * - `FAILED`: the handler has failed at each attempt, at most four times.
+   * - `FAILED`: the handler has thrown twice, or has timed out or crashed four times.
    */
   readonly code: string;
 

@@ -31,7 +31,6 @@ export class RequestRouter {
   readonly #clock: ClientClock;
   readonly #observer: ValueObserver;
   readonly #unknownCalls: DeployWaits;
-  readonly #retryForMilliseconds: number;
   #warnings = { minute: 0, count: 0 };
 
   constructor(
@@ -39,14 +38,12 @@ export class RequestRouter {
     runner: MethodRunner,
     clock: ClientClock,
     observer: ValueObserver,
-    retryForMilliseconds: number,
   ) {
     this.#methods = methods;
     this.#runner = runner;
     this.#clock = clock;
     this.#observer = observer;
     this.#unknownCalls = new DeployWaits(clock);
-    this.#retryForMilliseconds = retryForMilliseconds;
   }
 
   /** The handler of the entity's consumer. */
@@ -56,12 +53,8 @@ export class RequestRouter {
     return orElse(
       () => this.#route(request, envelope),
       (error) => {
-        if (!isRefusal(error)) {
-          if (envelope.type === 'call' && !message.settled && signalIn(error) === undefined)
-            message.nack({ delay: CALL_PAUSE_MILLISECONDS, reason: reasonOf(error) });
-          throw error;
-        }
-        if (error.code === 'INVALID_RESULT') this.#refuseAndWarn(request, error);
+        if (!isRefusal(error)) this.#failed(request, error);
+        else if (error.code === 'INVALID_RESULT') this.#refuseAndWarn(request, error);
         else refuse(request, error);
       },
     );
@@ -78,10 +71,8 @@ export class RequestRouter {
     const method = this.#methods.get(name);
     if (method === undefined) return this.#awaitMethod(request, name);
     if (type === 'call' && method.internal) return refuse(request, unknownMethod(name));
-    if (type === 'call' && !this.#mayTry(message)) {
-      const problem = `${name} has failed at each attempt; the worker's log has the cause`;
-      return this.#refuseAndWarn(request, new Refusal(problem, { code: 'FAILED' }));
-    }
+    if (type === 'call' && message.attempt > CALL_ATTEMPTS_MAX)
+      return this.#refuseAndWarn(request, failedCall());
     return andThen(readInput(method, input), (parsed) => {
       if (!(parsed instanceof Refusal)) return this.#runner.run(request, method, parsed.value);
       // The sender has checked the input, so its schema might be newer than this worker's.
@@ -90,11 +81,15 @@ export class RequestRouter {
     });
   }
 
-  /** A failure that comes `retryFor` after the first one parks the key, so a call stops earlier. */
-  #mayTry({ attempt, timestamp }: DeliveredMessage): boolean {
-    if (attempt === 1) return true;
-    const age = (this.#clock.wallTime?.() ?? timestamp) - timestamp;
-    return attempt <= CALL_ATTEMPTS_MAX && age < this.#retryForMilliseconds / 2;
+  /** A second failure can come `retryFor` after the first, and would park. So a call has none. */
+  #failed(request: EntityRequest, error: unknown): void {
+    const { type, message } = request;
+    if (type === 'send' || message.settled || signalIn(error) !== undefined) throw error;
+    if (message.attempt === 1) {
+      message.nack({ delay: CALL_PAUSE_MILLISECONDS, reason: reasonOf(error) });
+      throw error;
+    }
+    this.#refuseAndWarn(request, failedCall({ cause: error }));
   }
 
   #awaitMethod(request: EntityRequest, name: string): void {
@@ -141,3 +136,9 @@ function refuse({ type, message, step }: EntityRequest, refusal: Refusal): void 
 
 const unknownMethod = (name: string): Refusal =>
   new Refusal(`the worker offers no method ${JSON.stringify(name)}`, { code: 'UNKNOWN_METHOD' });
+
+const failedCall = (options: ErrorOptions = {}): Refusal =>
+  new Refusal("the method has failed at each attempt; the worker's log has the cause", {
+    ...options,
+    code: 'FAILED',
+  });

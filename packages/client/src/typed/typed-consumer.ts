@@ -245,9 +245,10 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
 /** A symbol, because programs may give their messages a field `subscription` of their own. */
 const SUBSCRIPTION_OF = Symbol.for('seriatim.subscription');
 
-/** The subscription of a plain or typed message. A reader's message has none. */
+/** The subscription of a plain or typed message. A copy has none, whatever its fields are. */
 export const subscriptionOf = (message: object): string | undefined =>
-  Reflect.get(message, SUBSCRIPTION_OF) ?? Reflect.get(message, 'subscription');
+  Reflect.get(message, SUBSCRIPTION_OF) ??
+  (Object.hasOwn(message, 'subscription') ? undefined : Reflect.get(message, 'subscription'));
 
 const SOURCE = Symbol('source');
 const DELEGATES = Object.defineProperty({}, SUBSCRIPTION_OF, {

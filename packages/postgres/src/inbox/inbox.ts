@@ -21,7 +21,7 @@ import { Pruner } from './pruner.ts';
 /** Options of {@link inbox}. */
 export interface InboxOptions extends TableOptions {
   /**
-   * The name under which it records messages that have no subscription, such as those of a reader.
+   * The name for messages that have no subscription, such as a reader's or copies.
    * A consumer's message always counts for its own subscription.
    * @defaultValue none, so the inbox refuses such messages
    */

@@ -2,6 +2,9 @@ import { noTransaction, type Queryable, queryJson, TRANSACTION_ID } from '../dat
 import type { OutboxTables } from './outbox-tables.ts';
 import type { NewRow } from './row-codec.ts';
 
+/** A pattern for `like`. */
+const ANY_ID = '%';
+
 /**
  * Writes the rows only inside an open transaction. One that has written before has an id already,
  * which a statement on its own never has. Any other gets an id, and a second attempt demands that.
@@ -27,6 +30,6 @@ export async function insertRows(
   const json = JSON.stringify(rows);
   const attempt = (idPattern: string): Promise<true | string> =>
     queryJson(transaction, text, [idPattern, topic, json]);
-  const first = await attempt('%');
+  const first = await attempt(ANY_ID);
   if (first !== true && (await attempt(first)) !== true) throw noTransaction();
 }

@@ -117,7 +117,7 @@ it('lets a call wait for the first worker, and creates nothing for it', async ()
 });
 
 it('refuses a call whose handler keeps failing, and goes on', async () => {
-  const { serve, ann, failures } = await startBank();
+  const { serve, ann, failures, warnings } = await startBank();
   await serve({
     deposit(self) {
       self.state.cents++;
@@ -127,7 +127,8 @@ it('refuses a call whose handler keeps failing, and goes on', async () => {
   const error = await ann.deposit({ cents: 1 }).catch((thrown) => thrown);
   expect(error).toBeInstanceOf(Refusal);
   expect(error).toMatchObject({ code: 'FAILED', message: expect.not.stringContaining('secret') });
-  expect(failures).toHaveLength(4);
+  expect(failures).toHaveLength(1);
+  expect(warnings).toHaveBeenCalledWith(expect.stringContaining('secret'), expect.anything());
   expect(await ann.balance()).toBe(0);
 });
 
@@ -171,7 +172,7 @@ it('parks no failing call, although its worker was away for longer than `retryFo
 
 it('parks no failing call with a short `retryFor`', async () => {
   const { cluster } = await startBank();
-  const wallets = cluster.entity('wallets', { ...WALLET, methods: { fail: {} }, retryFor: '250ms' });
+  const wallets = cluster.entity('wallets', { ...WALLET, methods: { fail: {} }, retryFor: '50ms' });
   const worker = await wallets.serve({ fail: () => Promise.reject(new TypeError('a bug')) });
   worker.events.on('failed', () => {});
   await expect(wallets.of('ann').fail()).rejects.toMatchObject({ code: 'FAILED' });
