@@ -77,8 +77,8 @@ it('refuses bad messages, and leaves the transaction usable', async () => {
       events.add(connection, 'orders', [good, { ...good, ...change } as never]),
     ).rejects.toMatchObject({ code });
   await expect(events.add(connection, 'a b', good)).rejects.toMatchObject({ code: 'INVALID_TOPIC_NAME' });
-  // @ts-expect-error: a send has this option
-  await expect(events.add(connection, 'orders', good, { id: '1' })).rejects.toThrow('unique key');
+  const asSend = Reflect.apply(events.add, events, [connection, 'orders', good, { id: '1' }]);
+  await expect(asSend).rejects.toThrow('unique key');
   await events.add(connection, 'orders', good);
   await connection.query('commit');
   expect((await events.status()).waiting).toBe(1);
