@@ -37,7 +37,7 @@ const USE_OF_ALL_ENTRIES = `
   import { TestBroker } from 'seriatim/testing';
   async function main(): Promise<void> {
     instrumentSeriatim();
-    await outbox({ query: async () => [] }).ensure();
+    await outbox({ query: async () => [{ result: '"public"' }] }).ensure();
     const broker = await TestBroker.start();
     const send = () => broker.cluster.producer().send('sales', { group: 'order-17', value: 'paid' });
     await send().catch((error) => console.log(error instanceof SeriatimError && error.code));
