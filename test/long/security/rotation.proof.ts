@@ -151,6 +151,8 @@ test("the manual's steps replace every credential under load, and then each node
   await expect.poll(notes, patience).not.toMatch(/certificate|secret|token|refuses/);
   for (const [name, text] of old) expect(security.read(name)).not.toContain(text);
   for (const [at, { peer }] of nodes.ports.entries()) {
+    // The last step restarts a node. Until it has caught up, it can't say that a token is unknown.
+    await expect.poll(async () => (await get(at + 1, adminToken, '/readyz')).status, patience).toBe(200);
     for (const token of [oldToken, old.get('admin-token') ?? ''])
       expect((await get(at + 1, token, '/metrics')).status).toBe(401);
     const tcp = connectTcp(peer, '127.0.0.1').on('error', () => {});
