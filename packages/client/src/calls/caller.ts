@@ -126,10 +126,10 @@ export class Caller {
     const deadline = this.#cluster.clock.now() + timeoutMilliseconds;
     let group = '';
     const id = options.id ?? `${this.#idPrefix}-${this.#ids++}`;
-    const isPlain = signal === undefined && !independent && timeoutMilliseconds === given.defaultMilliseconds;
+    const isPlain = signal === undefined && timeoutMilliseconds === given.defaultMilliseconds;
     return {
-      // The producer gathers only sends that have no option but an id.
-      options: isPlain ? { id } : { id, timeoutMilliseconds, signal, independent },
+      // The producer gathers only sends without a limit of their own.
+      options: isPlain ? { id, independent } : { id, timeoutMilliseconds, signal, independent },
       isIdMadeUp: options.id === undefined,
       objection: (messageGroup) => {
         group = messageGroup;

@@ -6,12 +6,14 @@ import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, type Waiter } from './send-call.ts';
 import type { SendQueue } from './send-queue.ts';
 
+/** The kinds fail in different ways, so they are never mixed. See `SendOrder.neverHalts`. */
+export type GatheredKind = 'send' | 'call' | 'independent call';
+
 /** Messages of one topic that are sent together. */
 interface Gathered {
   readonly messages: EncodedMessages;
   readonly waiters: Waiter<Receipt>[];
-  /** See `SendOrder.neverHalts`. The messages of `call` and of `send` are never mixed. */
-  readonly neverHalts: boolean;
+  readonly kind: GatheredKind;
   /** See `SendOrder.ids`. */
   ids: (string | undefined)[] | undefined;
   bytes: number;
@@ -45,12 +47,12 @@ export class Gatherer {
     size: number,
     id: string | undefined,
     waiter: Waiter<Receipt>,
-    neverHalts: boolean,
+    kind: GatheredKind,
   ): void {
     const open = this.#open.get(topic);
     const bytes = size + timerBytes(message);
-    if (open !== undefined && !this.#mayJoin(open, bytes, neverHalts)) this.flush(topic);
-    const gathered = this.#open.get(topic) ?? this.#begin(topic, size, neverHalts);
+    if (open !== undefined && !this.#mayJoin(open, bytes, kind)) this.flush(topic);
+    const gathered = this.#open.get(topic) ?? this.#begin(topic, size, kind);
     gathered.messages.add(message, size);
     if (id !== undefined) gathered.ids ??= gathered.waiters.map(() => undefined);
     gathered.ids?.push(id);
@@ -69,11 +71,22 @@ export class Gatherer {
     if (gathered === undefined) return;
     this.#open.delete(topic);
     gathered.cancel();
-    const { messages, waiters, ids, bytes, neverHalts } = gathered;
+    const { messages, waiters, ids, bytes, kind } = gathered;
     const { timeoutMilliseconds } = this.#config;
     const deadline = this.#clock.now() + timeoutMilliseconds;
     const { groups } = messages;
-    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters, ids, neverHalts };
+    const order = {
+      topic,
+      groups,
+      messages,
+      bytes,
+      deadline,
+      timeoutMilliseconds,
+      waiters,
+      ids,
+      neverHalts: kind !== 'send',
+      independent: kind === 'independent call',
+    };
     this.#calls.enter(new SendCall(order, this.#calls));
   }
 
@@ -82,16 +95,16 @@ export class Gatherer {
   }
 
   /** Gathered messages get their space together. When space is short, each `call` gets its own. */
-  #mayJoin(open: Gathered, bytes: number, neverHalts: boolean): boolean {
-    if (open.neverHalts !== neverHalts) return false;
-    return !neverHalts || this.#calls.staysHalfEmpty(open.waiters.length + 1, open.bytes + bytes);
+  #mayJoin(open: Gathered, bytes: number, kind: GatheredKind): boolean {
+    if (open.kind !== kind) return false;
+    return kind === 'send' || this.#calls.staysHalfEmpty(open.waiters.length + 1, open.bytes + bytes);
   }
 
-  #begin(topic: string, size: number, neverHalts: boolean): Gathered {
+  #begin(topic: string, size: number, kind: GatheredKind): Gathered {
     const gathered: Gathered = {
       messages: new EncodedMessages(1, size),
       waiters: [],
-      neverHalts,
+      kind,
       ids: undefined,
       bytes: 0,
       cancel: () => {},
@@ -102,7 +115,7 @@ export class Gatherer {
     };
     const { lingerMilliseconds } = this.#config;
     // A `call` never lingers.
-    if (lingerMilliseconds === 0 || neverHalts) this.#clock.soon(flush);
+    if (lingerMilliseconds === 0 || kind !== 'send') this.#clock.soon(flush);
     else gathered.cancel = this.#clock.schedule(lingerMilliseconds, flush, 'pause');
     return gathered;
   }

@@ -100,6 +100,8 @@ export function failRun(run: Run, refusal: RunRefusal, now: number): SeriatimErr
 
 /** Messages of the run's call that did not fit into the run are at the head of their queue. */
 function failRestOfCall({ lane, first: { call } }: Run, cause: SeriatimError): void {
+  // In an order with waiters, each message is a send of its own.
+  if (call.order.waiters !== undefined) return;
   const queue = lane.queueOf(call);
   while (queue.first?.call === call) failSegment(queue.take(queue.first.count), new GroupHaltedError(cause));
 }

@@ -31,7 +31,7 @@ import {
 import type { ClientClock } from '../contracts/ports.ts';
 import { meansId, type SendId, sendId, warnAboutIdFields } from '../contracts/send-id.ts';
 import { EncodedMessages, idBytes, timerBytes } from './encoded-messages.ts';
-import type { Gatherer } from './gatherer.ts';
+import type { GatheredKind, Gatherer } from './gatherer.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, SendResult, type Waiter } from './send-call.ts';
 import type { SendQueue } from './send-queue.ts';
@@ -95,7 +95,7 @@ export interface GroupSendOptions extends SendOptions {
 /** The options of a send after their checks. */
 interface CheckedOptions extends Omit<GroupSendOptions, 'id' | 'timeout'> {
   readonly id: string | undefined;
-  /** True if the caller gave no options, or only an id. Such sends can share a call. */
+  /** True if the caller gave no options, or an id and at most `independent`. */
   readonly isPlain: boolean;
 }
 
@@ -105,8 +105,8 @@ export interface SendArguments extends MessageOverrides {
   readonly messages: unknown;
   readonly options: unknown;
   /**
-   * True for one message that may share a call with others, unless it has options other than `id`.
-   * The result is its receipt.
+   * True for one message that may share a call with others, if its options allow that. The result
+   * is its receipt.
    */
   readonly gathers?: boolean;
   /** See `SendOrder.neverHalts`. It needs an id. */
@@ -193,10 +193,11 @@ export class SendIntake {
         this.#checkExpectation(topic, messages, sizes, expectedSequence, id);
       const objection = given.validate?.(messages) ?? null;
       if (objection instanceof SeriatimError) throw objection;
-      if (given.gathers === true && options.isPlain && objection === null) {
+      const kind = objection === null ? gatheredKind(given, options) : null;
+      if (kind !== null) {
         const end = trace === null ? waiter : ending(waiter, trace, resultOf);
         const size = sizes.each[0] as number;
-        this.#gatherer.add(topic, messages[0] as MessageInput, size, id, end, given.neverHalts === true);
+        this.#gatherer.add(topic, messages[0] as MessageInput, size, id, end, kind);
         return;
       }
       const encoded = new EncodedMessages(messages.length, sizes.total);
@@ -334,6 +335,14 @@ export class SendIntake {
   }
 }
 
+/** Null: the message needs a call of its own. */
+function gatheredKind({ gathers, neverHalts }: SendArguments, options: CheckedOptions): GatheredKind | null {
+  if (gathers !== true || !options.isPlain) return null;
+  if (neverHalts === true) return options.independent ? 'independent call' : 'call';
+  // Gathered sends get their space together, so they could not fail alone.
+  return options.independent ? null : 'send';
+}
+
 function readOptions(given: unknown): CheckedOptions {
   if (given === undefined || given === null) return NO_OPTIONS;
   try {
@@ -351,7 +360,7 @@ function readOptions(given: unknown): CheckedOptions {
     const id = hasId ? sendId(options['id'], 'id') : undefined;
     const hasLimit = 'timeout' in options || 'timeoutMilliseconds' in options || 'signal' in options;
     const independent = readIndependent(options);
-    if (hasId && !hasLimit && !independent && !('expectedSequence' in options)) return { id, isPlain: true };
+    if (hasId && !hasLimit && !('expectedSequence' in options)) return { id, isPlain: true, independent };
     const { signal, expectedSequence: expected } = options;
     return {
       id,

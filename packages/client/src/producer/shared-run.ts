@@ -77,7 +77,7 @@ function fittingSends(lane: Lane, bytesMax: number, messagesMax: number): number
 
 function mayShare({ alone, behind, call }: Segment): boolean {
   // Independent parts fail alone, so the rest of such a send could be stored without its start.
-  const isSplit = call.independent && behind?.call === call;
+  const isSplit = call.independent && behind?.call === call && call.order.waiters === undefined;
   return !alone && !isSplit && !call.held && call.order.expectedSequence === undefined;
 }
 

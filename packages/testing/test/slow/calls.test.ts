@@ -117,11 +117,14 @@ describe('the calls of one turn', () => {
     expect(await add('10')).toBe(sum);
   });
 
-  it('get the space of a small producer one by one', async () => {
-    const { call } = await checked({ pendingMessagesMax: 4, whenFull: 'refuse' });
-    const all = [...'abcde'].map((group) => call(group, '1'));
-    expect(await Promise.all(all)).toEqual(['1', '1', '1', '1', 'BUFFER_FULL']);
-  });
+  it.each([false, true])(
+    'get the space of a small producer one by one; independent: %s',
+    async (independent) => {
+      const { call } = await checked({ pendingMessagesMax: 4, whenFull: 'refuse' });
+      const all = [...'abcde'].map((group) => call(group, '1', { independent }));
+      expect(await Promise.all(all)).toEqual(['1', '1', '1', '1', 'BUFFER_FULL']);
+    },
+  );
 
   it('do not linger', async () => {
     const { producer, call } = await checked({ lingerMilliseconds: 60_000 });
@@ -565,6 +568,17 @@ describe('independent calls', () => {
       2,
       3,
     ]);
+  });
+
+  it('fail alone at the head of the calls that are gathered for a group', async () => {
+    const { broker, call, work } = await setUp();
+    work();
+    await call('g', 1, { id: 'a' });
+    const add = (value: number, id?: string) => call('g', value, { independent, id });
+    // Equal ids can't share a run.
+    expect(await resultsOf([add(9, 'a'), add(1, 'a'), add(1)])).toEqual(['ID_REUSED', 1, 2]);
+    broker.failNext('PERMISSION_DENIED');
+    expect(await resultsOf([add(9), add(1), add(1)])).toEqual(['PERMISSION_DENIED', 3, 4]);
   });
 
   it('neither wait for the schema of another call, nor make others wait', async () => {
