@@ -11,6 +11,7 @@ import {
   optional,
   text,
 } from '../contracts/arguments.ts';
+import { knownFields } from '../contracts/known-fields.ts';
 import { checkSchema } from '../typed/schema-check.ts';
 import type { StandardSchema } from '../typed/standard-schema.ts';
 import { isMethodName } from './envelope.ts';
@@ -59,18 +60,38 @@ const schema: Check<StandardSchema> = (value, field) => {
 const positive = accepting<number>('a time above 0', (value) => typeof value === 'number' && value > 0);
 const duration: Check<number> = (value, field) => positive(fromDuration(value, field), field);
 
+/** An unknown field is refused: a misspelt `internal` would offer the method to every visitor. */
+const METHOD = knownFields<Omit<CheckedMethod, 'name'>>(
+  {
+    input: (value, field) => schema(value ?? NO_INPUT, field),
+    output: optional(schema),
+    internal: (value, field) => flag(value ?? false, field),
+  },
+  { isNested: true },
+);
+
+const DEFINITION = knownFields<{
+  state: StandardSchema;
+  methods: object;
+  idWindow: number;
+  retryFor: number;
+}>({
+  state: schema,
+  methods: object,
+  idWindow: (value, field) => duration(text(value ?? DEFAULT_ID_WINDOW, field), field),
+  retryFor: (value, field) =>
+    value === 'forever' ? Number.POSITIVE_INFINITY : duration(value ?? DEFAULT_RETRY_FOR, field),
+});
+
 /** Throws INVALID_ARGUMENT. */
 export function checkDefinition(name: unknown, given: unknown): CheckedDefinition {
-  const known = ['state', 'methods', 'idWindow', 'retryFor'];
-  const { state, methods, idWindow, retryFor } = withOnly(known, given, 'definition');
-  const entries = Object.entries(object(methods, 'methods'));
+  const { state, methods, idWindow, retryFor } = DEFINITION(given, 'definition');
   return {
     name: plainName(name, 'name'),
-    state: schema(state, 'state'),
-    methods: new Map(entries.map(([method, parts]) => [method, checkMethod(method, parts)])),
-    idWindowMs: duration(text(idWindow ?? DEFAULT_ID_WINDOW, 'idWindow'), 'idWindow'),
-    retryForMilliseconds:
-      retryFor === 'forever' ? Number.POSITIVE_INFINITY : duration(retryFor ?? DEFAULT_RETRY_FOR, 'retryFor'),
+    state,
+    methods: new Map(Object.entries(methods).map(([method, parts]) => [method, checkMethod(method, parts)])),
+    idWindowMs: idWindow,
+    retryForMilliseconds: retryFor,
   };
 }
 
@@ -92,23 +113,5 @@ function checkMethod(name: string, given: unknown): CheckedMethod {
     throw invalidArgument(field, `${rule}, and not "then", "toJSON" or a member of every object`);
   }
   if ('~standard' in Object(given)) throw invalidArgument(field, 'it is a schema; write { input }');
-  const { input, output, internal } = withOnly(['input', 'output', 'internal'], given, field);
-  return {
-    name,
-    input: schema(input ?? NO_INPUT, `${field}.input`),
-    output: optional(schema)(output, `${field}.output`),
-    internal: flag(internal ?? false, `${field}.internal`),
-  };
-}
-
-/** An unknown field is refused: a misspelt `internal` would offer the method to every visitor. */
-function withOnly(
-  known: readonly string[],
-  given: unknown,
-  field: string,
-): Readonly<Record<string, unknown>> {
-  const fields = object(given, field);
-  const unknown = Object.keys(fields).find((name) => !known.includes(name));
-  if (unknown === undefined) return fields;
-  throw invalidArgument(`${field}.${unknown}`, `no such field; there are ${known.join(', ')}`);
+  return { name, ...METHOD(given, field) };
 }

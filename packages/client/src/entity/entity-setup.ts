@@ -11,11 +11,19 @@ const DELIVERIES_WITHOUT_RETRY_FOR = 100;
 /** The settings of an entity are lower bounds, so a higher one is worth no warning. */
 const QUIET = { onHint: (): void => {} };
 
+/** Where a step sends to. */
+export interface Target {
+  readonly type: 'entity' | 'topic';
+  readonly name: string;
+}
+
+const keyOf = ({ type, name }: Target): string => `${type} ${name}`;
+
 /** Creates what a worker needs in the cluster. */
 export class EntitySetup {
   readonly #admin: EntityCluster['admin'];
   readonly #definition: CheckedDefinition;
-  /** The topics that `emitsTo` had at the last look. */
+  /** The keys of the targets that `emitsTo` had at the last look. */
   readonly #targets = new Set<string>();
   readonly #adding = new Map<string, Promise<void>>();
 
@@ -33,23 +41,39 @@ export class EntitySetup {
       if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
       await this.#ensureSubscription(name, { maxDeliveries: DELIVERIES_WITHOUT_RETRY_FOR });
     }
+    this.#targets.add(keyOf({ type: 'entity', name }));
   }
 
-  /** Lets steps emit to these topics. A retry looks again, because an operator can remove one. */
-  ensureTargets(topics: readonly string[], isRetry: boolean): Promise<unknown> | undefined {
-    const missing = isRetry ? topics : topics.filter((topic) => !this.#targets.has(topic));
-    return missing.length === 0 ? undefined : Promise.all(missing.map((topic) => this.#add(topic)));
+  /** Lets steps emit to these targets. A retry looks again, because an operator can remove one. */
+  ensureTargets(targets: readonly Target[], isRetry: boolean): Promise<unknown> | undefined {
+    const missing = isRetry ? targets : targets.filter((target) => !this.#targets.has(keyOf(target)));
+    return missing.length === 0 ? undefined : Promise.all(missing.map((target) => this.#addOnce(target)));
   }
 
-  #add(topic: string): Promise<void> {
-    const adding =
-      this.#adding.get(topic) ??
-      this.#admin.topics
-        .ensure({ name: topic }, QUIET)
-        .then(() => this.#ensureSubscription(topic, {}))
-        .finally(() => this.#adding.delete(topic));
-    this.#adding.set(topic, adding);
+  #addOnce(target: Target): Promise<void> {
+    const key = keyOf(target);
+    const adding = this.#adding.get(key) ?? this.#add(target).finally(() => this.#adding.delete(key));
+    this.#adding.set(key, adding);
     return adding;
+  }
+
+  async #add(target: Target): Promise<void> {
+    const { type, name } = target;
+    if (type === 'topic') await this.#admin.topics.ensure({ name }, QUIET);
+    else await this.#requireEntity(name);
+    await this.#ensureSubscription(name, {});
+    this.#targets.add(keyOf(target));
+  }
+
+  /** Nobody would ever handle a send to a misspelt name. */
+  async #requireEntity(entity: string): Promise<void> {
+    const subscriptions = await this.#admin.subscriptions.list(entity).catch((error: unknown) => {
+      if (error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC') return [];
+      throw error;
+    });
+    if (subscriptions.some(({ name }) => name === ENTITY_SUBSCRIPTION)) return;
+    const message = `there is no entity "${entity}" to send to; a worker creates it with serve()`;
+    throw new SeriatimError('UNKNOWN_SUBSCRIPTION', message);
   }
 
   async #ensureSubscription(
@@ -59,6 +83,5 @@ export class EntitySetup {
     const place = { topic: this.#definition.name, name: ENTITY_SUBSCRIPTION };
     const settings = { steps: true, timersInOrder: true, emitsTo: [target], ...retries };
     await this.#admin.subscriptions.ensure({ ...place, ...settings }, QUIET);
-    this.#targets.add(target);
   }
 }

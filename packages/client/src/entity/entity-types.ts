@@ -125,12 +125,13 @@ export interface EntitySelf<Definition extends EntityDefinition> {
   /**
    * Change it in place, or assign it. `undefined` removes it. What you change must be valid input
    * of the schema. Stored fields that the schema does not know stay, as with {@link TypedStep.set}.
+   * If you set such a field, the worker warns with SERIATIM_STATE_FIELD_UNKNOWN.
    */
   get state(): EntityState<Definition>;
   set state(state: EntityState<Definition> | undefined);
   /** Sends to another key, exactly once and in order: `self.to('bob').credit({ cents })`. */
   to(key: string): EntitySends<Definition>;
-  /** Sends to a key of another entity. */
+  /** Sends to a key of another entity. The method fails if nobody has ever served that one. */
   to<Other extends EntityDefinition>(entity: Entity<Other>, key: string): EntitySends<Other>;
   /** Sends text or bytes to a topic. The worker creates a missing topic. */
   emit(topic: string, message: OrderedMessage): void;

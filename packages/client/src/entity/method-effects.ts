@@ -11,6 +11,7 @@ import type { StandardSchema } from '../typed/standard-schema.ts';
 import { emitTargets } from '../typed/typed-step.ts';
 import type { TopicWarnings } from '../typed/value-warnings.ts';
 import type { CheckedMethod } from './definition.ts';
+import type { Target } from './entity-setup.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
 import type { MutableState } from './mutable-state.ts';
 import { plainCopy } from './plain-copy.ts';
@@ -18,8 +19,7 @@ import { Refusal } from './refusal.ts';
 
 /** Checks the effects of one run of a handler, and passes them to its step. */
 export class MethodEffects {
-  /** The topic of each send. */
-  readonly targets: string[] = [];
+  readonly targets: Target[] = [];
   readonly #step: OpenStep;
   readonly #state: MutableState;
   readonly #warnings: TopicWarnings;
@@ -43,17 +43,19 @@ export class MethodEffects {
   }
 
   send(entity: string, key: unknown, method: CheckedMethod, input: unknown): void {
-    this.#add(() => this.#emit(entity, { group: key, value: this.#sendJson(method, input) }));
+    this.#add(() =>
+      this.#emit({ type: 'entity', name: entity }, { group: key, value: this.#sendJson(method, input) }),
+    );
   }
 
   emit(topic: string | { readonly name: string }, message: { readonly value: unknown }): void {
     this.#add(() => {
-      if (typeof topic === 'string') return this.#emit(topic, message);
+      if (typeof topic === 'string') return this.#emit({ type: 'topic', name: topic }, message);
       const target = emitTargets.get(topic);
       if (target === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
       const value = fitting(writeValue(message.value, target.warnings), 'the emitted value');
       this.#check(target.schema, JSON.parse(value), 'the emitted value');
-      this.#emit(topic.name, { ...message, value });
+      this.#emit({ type: 'topic', name: topic.name }, { ...message, value });
     });
   }
 
@@ -103,12 +105,12 @@ export class MethodEffects {
     });
   }
 
-  #emit(topic: string, message: { readonly group?: unknown; readonly value: unknown }): void {
-    this.#step.emit(topic, message);
+  #emit(target: Target, message: { readonly group?: unknown; readonly value: unknown }): void {
+    this.#step.emit(target.name, message);
     // The broker would refuse the step too, but as a failure that is tried again.
     const bytes = Buffer.byteLength(message.value as string | Uint8Array);
     checkLimit('MESSAGE_TOO_LARGE', bytes, 'bytes in a message', DEFAULT_LIMITS.messageBytesMax);
-    this.targets.push(topic);
+    this.targets.push(target);
   }
 
   #sendJson({ name, input: schema }: CheckedMethod, input: unknown): string {

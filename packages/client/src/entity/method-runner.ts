@@ -30,7 +30,7 @@ export class MethodRunner {
   readonly #definition: CheckedDefinition;
   readonly #setup: EntitySetup;
   readonly #warnings: TopicWarnings;
-  readonly #stateWarnings = new StateWarnings();
+  readonly #stateWarnings = new StateWarnings({ namesUnknownFields: true });
   readonly #unfitStates = new UnfitStates();
   readonly #unknownStates: DeployWaits;
 

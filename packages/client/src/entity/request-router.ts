@@ -54,7 +54,7 @@ export class RequestRouter {
       () => this.#route(request, envelope),
       (error) => {
         if (!isRefusal(error)) this.#failed(request, error);
-        else if (error.code === 'INVALID_RESULT') this.#refuseAndWarn(request, error);
+        else if (error.code === 'INVALID_RESULT') this.#invalidResult(request, error);
         else refuse(request, error);
       },
     );
@@ -90,6 +90,16 @@ export class RequestRouter {
       throw error;
     }
     this.#refuseAndWarn(request, failedCall({ cause: error }));
+  }
+
+  /** To the broker, a refusal is a success. One failed attempt puts the bug into the metrics. */
+  #invalidResult(request: EntityRequest, refusal: Refusal): void {
+    const { type, message } = request;
+    if (type === 'call' && message.attempt === 1 && !message.settled) {
+      message.nack({ delay: 0, reason: refusal.message });
+      throw refusal;
+    }
+    this.#refuseAndWarn(request, refusal);
   }
 
   #awaitMethod(request: EntityRequest, name: string): void {

@@ -132,6 +132,16 @@ it('refuses a call whose handler keeps failing, and goes on', async () => {
   expect(await ann.balance()).toBe(0);
 });
 
+it('reports an invalid result as a failure, without a pause for its key', async () => {
+  const { broker, serve, ann, failures } = await startBank();
+  await serve({ balance: () => 0.5 });
+  await expect(ann.transfer({ to: 'bob', cents: 1 })).rejects.toMatchObject({ code: 'NO_MONEY' });
+  const began = broker.now;
+  await expect(ann.balance()).rejects.toMatchObject({ code: 'INVALID_RESULT' });
+  expect(failures).toMatchObject([{ code: 'INVALID_RESULT' }]);
+  expect(broker.now - began).toBeLessThan(50);
+});
+
 it('answers a call in time behind twenty whose handler fails', async () => {
   const { serve, send, ann } = await startBank();
   await serve({ balance: () => Promise.reject(new TypeError('a bug')) });
@@ -183,7 +193,7 @@ it('refuses reserved names, misspelt fields and missing handlers', async () => {
   const define = (methods: object) => () => cluster.entity('wallets', { ...WALLET, methods } as never);
   for (const name of ['then', 'toJSON', 'constructor', '__proto__', 'a-b', ''])
     expect(define({ [name]: {} })).toThrow('a name is a letter');
-  expect(define({ credit: { internl: true } })).toThrow('methods.credit.internl: no such field');
+  expect(define({ credit: { internl: true } })).toThrow('methods.credit.internl: no such option');
   expect(define({ credit: z.int() })).toThrow('write { input }');
   await expect(wallets.serve({} as never)).rejects.toThrow('handlers.deposit');
   expect(['credit', 'constructor', 'then'].filter((name) => name in ann)).toEqual([]);

@@ -62,6 +62,17 @@ it('lets a new method wait, although a misspelt one has waited in vain', async (
   expect(await ann.balance()).toBe(1);
 });
 
+it('names the unknown method that a key waits for, and lets an operator skip it', async () => {
+  const { broker, cluster, serve, send, ann } = await startBank();
+  await serve();
+  await send('{"call":"depsoit"}');
+  await broker.advance('10s');
+  const { groups } = cluster.admin;
+  expect(JSON.stringify(await groups.get('wallets', 'entity', 'ann'))).toContain('offers no method');
+  await groups.resolve('wallets', 'entity', 'ann', { type: 'skip' });
+  expect(await ann.balance(undefined, { timeout: '1s' })).toBe(0);
+});
+
 it('waits only twice for a stream of nonsense methods', async () => {
   const { broker, serve, send, call, ann } = await startBank();
   await serve();

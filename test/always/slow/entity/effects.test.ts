@@ -1,7 +1,7 @@
 import { type EntitySelf, Refusal } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { startBank, WALLET } from './bank.ts';
+import { HANDLERS, startBank, WALLET } from './bank.ts';
 
 type Self = EntitySelf<typeof WALLET>;
 
@@ -72,7 +72,7 @@ it('parks a refused send or timer, so that a later worker can book it', async ()
   expect(await wallets.of('bob').balance()).toBe(5);
 });
 
-it('sends to other entities and to topics that do not exist yet', async () => {
+it('sends to another entity as soon as it exists, and creates a missing topic', async () => {
   const { broker, cluster, serve, send, failures } = await startBank();
   const totals = cluster.entity('totals', {
     state: z.int().default(0),
@@ -88,7 +88,8 @@ it('sends to other entities and to topics that do not exist yet', async () => {
     },
   });
   await send('{"send":"credit","input":{"cents":5}}');
-  await broker.drain();
+  await broker.advance('1s');
+  expect(`${failures.splice(0)}`).toContain('there is no entity "totals"');
   await totals.serve({ add: (self, cents) => void Object.assign(self, { state: self.state + cents }) });
   await broker.drain();
   const emitted = [...(await broker.messages('audit')), ...(await broker.messages('mail'))];
@@ -181,4 +182,54 @@ it('throws for an effect after the end of its handler', async () => {
   await wallets.of('ann').touch();
   expect(late).toHaveLength(2);
   for (const effect of late) expect(effect).toThrow('await all work');
+});
+
+it('keeps the money of a transfer to a misspelt entity, or to a plain topic', async () => {
+  const { cluster, serve, ann, warnings } = await startBank();
+  await serve({
+    transfer(self, { to, cents }) {
+      self.state.cents -= cents;
+      self.to(cluster.entity(to, WALLET), 'bob').credit({ cents });
+    },
+    balance(self) {
+      self.emit('mail', { group: self.key, value: 'hello' });
+      return self.state.cents;
+    },
+  });
+  await ann.deposit({ cents: 5 });
+  for (const to of ['walets', 'mail']) {
+    await expect(ann.transfer({ to, cents: 5 })).rejects.toMatchObject({ code: 'FAILED' });
+    expect(warnings).toHaveBeenLastCalledWith(
+      expect.stringContaining(`no entity "${to}"`),
+      expect.anything(),
+    );
+    expect(await ann.balance()).toBe(5);
+  }
+  expect((await cluster.admin.topics.list()).map(({ name }) => name).sort()).toEqual(['mail', 'wallets']);
+});
+
+it("warns once of a field that the schema lacks, and not of a newer worker's field", async () => {
+  const { cluster, serve, ann, stored, warnings } = await startBank();
+  await serve({ transfer: (self, { to }) => void Object.assign(self.state, { payee: to, none: undefined }) });
+  await ann.deposit({ cents: 1 });
+  await cluster.admin.subscriptions.setState('wallets', 'entity', 'ann', '{"cents":1,"level":2}');
+  for (const to of ['bob', 'eve']) await ann.transfer({ to, cents: 1 });
+  await ann.deposit({ cents: 1 });
+  expect(warnings.mock.calls).toMatchObject([
+    [expect.stringContaining('"payee"'), { code: 'SERIATIM_STATE_FIELD_UNKNOWN' }],
+  ]);
+  expect(await stored()).toBe('{"cents":2,"payee":"eve","level":2}');
+});
+
+it('keeps a credit that overflows its target, until a wider schema can book it', async () => {
+  const { broker, cluster, serve, send, ann } = await startBank();
+  const state = z.object({ cents: z.int().max(9) }).default({ cents: 0 });
+  const worker = await cluster.entity('wallets', { ...WALLET, state }).serve(HANDLERS);
+  await send('{"send":"credit","input":{"cents":10}}');
+  await broker.advance('1s');
+  expect(await broker.parked()).toMatchObject([{ group: 'ann', reason: expect.stringContaining('cents') }]);
+  await worker.close();
+  await serve();
+  await cluster.admin.groups.resolve('wallets', 'entity', 'ann', { type: 'retry' });
+  expect(await ann.balance()).toBe(10);
 });

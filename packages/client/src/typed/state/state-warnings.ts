@@ -22,6 +22,12 @@ const describe = (instance: object): string => `an instance of ${instance.constr
 export class StateWarnings {
   readonly #shown = new Map<string, Set<string>>();
   readonly #mixedShapes = new MixedShapes();
+  readonly #namesUnknownFields: boolean;
+
+  /** `namesUnknownFields`: also warn if a handler sets a field that the schema's output lacks. */
+  constructor({ namesUnknownFields = false }: { readonly namesUnknownFields?: boolean } = {}) {
+    this.#namesUnknownFields = namesUnknownFields;
+  }
 
   /** Looks for values in `state` that JSON changes. `output` is what the schema reads back. */
   check(state: unknown, output: unknown): void {
@@ -91,12 +97,21 @@ export class StateWarnings {
     ancestors.push(value);
     for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
       const part: unknown = Reflect.get(value, key);
+      if (this.#namesUnknownFields && part !== undefined) this.#checkField(key, output);
       if (typeof part === 'string' || typeof part === 'number' || typeof part === 'boolean') continue;
       path.push(key);
       this.#check(part, Object.getOwnPropertyDescriptor(output ?? {}, key)?.value, path, ancestors);
       path.pop();
     }
     ancestors.pop();
+  }
+
+  #checkField(key: string | number, output: unknown): void {
+    if (typeof key !== 'string' || typeof output !== 'object' || output === null) return;
+    if (key in output || isInstance(output)) return;
+    const name = shownKey(key);
+    const text = `a handler has set the field "${name}", which the state's schema lacks: it is stored, but nobody can read it until you add it to the schema`;
+    this.#warn('SERIATIM_STATE_FIELD_UNKNOWN', name, text);
   }
 
   #changed(path: readonly (string | number)[], what: string, effect: string): void {
