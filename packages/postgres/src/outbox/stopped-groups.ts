@@ -36,35 +36,44 @@ export interface StoppedGroup {
 
 const LISTED_GROUPS_MAX = 100;
 
-export async function readStatus(
-  database: Queryable,
-  { messages, groups, relay }: OutboxTables,
-): Promise<OutboxStatus> {
+const withStopped = ({ messages, groups }: OutboxTables): string => `with seriatim_stopped as (
+  select g.* from ${groups} g, lateral (select from ${messages} m where ${sameGroup('m', 'g')} limit 1) head
+  where failure is not null
+)`;
+
+const listOf = (condition: string): string => `array(
+  select json_build_object(
+    'id', failure #> '{rows,0,id}', 'topic', topic, 'group', encode(message_group, 'base64'),
+    'code', failure -> 'code', 'reason', failure -> 'reason', 'attempts', failure -> 'attempts',
+    'messages', json_array_length(failure -> 'rows'))
+  from seriatim_stopped where ${condition}
+  order by isfinite(retry_at), topic, message_group limit ${LISTED_GROUPS_MAX})`;
+
+const decoded = (one: StoppedGroup): StoppedGroup => ({
+  ...one,
+  group: fromBase64(one.group).toString(),
+  reason: fromBase64(one.reason).toString(),
+});
+
+export async function readStatus(database: Queryable, tables: OutboxTables): Promise<OutboxStatus> {
   const status = await queryJson<OutboxStatus>(
     database,
-    `with seriatim_stopped as (
-       select g.* from ${groups} g, lateral (select from ${messages} m where ${sameGroup('m', 'g')} limit 1) head
-       where failure is not null
-     )
+    `${withStopped(tables)}
      select json_build_object(
        'waiting', count(*),
        'oldestMilliseconds', greatest(0, ceil(1000 * extract(epoch from clock_timestamp() - min(added_at)))),
-       'relayRunning', exists (select from ${relay} where expires_at > clock_timestamp()),
+       'relayRunning', exists (select from ${tables.relay} where expires_at > clock_timestamp()),
        'stoppedGroups', (select count(*) from seriatim_stopped),
-       'stopped', array(
-         select json_build_object(
-           'id', failure #> '{rows,0,id}', 'topic', topic, 'group', encode(message_group, 'base64'),
-           'code', failure -> 'code', 'reason', failure -> 'reason', 'attempts', failure -> 'attempts',
-           'messages', json_array_length(failure -> 'rows'))
-         from seriatim_stopped order by isfinite(retry_at), topic, message_group limit ${LISTED_GROUPS_MAX})
-     )::text as result from ${messages}`,
+       'stopped', ${listOf('true')}
+     )::text as result from ${tables.messages}`,
   );
-  const stopped = status.stopped.map((one) => ({
-    ...one,
-    group: fromBase64(one.group).toString(),
-    reason: fromBase64(one.reason).toString(),
-  }));
-  return { ...status, stopped };
+  return { ...status, stopped: status.stopped.map(decoded) };
+}
+
+/** The groups that wait for an operator. No relay tries them again. */
+export async function readUndecided(database: Queryable, tables: OutboxTables): Promise<StoppedGroup[]> {
+  const text = `${withStopped(tables)} select to_json(${listOf('not isfinite(retry_at)')})::text as result`;
+  return (await queryJson<StoppedGroup[]>(database, text)).map(decoded);
 }
 
 /** A mark stays unless the group waits for this decision, because its send might be under way. */

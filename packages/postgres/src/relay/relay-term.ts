@@ -2,7 +2,8 @@ import { setMaxListeners } from 'node:events';
 import { type Cluster, SeriatimError } from '@seriatim/client';
 import type { Queryable } from '../database.ts';
 import type { OutboxTables } from '../outbox/outbox-tables.ts';
-import { type Batch, type Failure, type GroupKey, keyOf } from './batch.ts';
+import { readUndecided } from '../outbox/stopped-groups.ts';
+import { type Batch, type GroupKey, keyOf } from './batch.ts';
 import { BatchSender } from './batch-sender.ts';
 import { readPage } from './group-walk.ts';
 import type { Lease } from './lease.ts';
@@ -20,7 +21,8 @@ const POLL_MILLISECONDS_MAX = 50;
  */
 const GATHER_MILLISECONDS = 200;
 const RENEW_MILLISECONDS = 1_000;
-const CLEAN_MILLISECONDS = 60_000;
+/** How often the relay looks at the groups that it does not try. */
+const REVIEW_MILLISECONDS = 60_000;
 /** How long a term waits for its last sends. The next term resolves the rest. */
 const CLOSE_MILLISECONDS = 5_000;
 /** A relay that can't reach the cluster, or lacks rights, for this long lets another one try. */
@@ -49,7 +51,7 @@ export class RelayTerm {
   #walkBeganAt = 0;
   #workedAt = performance.now();
   #renewAt = 0;
-  #cleanAt = 0;
+  #reviewAt = 0;
   #wake = (): void => {};
 
   constructor(ports: TermPorts) {
@@ -86,16 +88,26 @@ export class RelayTerm {
     for (const { batch, failure } of outcomes) {
       this.#busy.delete(keyOf(batch));
       if (failure === undefined) this.#workedAt = performance.now();
-      else if (!failure.error.retryable || batch.attempts >= QUIET_ATTEMPTS) report(errorOf(batch, failure));
+      else if (!failure.error.retryable || batch.attempts >= QUIET_ATTEMPTS)
+        report(errorOf(batch, failure.rows[0]?.id, failure.error));
     }
     const now = performance.now();
     if (now >= this.#renewAt) {
       this.#renewAt = now + RENEW_MILLISECONDS;
       await lease.renew();
     }
-    if (now >= this.#cleanAt) {
-      this.#cleanAt = now + CLEAN_MILLISECONDS;
-      await lease.forgetEmptyGroups();
+    if (now >= this.#reviewAt) {
+      await this.#review();
+      this.#reviewAt = performance.now() + REVIEW_MILLISECONDS;
+    }
+  }
+
+  async #review(): Promise<void> {
+    const { database, tables, lease, report } = this.#ports;
+    await lease.forgetEmptyGroups();
+    for (const stopped of await readUndecided(database, tables)) {
+      const error = new SeriatimError('WRITER_UNKNOWN', stopped.reason, { outcome: 'unknown' });
+      report(errorOf(stopped, stopped.id, error));
     }
   }
 
@@ -149,8 +161,11 @@ export class RelayTerm {
   }
 }
 
-function errorOf({ topic, group }: Batch, { error, rows }: Failure): SeriatimError {
-  const id = rows[0]?.id;
+function errorOf(
+  { topic, group }: Pick<Batch, 'topic' | 'group'>,
+  id: string | undefined,
+  error: SeriatimError,
+): SeriatimError {
   const text = `message ${id} stops the group ${JSON.stringify(group)} of topic ${topic}: ${error.message}`;
   return new SeriatimError(error.code, text, {
     outcome: error.outcome,

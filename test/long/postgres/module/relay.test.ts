@@ -109,7 +109,8 @@ it.each([
   ['retry', ['1', '2', '3']],
   ['skip', ['3']],
 ] as const)('waits for %s if the group has ended since an interrupted send', async (action, expected) => {
-  const { pool, broker, events, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
+  const { pool, broker, events, commit, pausedRelay, expireLease, relay, drained, values, errors } =
+    await newScene();
   await broker.cluster.admin.topics.create({
     name: 'brief',
     partitions: 1,
@@ -123,10 +124,16 @@ it.each([
   await pool.query("update seriatim_outbox_groups set marked_at = marked_at - interval '1 hour'");
   await commit(to('a', '3'), 'brief');
   await expireLease();
-  relay();
+  const first = relay();
   await eventually(async () => (await events.status()).stoppedGroups === 1);
   const [stopped] = (await events.status()).stopped;
   expect(stopped).toMatchObject({ group: 'a', code: 'WRITER_UNKNOWN', messages: 2 });
+  await first.close();
+  errors.length = 0;
+  relay();
+  await commit(to('b', 'after the restart'));
+  await drained(3);
+  expect(errors).toMatchObject([{ code: 'WRITER_UNKNOWN', details: { id: stopped?.id, group: 'a' } }]);
   expect(await events[action](stopped?.id ?? '')).toBe(true);
   await drained();
   expect(await values('a', 'brief')).toEqual(expected);
