@@ -44,7 +44,8 @@ export function outboxTables({ schema, table = 'seriatim_outbox' }: TableOptions
         sole boolean primary key default true check (sole),
         holder text not null,
         term bigint not null,
-        expires_at timestamptz not null
+        expires_at timestamptz not null,
+        offered boolean not null default false
       );
       -- Numbers each row again during COMMIT, so that the numbers follow the order of commits.
       -- A sequential scan would make serializable transactions conflict.

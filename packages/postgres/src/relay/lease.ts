@@ -46,7 +46,7 @@ export class Lease {
     term: number,
   ): Promise<Lease | null> {
     // An expiry far ahead means that the server's clock was set back.
-    const isFree = `(l.holder = $1 and l.term < $2::text::bigint)
+    const isFree = `(l.holder = $1 and l.term < $2::text::bigint) or (l.holder <> $1 and l.offered)
       or l.expires_at not between clock_timestamp() and clock_timestamp() + interval '10 seconds'`;
     const values = [holder, `${term}`];
     const isTaken = `select exists (select from ${tables.relay} l where not (${isFree}))::text as result`;
@@ -57,7 +57,8 @@ export class Lease {
       database,
       `with taken as (
          insert into ${tables.relay} as l (holder, term, expires_at) values ($1, $2::text::bigint, ${EXPIRY})
-         on conflict (sole) do update set holder = $1, term = excluded.term, expires_at = ${EXPIRY}
+         on conflict (sole) do update
+         set holder = $1, term = excluded.term, expires_at = ${EXPIRY}, offered = false
          where ${isFree} returning ${PRODUCER_NAME} as name
        )
        select (select to_json(name) from taken)::text as result, ${COMMIT_DURABLY}`,
@@ -66,12 +67,13 @@ export class Lease {
     return name === null ? null : new Lease(database, tables, [holder, `${term}`, name]);
   }
 
-  renew(): Promise<void> {
-    return this.#expireAt(EXPIRY);
+  /** Another relay may take an offered lease at once. Until then, this term goes on. */
+  renew(isOffered: boolean): Promise<void> {
+    return this.#update(`expires_at = ${EXPIRY}, offered = ${isOffered}`);
   }
 
   release(): Promise<void> {
-    return this.#expireAt("'-infinity'");
+    return this.#update("expires_at = '-infinity'");
   }
 
   /**
@@ -141,8 +143,8 @@ export class Lease {
     );
   }
 
-  async #expireAt(time: string): Promise<void> {
-    const text = `with changed as (update ${this.#tables.relay} l set expires_at = ${time} where ${IS_HELD} returning 1)
+  async #update(assignments: string): Promise<void> {
+    const text = `with changed as (update ${this.#tables.relay} l set ${assignments} where ${IS_HELD} returning 1)
       select exists (select from changed)::text as result`;
     if (!(await queryJson<boolean>(this.#database, text, this.#token))) throw new TermEnded();
   }

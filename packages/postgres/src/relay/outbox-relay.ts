@@ -22,8 +22,6 @@ export interface OutboxRelayOptions {
 
 /** The pause between two attempts to get the lease. */
 const STANDBY_MILLISECONDS = 250;
-/** The pause after a relay has given the lease up, in which another one can take it. */
-const YIELD_MILLISECONDS = 1_000;
 
 const OPTIONS = checks.options<OutboxRelayOptions>({ onError: checks.optional(checks.callback()) });
 const CLUSTER = checks.accepting<Cluster>(
@@ -76,18 +74,14 @@ export class OutboxRelay {
     const holder = randomUUID();
     const closing = this.#closing.signal;
     for (let term = 1; !closing.aborted; term++) {
-      let pause = STANDBY_MILLISECONDS;
       try {
         const database = relayConnection(pool);
         const lease = await Lease.take(database, tables, holder, term);
-        if (lease !== null) {
-          await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
-          pause = YIELD_MILLISECONDS;
-        }
+        if (lease !== null) await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
       } catch (error) {
         if (!(error instanceof TermEnded || closing.aborted)) report(error);
       }
-      await setTimeout(pause, undefined, { signal: closing }).catch(() => {});
+      await setTimeout(STANDBY_MILLISECONDS, undefined, { signal: closing }).catch(() => {});
     }
   }
 }

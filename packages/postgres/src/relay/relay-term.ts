@@ -25,7 +25,7 @@ const RENEW_MILLISECONDS = 1_000;
 const REVIEW_MILLISECONDS = 60_000;
 /** How long a term waits for its last sends. The next term resolves the rest. */
 const CLOSE_MILLISECONDS = 5_000;
-/** A relay that can't reach the cluster, or lacks rights, for this long lets another one try. */
+/** A relay that can't reach the cluster, or lacks rights, for this long offers its lease. */
 const CUT_OFF_MILLISECONDS = 5_000;
 /** A change of leader fails a group's first attempts. That needs no report. */
 const QUIET_ATTEMPTS = 3;
@@ -65,7 +65,7 @@ export class RelayTerm {
   async run(): Promise<void> {
     const { closing, lease } = this.#ports;
     try {
-      while (!closing.aborted && performance.now() - this.#sender.cutOffSince < CUT_OFF_MILLISECONDS) {
+      while (!closing.aborted) {
         await this.#write();
         await this.#pause(this.#hasRoom() ? await this.#read() : POLL_MILLISECONDS_MAX);
       }
@@ -94,7 +94,7 @@ export class RelayTerm {
     const now = performance.now();
     if (now >= this.#renewAt) {
       this.#renewAt = now + RENEW_MILLISECONDS;
-      await lease.renew();
+      await lease.renew(now - this.#sender.cutOffSince >= CUT_OFF_MILLISECONDS);
     }
     if (now >= this.#reviewAt) {
       await this.#review();

@@ -51,3 +51,14 @@ it('names a missing right once, and leaves the lease to a relay that has it', as
   await drained();
   expect(await nodes.storedMessages('orders')).toBe(1);
 });
+
+it('keeps its term beside a denied topic if no other relay wants the lease', async () => {
+  const { pool, events, commit, relay, drained } = await newScene();
+  relay(events, await limitedTo('first'));
+  await commit(to('a', 'denied'));
+  // The pauses between these attempts outlast the time after which a relay gives way.
+  await eventually(async () => ((await events.status()).stopped[0]?.attempts ?? 0) >= 7);
+  await commit(to('a', 'allowed'), 'first');
+  await drained(1);
+  expect((await pool.query('select term from seriatim_outbox_relay')).rows).toEqual([{ term: '1' }]);
+});
