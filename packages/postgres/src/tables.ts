@@ -12,7 +12,7 @@ export interface TableOptions {
   readonly table?: string | undefined;
   /**
    * A schema that exists.
-   * @defaultValue the connection's `search_path` decides; an outbox keeps what `ensure` finds
+   * @defaultValue the connection's `search_path` decides; an outbox keeps what it finds first
    */
   readonly schema?: string | undefined;
 }

@@ -3,11 +3,11 @@ import { argumentChecks as checks } from '@seriatim/client/internal';
 import { TOPIC_NAME } from '@seriatim/protocol';
 import { type Queryable, queryable, surviveRestarts } from '../database.ts';
 import { OutboxRelay, type OutboxRelayOptions } from '../relay/outbox-relay.ts';
-import { schemaOf, TABLE_CHECKS, type TableOptions } from '../tables.ts';
+import { TABLE_CHECKS, type TableOptions } from '../tables.ts';
 import { insertRows } from './insert-rows.ts';
-import { type OutboxTables, outboxTables } from './outbox-tables.ts';
 import { rowsOf } from './row-codec.ts';
 import { type OutboxStatus, readStatus, resolveStopped } from './stopped-groups.ts';
+import { TableFinder } from './table-finder.ts';
 
 const OPTIONS = checks.options<TableOptions>(TABLE_CHECKS);
 
@@ -24,15 +24,13 @@ export class Outbox {
   /** The statement of {@link ensure}, for a migration. */
   readonly sql: string;
   readonly #database: Queryable;
-  readonly #table: string | undefined;
-  #tables: OutboxTables;
+  readonly #tables: TableFinder;
 
   /** @hidden */
   constructor(database: Queryable, options: TableOptions) {
     this.#database = database;
-    this.#table = options.table;
-    this.#tables = outboxTables(options);
-    this.sql = this.#tables.sql;
+    this.#tables = new TableFinder(options);
+    this.sql = this.#tables.named.sql;
     surviveRestarts(database);
   }
 
@@ -40,10 +38,8 @@ export class Outbox {
    * Creates the tables unless they exist. Several processes may call it at the same time. From then
    * on, this outbox uses those tables, whatever the `search_path` of a transaction is.
    */
-  async ensure(): Promise<void> {
-    await this.#database.query(this.#tables.sql, []);
-    const schema = await schemaOf(this.#database, this.#tables.messages);
-    this.#tables = outboxTables({ schema, table: this.#table });
+  ensure(): Promise<void> {
+    return this.#tables.ensure(this.#database);
   }
 
   /**
@@ -69,7 +65,9 @@ export class Outbox {
     if (options !== undefined) throw checks.invalidArgument('options', 'add() takes none');
     if (!TOPIC_NAME.test(checks.text(topic, 'topic')))
       throw new SeriatimError('INVALID_TOPIC_NAME', "a topic's name must have 1 to 128 of [A-Za-z0-9._-]");
-    await insertRows(transaction, this.#tables, topic, rowsOf(messages));
+    const rows = rowsOf(messages);
+    const tables = this.#tables.found ?? (await this.#tables.find(transaction));
+    await insertRows(transaction, tables, topic, rows);
   }
 
   /** Starts a relay. It needs the `produce` right on each topic. Throws INVALID_ARGUMENT. */
@@ -78,23 +76,23 @@ export class Outbox {
   }
 
   /** Says what waits, and why. It works in any process, and counts all rows. */
-  status(): Promise<OutboxStatus> {
-    return readStatus(this.#database, this.#tables);
+  async status(): Promise<OutboxStatus> {
+    return readStatus(this.#database, await this.#tables.find(this.#database));
   }
 
   /**
    * Lets the relay try a stopped group now. `id` is {@link StoppedGroup.id}. Returns false if that
    * message stops no group. After WRITER_UNKNOWN, consumers might get the messages a second time.
    */
-  retry(id: string): Promise<boolean> {
-    return resolveStopped(this.#database, this.#tables, id, 'retry');
+  async retry(id: string): Promise<boolean> {
+    return resolveStopped(this.#database, await this.#tables.find(this.#database), id, 'retry');
   }
 
   /**
    * Deletes the {@link StoppedGroup.messages} that stop a group, for ever. Returns false if the
    * message `id` stops no group. An attempt that is under way can still store the message.
    */
-  skip(id: string): Promise<boolean> {
-    return resolveStopped(this.#database, this.#tables, id, 'skip');
+  async skip(id: string): Promise<boolean> {
+    return resolveStopped(this.#database, await this.#tables.find(this.#database), id, 'skip');
   }
 }

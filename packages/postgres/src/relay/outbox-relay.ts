@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { Cluster } from '@seriatim/client';
 import { argumentChecks as checks } from '@seriatim/client/internal';
 import type { Queryable } from '../database.ts';
-import type { OutboxTables } from '../outbox/outbox-tables.ts';
+import type { TableFinder } from '../outbox/table-finder.ts';
 import { throttledWarning } from '../warnings.ts';
 import { Lease } from './lease.ts';
 import { relayConnection } from './relay-connection.ts';
@@ -40,15 +40,15 @@ export class OutboxRelay {
   readonly #closed: Promise<void>;
 
   /** @hidden */
-  constructor(database: Queryable, tables: OutboxTables, cluster: Cluster, options: OutboxRelayOptions) {
-    const warn = throttledWarning('SERIATIM_OUTBOX', `the relay of ${tables.messages}`);
+  constructor(database: Queryable, finder: TableFinder, cluster: Cluster, options: OutboxRelayOptions) {
+    const warn = throttledWarning('SERIATIM_OUTBOX', `the relay of ${finder.named.messages}`);
     const { onError = warn } = OPTIONS(options, 'options');
     const report = (error: unknown): void =>
       void Promise.resolve(error as Error)
         .then(onError)
         .catch(warn);
     const stopListening = CLUSTER(cluster, 'cluster').onClose(() => this.#closing.abort());
-    this.#closed = this.#run(database, tables, cluster, report).finally(stopListening);
+    this.#closed = this.#run(database, finder, cluster, report).finally(stopListening);
   }
 
   /**
@@ -67,7 +67,7 @@ export class OutboxRelay {
 
   async #run(
     pool: Queryable,
-    tables: OutboxTables,
+    finder: TableFinder,
     cluster: Cluster,
     report: (error: unknown) => void,
   ): Promise<void> {
@@ -76,6 +76,7 @@ export class OutboxRelay {
     for (let term = 1; !closing.aborted; term++) {
       try {
         const database = relayConnection(pool);
+        const tables = await finder.find(database);
         const lease = await Lease.take(database, tables, holder, term);
         if (lease !== null) await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
       } catch (error) {

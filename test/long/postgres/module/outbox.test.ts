@@ -181,3 +181,28 @@ it.each(['outbox', 'inbox'] as const)(
     expect((await pool.query('select')).rowCount).toBe(1);
   },
 );
+
+it('does not guess its table under another search_path without ensure', async () => {
+  const { pool, events, commit } = await newScene();
+  const migrated = outbox(pool);
+  const connection = await begin(pool, 'begin; create schema guessed; set local search_path = guessed');
+  await connection.query(migrated.sql);
+  await expect(migrated.add(connection, 'orders', to('a', 'stranded'))).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    details: { field: 'schema' },
+  });
+  await commit(to('a', '1'), 'orders', migrated);
+  await migrated.add(connection, 'orders', to('a', '2'));
+  await connection.query('commit');
+  expect((await events.status()).waiting).toBe(2);
+});
+
+it('finds the only table of its name under any search_path', async () => {
+  const pool = await newPool();
+  const box = outbox(pool, { table: 'only' });
+  const connection = await begin(pool, 'begin; create schema single; set local search_path = single');
+  await connection.query(box.sql);
+  await box.add(connection, 'orders', to('a', '1'));
+  await connection.query('commit');
+  expect((await box.status()).waiting).toBe(1);
+});
