@@ -19,4 +19,4 @@ export type {
 } from './contracts/ports.ts';
 export { reasonOf } from './contracts/reason.ts';
 export { emitWarning } from './contracts/standard-error.ts';
-export { subscriptionOf } from './typed/typed-consumer.ts';
+export { storedValueOf, subscriptionOf } from './typed/typed-consumer.ts';

@@ -2,19 +2,25 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import type { StoredMessage } from '@seriatim/client';
+import { storedValueOf } from '@seriatim/client/internal';
 
 export const OUTBOX_ID_HEADER = 'seriatim-outbox-id';
 
-type Target = Pick<StoredMessage, 'topic' | 'group'>;
+export type Target = Pick<StoredMessage, 'topic' | 'group'>;
 
-/** Follows the id in the header. A copy that is forwarded elsewhere then counts as new. */
-export const targetSuffix = ({ topic, group }: Target): string =>
-  `:${crc32(`${topic} ${group}`).toString(16).padStart(8, '0')}`;
+const checksumOf = (content: string | Uint8Array): string => crc32(content).toString(16).padStart(8, '0');
+
+const targetChecksumOf = ({ topic, group }: Target): string => checksumOf(`${topic} ${group}`);
+
+/** With the checksums, a copy counts as new if it goes elsewhere, or has another value. */
+export const outboxIdHeader = (id: string, target: Target, value: Uint8Array): string =>
+  `${id}:${targetChecksumOf(target)}:${checksumOf(value)}`;
 
 export function outboxIdOf(message: Target & Pick<StoredMessage, 'headers'>): string | undefined {
   const header = message.headers.findLast(({ name }) => name === OUTBOX_ID_HEADER);
   if (header === undefined) return undefined;
-  const text = Buffer.from(header.value).toString();
-  const suffix = targetSuffix(message);
-  return text.endsWith(suffix) ? text.slice(0, -suffix.length) : undefined;
+  const [id, targetChecksum, valueChecksum] = Buffer.from(header.value).toString().split(':');
+  if (targetChecksum !== targetChecksumOf(message)) return undefined;
+  const value = storedValueOf(message);
+  return value === undefined || valueChecksum === checksumOf(value) ? id : undefined;
 }

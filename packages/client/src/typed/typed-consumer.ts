@@ -239,21 +239,27 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
     postpone: (delay, reason, options) => message.postpone(delay, reason, options),
     extend: (duration) => message.extend(duration),
   };
-  return Object.defineProperty(typed, SUBSCRIPTION_OF, { value: (message as DeliveredMessage).subscription });
+  return Object.defineProperty(typed, PLAIN, { value: message });
 }
 
-/** A symbol, because programs may give their messages a field `subscription` of their own. */
-const SUBSCRIPTION_OF = Symbol.for('seriatim.subscription');
+/** The key of the message behind a typed one. It is not enumerable, so a copy lacks it. */
+const PLAIN = Symbol.for('seriatim.plain');
 
 /** The subscription of a plain or typed message. A copy has none, whatever its fields are. */
 export const subscriptionOf = (message: object): string | undefined =>
-  Reflect.get(message, SUBSCRIPTION_OF) ??
+  Reflect.get(message, PLAIN)?.subscription ??
   (Object.hasOwn(message, 'subscription') ? undefined : Reflect.get(message, 'subscription'));
 
+/** The bytes of a plain or typed message's value. A copy of a typed message has none. */
+export function storedValueOf(message: object): Uint8Array | undefined {
+  const value: unknown = (Reflect.get(message, PLAIN) ?? message).value;
+  return value instanceof Uint8Array ? value : undefined;
+}
+
 const SOURCE = Symbol('source');
-const DELEGATES = Object.defineProperty({}, SUBSCRIPTION_OF, {
-  get(this: { readonly [SOURCE]: DeliveredMessage }): string {
-    return this[SOURCE].subscription;
+const DELEGATES = Object.defineProperty({}, PLAIN, {
+  get(this: { readonly [SOURCE]: DeliveredMessage }): DeliveredMessage {
+    return this[SOURCE];
   },
 });
 for (const name of [

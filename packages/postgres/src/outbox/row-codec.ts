@@ -8,7 +8,7 @@ import {
   readMessages,
 } from '@seriatim/client/internal';
 import { DEFAULT_LIMITS, encodeGroupField, type MessageContent, messageSize } from '@seriatim/protocol';
-import { OUTBOX_ID_HEADER } from '../outbox-id.ts';
+import { OUTBOX_ID_HEADER, outboxIdHeader, type Target } from '../outbox-id.ts';
 
 /** Names a row of a group. A restored database uses a number again, but never an id. */
 export interface RowKey {
@@ -31,7 +31,10 @@ export type NewRow = RowContent & { readonly group: string };
 
 /** The messages of one call become one parameter of a statement. */
 const CALL_BYTES_MAX = 64 * 1024 * 1024;
-const ANY_ID_HEADER = { name: OUTBOX_ID_HEADER, value: '00000000-0000-0000-0000-000000000000:00000000' };
+const ANY_ID_HEADER = {
+  name: OUTBOX_ID_HEADER,
+  value: '00000000-0000-0000-0000-000000000000:00000000:00000000',
+};
 
 export const toBase64 = (content: string | Uint8Array): string => Buffer.from(content).toString('base64');
 export const fromBase64 = (text: string): Buffer => Buffer.from(text, 'base64');
@@ -80,15 +83,16 @@ function rowOf(message: MessageInput, index: number): NewRow {
   };
 }
 
-export function messageOf(row: Row, targetSuffix: string): MessageContent {
+export function messageOf(row: Row, target: Target): MessageContent {
   const headers = row.headers.map(([name, value]) => ({
     name: fromBase64(name).toString(),
     value: fromBase64(value),
   }));
+  const value = fromBase64(row.value);
   return {
     key: fromBase64(row.key),
-    value: fromBase64(row.value),
-    headers: [...headers, { name: OUTBOX_ID_HEADER, value: row.id + targetSuffix }],
+    value,
+    headers: [...headers, { name: OUTBOX_ID_HEADER, value: outboxIdHeader(row.id, target, value) }],
     producerTimestamp: row.timestamp,
   };
 }

@@ -1,7 +1,6 @@
 import { type Cluster, type OrderedProducer, type SendResult, SeriatimError } from '@seriatim/client';
 import { toSeriatimError } from '@seriatim/client/internal';
 import { messageOf, type Row } from '../outbox/row-codec.ts';
-import { targetSuffix } from '../outbox-id.ts';
 import { type Batch, keyOf, type Outcome, type Position } from './batch.ts';
 import { TermEnded } from './term-ended.ts';
 
@@ -94,8 +93,7 @@ export class NamedProducer {
   ): Promise<Outcome> {
     const { topic, group } = batch;
     const { producer } = await this.#opened(topic);
-    const suffix = targetSuffix(batch);
-    const messages = rows.map((row) => messageOf(row, suffix));
+    const messages = rows.map((row) => messageOf(row, batch));
     const error = await producer
       .sendMessageGroupBatch(topic, group, messages, { expectedSequence })
       .then(() => null, toSeriatimError);

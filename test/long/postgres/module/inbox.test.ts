@@ -210,3 +210,36 @@ it('counts a failure if transaction_timeout ends the session', async () => {
   );
   await expect(handle(message)).rejects.toMatchObject({ code: '25P04' });
 });
+
+it('handles a dead letter that is sent back where it failed, and a new value everywhere', async () => {
+  const { pool, broker, commit, relay, drained } = await newScene();
+  const { handled } = await newInbox(pool);
+  const { cluster } = broker;
+  await cluster.admin.topics.create({ name: 'failed' });
+  const seen = { plain: [] as string[], typed: [] as string[], steps: [] as string[] };
+  const settings = { topic: 'orders', poisonPolicy: 'skip', deadLetterTopic: 'failed' } as const;
+  for (const name of Object.keys(seen))
+    await cluster.admin.subscriptions.create({ ...settings, name, steps: name === 'steps' });
+  void cluster.consumer({ topic: 'orders', subscription: 'plain' }).run(
+    handled.handler(({ value, sequence }) => {
+      if (sequence === 1) throw new RejectMessage('not yet');
+      seen.plain.push(`${value}`);
+    }),
+  );
+  const noteIn = (values: string[]) =>
+    handled.handler(({ value }: TypedMessage<number>) => void values.push(`${value}`));
+  const orders = cluster.topic('orders', { schema: z.number() });
+  void orders.consumer({ subscription: 'typed' }).run(noteIn(seen.typed));
+  void orders.consumer({ subscription: 'steps', steps: true }).run(noteIn(seen.steps));
+  await commit(to('a', '1'));
+  relay();
+  await drained();
+  await broker.drain();
+  for (const { group, value, headers } of await broker.messages('failed'))
+    await cluster.producer().send('orders', [
+      { group, value, headers },
+      { group, value: '2', headers },
+    ]);
+  await broker.drain();
+  expect(seen).toEqual({ plain: ['1', '2'], typed: ['1', '2'], steps: ['1', '2'] });
+});
