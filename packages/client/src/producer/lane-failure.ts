@@ -52,6 +52,7 @@ export function haltsGroup({ id, unknown, first, parts }: Run, { code }: RunRefu
  */
 export function verdictOf(run: Run, refusal: RunRefusal, idempotent: boolean): Verdict {
   const { code, notApplied } = refusal;
+  if (IDENTITY_LOST.has(code) && run.lane.pinned) return 'fail';
   if (IDENTITY_LOST.has(code)) return run.unknown || run.lane.renewed ? 'fail' : 'renew';
   // Without a sequence a second attempt could store the messages twice.
   if (!(notApplied || idempotent)) return 'fail';

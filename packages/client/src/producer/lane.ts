@@ -159,6 +159,8 @@ export class Lane extends SegmentQueue {
    */
   renewed = false;
   nextSequence = 1;
+  /** True if the caller chooses the sequences; see `pinned-sequence.ts`. */
+  pinned = false;
   /**
    * When a run ended whose delayed attempt may still arrive; monotonic milliseconds. The next
    * run must take its identity and sequence, so that the broker refuses that attempt afterwards.

@@ -12,6 +12,7 @@ import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import type { GroupPosition } from './lane-opener.ts';
+import { PIN_SEQUENCE } from './pinned-sequence.ts';
 import { type ProducerSettings, producerOptionsOf } from './producer-config.ts';
 import {
   type ProducerCloseOptions,
@@ -73,6 +74,8 @@ export class OrderedProducer {
       cluster === undefined,
     );
     this.events = this.#core.events;
+    const { loop } = this.#core;
+    Object.defineProperty(this, PIN_SEQUENCE, { value: loop.pinSequence.bind(loop) });
   }
 
   /** @deprecated Name the field `group`. */

@@ -8,6 +8,7 @@ import type { ProducerIdentity } from './lane.ts';
 import { LaneOpener } from './lane-opener.ts';
 import { LaneSweeper } from './lane-sweeper.ts';
 import { needsLifetime, topicSettings } from './late-retry.ts';
+import type { PinnedPosition } from './pinned-sequence.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import { ProducerLanes } from './producer-lanes.ts';
@@ -69,6 +70,17 @@ export class SendLoop {
   /** Call it before each send, so that closing the cluster ends the send. */
   watchCluster(): void {
     this.#unwatch ??= this.#cluster.onClose(() => this.abandon('the cluster was closed'));
+  }
+
+  /** See `pinned-sequence.ts`. */
+  pinSequence(topic: string, { group, partition, lastProducerSequence }: PinnedPosition): boolean {
+    const identity = this.#identities.current;
+    const lane = this.lanes.topic(topic).lane(group);
+    if (identity === null || !lane.idle) return false;
+    lane.pinned = true;
+    lane.partition = partition;
+    lane.begin(identity, lastProducerSequence + 1);
+    return true;
   }
 
   /** Fails all pending messages with CLOSED. */

@@ -19,7 +19,12 @@ const CUT_OFF: readonly string[] = [
   'WRONG_CLUSTER',
 ];
 
-/** Takes batches through their steps: ask for the position, write the mark, and send. */
+interface Marked {
+  readonly batch: Batch;
+  readonly mark: Mark;
+}
+
+/** Takes batches through their steps: find the position, write the mark, and send. */
 export class BatchSender {
   /** Each batch puts one outcome here as soon as it has one. The term takes them out. */
   readonly outcomes: Outcome[] = [];
@@ -74,6 +79,26 @@ export class BatchSender {
     const producer =
       this.#producers.get(producerName) ?? new NamedProducer(this.#cluster, producerName, this.#signal);
     this.#producers.set(producerName, producer);
+    const marks: Marked[] = [];
+    const unknown: Batch[] = [];
+    for (const batch of batches) {
+      const before = producer.takeRemembered(batch);
+      if (before === undefined || batch.mark !== null) unknown.push(batch);
+      else marks.push({ batch, mark: { producerName, before, rows: keysOf(batch.rows) } });
+    }
+    await Promise.all([
+      this.#askAndSend(producer, topic, producerName, unknown),
+      this.#markAndSend(producer, marks),
+    ]);
+  }
+
+  async #askAndSend(
+    producer: NamedProducer,
+    topic: string,
+    producerName: string,
+    batches: readonly Batch[],
+  ): Promise<void> {
+    if (batches.length === 0) return;
     const positions = await this.#positions(producer, topic, batches);
     const isDenied = positions[0] instanceof SeriatimError && positions[0].code === 'PERMISSION_DENIED';
     if (isDenied && !this.#topicSuffixes.has(topic)) {
@@ -82,7 +107,7 @@ export class BatchSender {
     }
     const resolver = new MarkResolver(this.#cluster, this.#signal);
     const resolutions: Promise<unknown>[] = [];
-    const marks: { batch: Batch; mark: Mark }[] = [];
+    const marks: Marked[] = [];
     for (const [index, position] of positions.entries()) {
       const batch = batches[index] as Batch;
       if (position instanceof SeriatimError)
@@ -96,14 +121,20 @@ export class BatchSender {
         resolutions.push(resolved.then((outcome) => this.outcomes.push(outcome)));
       }
     }
-    const marked = marks.length === 0 ? new Set() : await this.#lease.mark(marks);
+    await Promise.all([...resolutions, this.#markAndSend(producer, marks)]);
+  }
+
+  async #markAndSend(producer: NamedProducer, marks: readonly Marked[]): Promise<void> {
+    if (marks.length === 0) return;
+    const marked = await this.#lease.mark(marks);
     const sends = marks.map(async ({ batch, mark }) => {
       const outcome = marked.has(keyOf(batch))
         ? await producer.send(batch, mark.before)
         : { batch, stored: [] };
+      if (outcome.stored.length > 0) this.cutOffSince = Number.POSITIVE_INFINITY;
       this.outcomes.push(outcome);
     });
-    await Promise.all([...resolutions, ...sends]);
+    await Promise.all(sends);
   }
 
   async #positions(

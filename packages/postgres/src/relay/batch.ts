@@ -25,8 +25,10 @@ export interface Batch extends GroupKey {
 /** How many messages a group has. */
 export interface Position {
   readonly clusterId: string;
+  readonly partition: number;
   /** Those of one producer name. */
   readonly own: number;
+  /** Those of all producers, or fewer. */
   readonly all: number;
 }
 

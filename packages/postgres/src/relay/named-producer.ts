@@ -1,13 +1,22 @@
-import { type Cluster, type OrderedProducer, type SendResult, SeriatimError } from '@seriatim/client';
-import { toSeriatimError } from '@seriatim/client/internal';
+import {
+  type Cluster,
+  type OrderedProducer,
+  type Receipt,
+  type SendResult,
+  SeriatimError,
+} from '@seriatim/client';
+import { pinSequence, RecentMap, toSeriatimError } from '@seriatim/client/internal';
+import type { OpenWriterResponse } from '@seriatim/protocol';
 import { messageOf, type Row } from '../outbox/row-codec.ts';
 import { type Batch, keyOf, type Outcome, type Position } from './batch.ts';
 import { TermEnded } from './term-ended.ts';
 
 const QUESTION_MILLISECONDS = 5_000;
 const SEND_MILLISECONDS = 15_000;
-/** After these, the producer might not know its own sequence in the group. */
-const SEQUENCE_LOST: readonly string[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
+/** An older position is safe too. But a crash would leave a mark in a group that may have ended. */
+const REMEMBER_MILLISECONDS = 60_000;
+/** The group has ended, or has displaced the name. */
+const POSITION_LOST: readonly string[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
 
 interface Opened {
   readonly producer: OrderedProducer;
@@ -23,6 +32,10 @@ export class NamedProducer {
   readonly #signal: AbortSignal;
   /** Groups in which a failed send of this epoch can still arrive. Only a new epoch fences it. */
   readonly #doubtful = new Set<string>();
+  /** Where the last send has left each group. Only this epoch can raise `own` beyond that. */
+  readonly #remembered = new RecentMap<{ readonly position: Position; readonly until: number }>();
+  /** Topics whose partitions were all asked to fence older epochs, because a group can move. */
+  readonly #fenced = new Set<string>();
   #opening: { readonly topic: string; readonly opened: Promise<Opened> } | null = null;
 
   /** `signal` closes it. */
@@ -32,31 +45,23 @@ export class NamedProducer {
     this.#signal = signal;
   }
 
+  /** Gives a position for a new mark, once. If it is out of date, the broker refuses the send. */
+  takeRemembered(batch: Batch): Position | undefined {
+    const last = this.#remembered.get(keyOf(batch));
+    this.#remembered.delete(keyOf(batch));
+    return last !== undefined && last.until > performance.now() ? last.position : undefined;
+  }
+
   /**
    * Fences older epochs, and gives the final position of each group, or its error.
    * `OrderedProducer.positions` would fail all groups because of one partition.
    */
   async positions(topic: string, batches: readonly Batch[]): Promise<(Position | SeriatimError)[]> {
-    const { producerId, epoch, clusterId } = await this.#opened(topic);
+    const opened = await this.#opened(topic);
+    if (!this.#fenced.has(topic)) await this.#ask(opened, topic, []);
+    this.#fenced.add(topic);
     const groups = batches.map(({ group }) => group);
-    const request = {
-      producerName: this.#name,
-      producerId,
-      epoch,
-      instance: '',
-      previousEpoch: 0,
-      topic,
-      groups,
-    };
-    const limits = { timeoutMilliseconds: QUESTION_MILLISECONDS, signal: this.#signal };
-    const answer = await this.#cluster
-      .retrying('OpenWriter', limits, ({ connection, timeoutMilliseconds }) => {
-        this.#requireCluster(clusterId);
-        return connection.call('OpenWriter', request, timeoutMilliseconds);
-      })
-      .catch(toSeriatimError);
-    this.#requireCluster(clusterId);
-    if (answer instanceof SeriatimError) throw answer.code === 'PRODUCER_FENCED' ? new TermEnded() : answer;
+    const answer = await this.#ask(opened, topic, groups);
     const errors = new Map<number, SeriatimError>();
     for (const { code, message, messageIndexes } of answer.partitionErrors) {
       const error = new SeriatimError(code as SeriatimError['code'], message);
@@ -67,52 +72,74 @@ export class NamedProducer {
     return batches.map(
       (_, index) =>
         errors.get(index) ?? {
-          clusterId,
+          clusterId: opened.clusterId,
+          partition: answer.partitions[index] ?? 0,
           own: answer.lastProducerSequences[index] ?? 0,
           all: answer.lastGroupSequences[index] ?? 0,
         },
     );
   }
 
-  /** Sends a marked batch, or its first rows. */
-  async send(batch: Batch, before: Position): Promise<Outcome> {
-    // If the group ended now, its count would begin again, and would not fit the mark.
-    const outcome = await this.#sendRows(batch, batch.rows, before.own > 0 ? before.all : undefined);
-    if (outcome.failure?.type !== 'refused' || outcome.failure.error.code !== 'SEQUENCE_CONFLICT')
-      return outcome;
-    const [now] = await this.positions(batch.topic, [batch]).catch(() => []);
-    if (now instanceof SeriatimError || now?.own !== before.own) return { batch, stored: [] };
-    // Another producer has just sent to the group, so it is far from its end.
-    return this.#sendRows(batch, batch.rows, undefined);
-  }
-
-  async #sendRows(
-    batch: Batch,
-    rows: readonly Row[],
-    expectedSequence: number | undefined,
-  ): Promise<Outcome> {
+  /** Sends a marked batch, or its first rows. The broker stores them only right after `before`. */
+  async send(batch: Batch, before: Position, rows: readonly Row[] = batch.rows): Promise<Outcome> {
     const { topic, group } = batch;
     const { producer } = await this.#opened(topic);
+    this.#requireCluster(before.clusterId);
+    if (
+      !pinSequence(producer, topic, { group, partition: before.partition, lastProducerSequence: before.own })
+    )
+      throw new TermEnded();
     const messages = rows.map((row) => messageOf(row, batch));
-    const error = await producer
-      .sendMessageGroupBatch(topic, group, messages, { expectedSequence })
-      .then(() => null, toSeriatimError);
-    if (error === null) return { batch, stored: rows };
+    const answer = await producer.sendMessageGroupBatch(topic, group, messages).catch(toSeriatimError);
+    if (answer instanceof SeriatimError) return this.#failed(producer, batch, before, rows, answer);
+    const { partition, sequence } = answer.at(-1) as Receipt;
+    const position = { ...before, partition, own: before.own + rows.length, all: sequence };
+    this.#remembered.set(keyOf(batch), { position, until: performance.now() + REMEMBER_MILLISECONDS });
+    return { batch, stored: rows };
+  }
+
+  async #failed(
+    producer: OrderedProducer,
+    batch: Batch,
+    before: Position,
+    rows: readonly Row[],
+    error: SeriatimError,
+  ): Promise<Outcome> {
     if (error.code === 'CLOSED' || error.code === 'PRODUCER_FENCED') throw new TermEnded();
-    producer.resumeGroup(topic, group);
+    producer.resumeGroup(batch.topic, batch.group);
     const count = (error.details['result'] as SendResult | undefined)?.stored ?? 0;
-    const isUnknown = error.outcome === 'unknown' || SEQUENCE_LOST.includes(error.code);
+    const isUnknown = error.outcome === 'unknown';
     if (isUnknown) this.#doubtful.add(keyOf(batch));
-    const mayBeLaterRow =
-      !(isUnknown || error.retryable) && error.code !== 'SEQUENCE_CONFLICT' && rows.length > 1;
+    else if (POSITION_LOST.includes(error.code)) return { batch, stored: rows.slice(0, count) };
+    // In an outage, a question fails sooner than a send, and leaves nothing in doubt.
+    if (isUnknown || error.retryable) this.#remembered.clear();
+    const mayBeLaterRow = !(isUnknown || error.retryable) && rows.length > 1;
     if (mayBeLaterRow && count > 0) return { batch, stored: rows.slice(0, count) };
-    if (mayBeLaterRow) return this.#sendRows(batch, rows.slice(0, rows.length >> 1), expectedSequence);
+    if (mayBeLaterRow) return this.send(batch, before, rows.slice(0, rows.length >> 1));
     const failure = {
       type: isUnknown ? 'unknown' : 'refused',
       error,
       rows: rows.slice(count, count + 1),
     } as const;
     return { batch, stored: rows.slice(0, count), failure };
+  }
+
+  async #ask(
+    { producerId, epoch, clusterId }: Opened,
+    topic: string,
+    groups: string[],
+  ): Promise<OpenWriterResponse> {
+    const writer = { producerName: this.#name, producerId, epoch, instance: '', previousEpoch: 0 };
+    const limits = { timeoutMilliseconds: QUESTION_MILLISECONDS, signal: this.#signal };
+    const answer = await this.#cluster
+      .retrying('OpenWriter', limits, ({ connection, timeoutMilliseconds }) => {
+        this.#requireCluster(clusterId);
+        return connection.call('OpenWriter', { ...writer, topic, groups }, timeoutMilliseconds);
+      })
+      .catch(toSeriatimError);
+    this.#requireCluster(clusterId);
+    if (answer instanceof SeriatimError) throw answer.code === 'PRODUCER_FENCED' ? new TermEnded() : answer;
+    return answer;
   }
 
   /** An opening names one topic. If that fails, the other topics get their own attempts. */
@@ -153,6 +180,7 @@ export class NamedProducer {
       abort();
       throw error;
     }
+    this.#fenced.add(topic);
     return opened;
   }
 

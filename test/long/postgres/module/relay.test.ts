@@ -1,7 +1,7 @@
 import { Cluster } from 'seriatim';
 import { outbox } from 'seriatim/postgres';
 import { TestBroker } from 'seriatim/testing';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { begin, eventually, newScene, PAUSE_POINTS, to, usePostgres } from './scene.ts';
 
@@ -279,3 +279,39 @@ it('goes on in a group where other producers have displaced its name', async () 
   await sent('second');
   expect((await values()).filter((value) => value !== 'other')).toEqual(['first', 'second']);
 });
+
+it('asks once for the position of a busy group, also beside another producer', async () => {
+  const { broker, commit, relay, drained, values } = await newScene();
+  relay();
+  await commit(to('opens', 'the name'));
+  await drained();
+  const requests = vi.spyOn(broker.cluster, 'retrying');
+  for (const value of ['1', '2', '3']) {
+    await commit(to('a', value, value));
+    await drained();
+    await broker.cluster.producer().send('orders', to('a', '-'));
+  }
+  expect((await values('a')).join('')).toBe('11-22-33-');
+  expect(requests.mock.calls.filter(([name]) => name === 'OpenWriter')).toHaveLength(1);
+});
+
+it.each([1, 2])(
+  'doubles nothing if a remembered group begins again, and deletion %i fails',
+  async (failing) => {
+    const { pool, broker, commit, relay, drained, values, errors } = await newScene();
+    let deletions = 0;
+    const lost = new Error('the connection has ended');
+    const query = (text: string, given: string[]) =>
+      text.includes('deleted as') && deletions++ === failing ? Promise.reject(lost) : pool.query(text, given);
+    relay(outbox({ query }));
+    await commit(to('a', 'old'));
+    await drained();
+    await broker.cluster.admin.topics.delete('orders');
+    await broker.cluster.admin.topics.create({ name: 'orders' });
+    // The new group reaches the sequence that the relay remembers.
+    await broker.cluster.producer().send('orders', to('a', 'other'));
+    await commit(to('a', 'new'));
+    await drained();
+    expect([await values(), errors]).toEqual([['other', 'new'], [lost]]);
+  },
+);
