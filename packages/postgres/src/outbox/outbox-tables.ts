@@ -1,4 +1,4 @@
-import { creation, quotedName, type TableOptions } from '../tables.ts';
+import { creation, quotedName, quotedText, type TableOptions } from '../tables.ts';
 
 /** The quoted names of an outbox's tables, and the statement that creates them. */
 export interface OutboxTables {
@@ -50,12 +50,17 @@ export function outboxTables({ schema, table = 'seriatim_outbox' }: TableOptions
       -- Numbers each row again during COMMIT, so that the numbers follow the order of commits.
       -- A sequential scan would make serializable transactions conflict.
       create or replace function ${number}() returns trigger
-      language plpgsql set enable_seqscan = off as $$
+      language plpgsql set enable_seqscan = off as ${quotedText(`
       begin
-        execute format('update %s set number = default where ctid = $1', tg_relid::regclass)
-          using new.ctid;
+        -- The server keeps the first statement's plan. The second works under any search_path.
+        if tg_relid = to_regclass(${quotedText(messages)}) then
+          update ${messages} m set number = default where m.ctid = new.ctid;
+        else
+          execute format('update %s set number = default where ctid = $1', tg_relid::regclass)
+            using new.ctid;
+        end if;
         return null;
-      end $$;
+      end `)};
       create constraint trigger seriatim_number after insert on ${messages}
         deferrable initially deferred for each row execute function ${number}();`;
   return { messages, groups, relay, sql: creation(messages, 'message_group, number, added_at', definitions) };
