@@ -12,6 +12,7 @@ const GROUPS = 1_000;
 const VALUE_BYTES = 100;
 const PACED_SECONDS = 2;
 const PACED_RATES = [20, 300];
+const NEW_GROUPS_RATE = 300;
 
 export type Figures = Record<string, number>;
 
@@ -54,6 +55,10 @@ export async function turn(
       await traffic.pace(rate);
       await addDelays(`${rate}/s`);
     }
+    // The module remembers the positions of recent groups, which can't help it here.
+    traffic.hasNewGroups = true;
+    await traffic.pace(NEW_GROUPS_RATE);
+    await addDelays(`${NEW_GROUPS_RATE}/s, new groups`);
     return figures;
   } finally {
     await relay?.end('SIGKILL');
@@ -72,6 +77,8 @@ interface Timing {
 
 /** Commits transactions of one row and one message each, and times their way to the handler. */
 class Traffic {
+  /** Each message begins a group. */
+  hasNewGroups = false;
   readonly #pool: pg.Pool;
   readonly #add: Add;
   readonly #random = seededRandom(1);
@@ -121,7 +128,7 @@ class Traffic {
 
   async #commit(): Promise<void> {
     const value = `${this.#begun++}`.padEnd(VALUE_BYTES);
-    const group = `order-${Math.floor(this.#random() * GROUPS)}`;
+    const group = this.hasNewGroups ? `new-${this.#begun}` : `order-${Math.floor(this.#random() * GROUPS)}`;
     const connection = await this.#pool.connect();
     try {
       await connection.query('begin');
