@@ -6,7 +6,8 @@ import { type Queryable, queryJson } from './database.ts';
 /** Where a table is. Names are quoted, so their case counts, and a dot is part of the name. */
 export interface TableOptions {
   /**
-   * 1 to 56 bytes. An outbox also uses this name with `_groups`, `_relay` and `_number` at its end.
+   * 1 to 56 bytes. An outbox also uses this name with `_groups`, `_relay`, `_number`, `_read`,
+   * `_mark` and `_settle` at its end.
    * @defaultValue `seriatim_outbox`, or `seriatim_inbox`
    */
   readonly table?: string | undefined;

@@ -1,21 +1,22 @@
+import { readStatement } from '../sql/read-statement.ts';
+import { storedStatement } from '../sql/stored-statement.ts';
+import { type TableNames, tableNames } from '../sql/table-names.ts';
+import { markStatement, settleStatement } from '../sql/write-statements.ts';
 import { creation, quotedName, quotedText, type TableOptions } from '../tables.ts';
 
-/** The quoted names of an outbox's tables, and the statement that creates them. */
-export interface OutboxTables {
-  /** The messages that wait. */
-  readonly messages: string;
-  /** The groups that have a send under way, or whose last attempt has failed. */
-  readonly groups: string;
-  /** One row: the lease of the relay that sends. */
-  readonly relay: string;
+/** An outbox's tables, the calls of its functions, and the statement that creates them. */
+export interface OutboxTables extends TableNames {
+  readonly calls: Readonly<Record<'read' | 'mark' | 'settle', string>>;
   readonly sql: string;
 }
 
-/** These tables are stored data: later releases must work with them as they are. */
+/** All of this is stored data: later releases must work with it as it is. */
 export function outboxTables({ schema, table = 'seriatim_outbox' }: TableOptions): OutboxTables {
-  const messages = quotedName(schema, table);
-  const groups = quotedName(schema, `${table}_groups`);
-  const relay = quotedName(schema, `${table}_relay`);
+  const { messages, groups, relay } = tableNames(schema, table);
+  const local = tableNames(undefined, table);
+  const read = storedStatement(schema, `${table}_read`, 3, readStatement(local));
+  const mark = storedStatement(schema, `${table}_mark`, 4, markStatement(local));
+  const settle = storedStatement(schema, `${table}_settle`, 4, settleStatement(local));
   const number = quotedName(schema, `${table}_number`);
   const definitions = `
       create table ${messages} (
@@ -62,21 +63,13 @@ export function outboxTables({ schema, table = 'seriatim_outbox' }: TableOptions
         return null;
       end `)};
       create constraint trigger seriatim_number after insert on ${messages}
-        deferrable initially deferred for each row execute function ${number}();`;
-  return { messages, groups, relay, sql: creation(messages, 'message_group, number, added_at', definitions) };
+        deferrable initially deferred for each row execute function ${number}();
+      ${read.definition}${mark.definition}${settle.definition}`;
+  return {
+    messages,
+    groups,
+    relay,
+    calls: { read: read.call, mark: mark.call, settle: settle.call },
+    sql: creation(messages, 'message_group, number, added_at', definitions),
+  };
 }
-
-/** A condition: the two relations have the same topic and group. */
-export const sameGroup = (one: string, other: string): string =>
-  `${one}.topic = ${other}.topic and ${one}.message_group = ${other}.message_group`;
-
-/**
- * A query for the `ctid` of each row of `group` that the JSON array `keys` names. `offset 0` forces
- * one look-up for each key, because the statistics of a queue are often far from the truth. The
- * limit only lowers the estimated cost, so that the server does not compile each statement.
- */
-export const rowsNamed = ({ messages }: OutboxTables, group: string, keys: string): string => `
-  select found.ctid from json_to_recordset(${keys}) as named (number bigint, id uuid), lateral (
-    select ctid from ${messages} m
-    where ${sameGroup('m', group)} and m.number = named.number and m.id = named.id offset 0
-  ) found limit (select null::integer)`;

@@ -1,7 +1,8 @@
 /** What an operator can see of an outbox, and do about it. */
 import { argumentChecks as checks } from '@seriatim/client/internal';
 import { COMMIT_DURABLY, type Queryable, queryJson } from '../database.ts';
-import { type OutboxTables, rowsNamed, sameGroup } from './outbox-tables.ts';
+import { rowsNamed, sameGroup } from '../sql/table-names.ts';
+import type { OutboxTables } from './outbox-tables.ts';
 import { fromBase64 } from './row-codec.ts';
 
 /** What waits in an outbox. */

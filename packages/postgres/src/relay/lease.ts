@@ -1,7 +1,9 @@
 import { reasonOf } from '@seriatim/client/internal';
-import { COMMIT_DURABLY, queryJson, TRANSACTION_ID, transactionIdOf } from '../database.ts';
-import { type OutboxTables, rowsNamed, sameGroup } from '../outbox/outbox-tables.ts';
+import { COMMIT_DURABLY, queryJson, transactionIdOf } from '../database.ts';
+import type { OutboxTables } from '../outbox/outbox-tables.ts';
 import { toBase64 } from '../outbox/row-codec.ts';
+import { sameGroup } from '../sql/table-names.ts';
+import { IS_HELD, PRODUCER_NAME, withLease } from '../sql/write-statements.ts';
 import { type Batch, keyOf, keysOf, type Mark, type Outcome } from './batch.ts';
 import { insideTransaction, type RelayConnection } from './relay-connection.ts';
 import { TermEnded } from './term-ended.ts';
@@ -10,11 +12,6 @@ const EXPIRY = "clock_timestamp() + interval '5 seconds'";
 const FIRST_RETRY_MILLISECONDS = 100;
 const RETRY_MILLISECONDS_MAX = 10_000;
 
-/** Differs between any two copies of a table, and so between any two histories of its rows. */
-const PRODUCER_NAME = `concat_ws('-', 'outbox',
-  to_char(pg_postmaster_start_time() at time zone 'UTC', 'YYYYMMDD"T"HH24MISS.US'),
-  (select oid from pg_catalog.pg_database where datname = current_database()), l.tableoid)`;
-const IS_HELD = `holder = $1 and term = $2::text::bigint and ${PRODUCER_NAME} = $3`;
 const HAS_COMMITTED = "select (pg_xact_status($1::text::xid8) = 'committed')::text as result";
 
 /**
@@ -82,20 +79,8 @@ export class Lease {
    */
   async mark(marks: readonly { readonly batch: Batch; readonly mark: Mark }[]): Promise<Set<string>> {
     const written = await this.#write<{ places: number[]; transaction: string }>(
+      this.#tables.calls.mark,
       marks.map(({ batch: { topic, hex }, mark }, place) => ({ topic, hex, mark, place })),
-      'mark json, place integer',
-      `seriatim_whole as (
-         select * from seriatim_given n where json_array_length(mark -> 'rows') =
-           (select count(*) from (${rowsNamed(this.#tables, 'n', "n.mark -> 'rows'")}) r)
-       ), marked as (
-         insert into ${this.#tables.groups} as g (topic, message_group, mark, marked_at)
-         select topic, message_group, mark, clock_timestamp() from seriatim_whole
-         on conflict (topic, message_group) do update set mark = excluded.mark, marked_at = excluded.marked_at
-         where g.mark is null returning 1
-       )`,
-      // A mark that is there already means that the tables have changed under this term.
-      `case when (select count(*) from marked) = (select count(*) from seriatim_whole)
-         then json_build_object('places', array(select place from seriatim_whole), 'transaction', ${TRANSACTION_ID}) end`,
     );
     if (
       this.#database.mayBeShared &&
@@ -108,38 +93,17 @@ export class Lease {
 
   /** Deletes the stored rows together with their marks, and records the failures. */
   async settle(outcomes: readonly Outcome[]): Promise<void> {
-    const { messages, groups } = this.#tables;
-    await this.#write(
-      outcomes.map(recordOf),
-      'sent json, failure json, pause integer',
-      `seriatim_deleted as (
-         delete from ${messages} where ctid = any (array(
-           select r.ctid from seriatim_given n, lateral (${rowsNamed(this.#tables, 'n', 'n.sent')}) r))
-       ), seriatim_finished as (
-         delete from ${groups} where ctid = any (array(
-           select (select ctid from ${groups} g where ${sameGroup('g', 'n')})
-           from seriatim_given n where n.failure is null))
-       ), failed as (
-         insert into ${groups} as g (topic, message_group, failure, retry_at)
-         select topic, message_group, failure, case when failure ->> 'type' = 'forgotten' then 'infinity'
-           else clock_timestamp() + pause * interval '1 millisecond' end
-         from seriatim_given where failure is not null
-         on conflict (topic, message_group) do update set failure = excluded.failure, retry_at = excluded.retry_at,
-           mark = case when excluded.failure ->> 'type' <> 'refused' then g.mark end
-       )`,
-    );
+    await this.#write(this.#tables.calls.settle, outcomes.map(recordOf));
   }
 
   /** Forgets the groups whose last rows an operator has removed. */
   async forgetEmptyGroups(): Promise<void> {
     const { messages, groups } = this.#tables;
-    await this.#write(
-      [],
-      'unused text',
-      `forgotten as (
-         delete from ${groups} g where exists (select from seriatim_lease)
-           and not exists (select from ${messages} m where ${sameGroup('m', 'g')} offset 0)
-       )`,
+    await this.#database.query(
+      `${withLease(this.#tables)}
+       delete from ${groups} g where exists (select from seriatim_lease)
+         and not exists (select from ${messages} m where ${sameGroup('m', 'g')} offset 0)`,
+      this.#token,
     );
   }
 
@@ -149,22 +113,10 @@ export class Lease {
     if (!(await queryJson<boolean>(this.#database, text, this.#token))) throw new TermEnded();
   }
 
-  /** `changes` find the records in `seriatim_given`, which is empty if the lease is lost. */
-  async #write<Result>(
-    records: readonly object[],
-    columns: string,
-    changes: string,
-    result = 'true',
-  ): Promise<Result> {
+  async #write<Result>(call: string, records: readonly object[]): Promise<Result> {
     const answer = await queryJson<Result | null>(
       this.#database,
-      `with seriatim_lease as (select from ${this.#tables.relay} l where ${IS_HELD} for share),
-       seriatim_given as (
-         select *, decode(hex, 'hex') as message_group
-         from json_to_recordset($4::text::json) as given (topic text, hex text, ${columns})
-         where exists (select from seriatim_lease)
-       ), ${changes}
-       select (select to_json(${result}) from seriatim_lease)::text as result, ${COMMIT_DURABLY}`,
+      `select ${call} as result, ${COMMIT_DURABLY}`,
       [...this.#token, JSON.stringify(records)],
     );
     if (answer === null) throw new TermEnded();

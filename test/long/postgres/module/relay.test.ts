@@ -1,3 +1,4 @@
+import type pg from 'pg';
 import { Cluster } from 'seriatim';
 import { outbox } from 'seriatim/postgres';
 import { TestBroker } from 'seriatim/testing';
@@ -6,6 +7,16 @@ import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { begin, eventually, newScene, PAUSE_POINTS, to, usePostgres } from './scene.ts';
 
 usePostgres();
+
+async function rowsReadBy(transaction: pg.PoolClient, text: string, values: string[]): Promise<number> {
+  const count = `select seq_tup_read + idx_tup_fetch as read from pg_stat_xact_user_tables
+    where relid = 'seriatim_outbox'::regclass`;
+  const before = await transaction.query(count);
+  await transaction.query(text, values);
+  const read = (await transaction.query(count)).rows[0].read - before.rows[0].read;
+  expect(read).toBeGreaterThan(0);
+  return read;
+}
 
 it.each(PAUSE_POINTS)('doubles nothing if a relay pauses %s for longer than idWindow', async (point) => {
   const { broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
@@ -177,8 +188,7 @@ it('stops only the group of a refused row, and does not read the rows behind it'
   );
   let walk: [string, string[]] = ['', []];
   const query = (text: string, given: string[]) => {
-    if (text.includes('recursive'))
-      walk = [`explain (analyze, timing off, costs off) ${text}`, ['', '', '{}']];
+    if (text.includes('_read"')) walk = [text, ['', '', '{}']];
     return pool.query(text, given);
   };
   relay(outbox({ query }));
@@ -189,7 +199,7 @@ it('stops only the group of a refused row, and does not read the rows behind it'
   expect((await events.status()).stopped).toMatchObject([
     { id: rows[0].id, code: 'MESSAGE_TOO_LARGE', messages: 1 },
   ]);
-  expect(JSON.stringify((await pool.query(...walk)).rows)).not.toMatch(/(rows=|Filter: )\d\d/);
+  expect(await rowsReadBy(await begin(pool), ...walk)).toBeLessThan(10);
   expect(await events.skip(rows[0].id)).toBe(true);
   await drained();
   expect(await values('a')).toEqual(['x', 'y', ...behind]);
@@ -219,7 +229,7 @@ it('outlasts lost connections and an onError that throws, and ends with its clus
   const lost = new Set<string>();
   const query = async (text: string, given: string[]) => {
     const answer = await pool.query(text, given);
-    if (lost.has(text) || !/(marked|deleted) as/.test(text)) return answer;
+    if (lost.has(text) || !/_(mark|settle)"/.test(text)) return answer;
     lost.add(text);
     throw new Error('the connection has ended');
   };
@@ -242,8 +252,8 @@ it('refuses to relay inside a transaction', async () => {
 });
 
 it.each([
-  ['read', 'recursive'],
-  ['mark', 'marked as'],
+  ['read', '_read"'],
+  ['mark', '_mark"'],
 ])('sends only commits, once, if a transaction takes its connection before a %s', async (_, statement) => {
   const { pool, events, commit, relay, drained, errors, values } = await newScene();
   const connection = await begin(pool, 'select');
@@ -253,7 +263,7 @@ it.each([
     if (!hasBegun && text.includes(statement)) {
       hasBegun = true;
       await connection.query('begin');
-      if (statement === 'recursive') await events.add(connection, 'orders', to('a', 'rolled back'));
+      if (statement === '_read"') await events.add(connection, 'orders', to('a', 'rolled back'));
     }
     return connection.query(text, given);
   };
@@ -302,7 +312,7 @@ it.each([1, 2])(
     let deletions = 0;
     const lost = new Error('the connection has ended');
     const query = (text: string, given: string[]) =>
-      text.includes('deleted as') && deletions++ === failing ? Promise.reject(lost) : pool.query(text, given);
+      text.includes('_settle"') && deletions++ === failing ? Promise.reject(lost) : pool.query(text, given);
     relay(outbox({ query }));
     await commit(to('a', 'old'));
     await drained();
@@ -315,3 +325,31 @@ it.each([1, 2])(
     expect([await values(), errors]).toEqual([['other', 'new'], [lost]]);
   },
 );
+
+it('reads each row of a backlog a few times, with plans that it made for a tiny table', async () => {
+  const { pool, commit, relay, drained, values } = await newScene({ max: 1 });
+  await commit(to('a', 'tiny'));
+  await pool.query('vacuum analyze seriatim_outbox, seriatim_outbox_groups');
+  const started = relay();
+  await drained();
+  await commit(Array.from({ length: 500 }, (_, index) => ({ group: `${index}`, value: '' })));
+  await eventually(async () => (await values()).length === 501);
+  await started.close();
+  await pool.query('select pg_stat_force_next_flush()');
+  const { rows } = await pool.query(`select sum(seq_tup_read + idx_tup_fetch)::integer as read
+    from pg_stat_user_tables where schemaname = current_schema and relname <> 'seriatim_outbox_relay'`);
+  expect(rows[0].read).toBeGreaterThan(500);
+  expect(rows[0].read).toBeLessThan(500 * 100);
+});
+
+it('works in a schema that was renamed', async () => {
+  const { pool, commit, relay, drained, values } = await newScene();
+  await pool.query('create schema earlier');
+  await outbox(pool, { schema: 'earlier' }).ensure();
+  await pool.query('alter schema earlier rename to later');
+  const box = outbox(pool, { schema: 'later' });
+  await commit(to('a', '1'), 'orders', box);
+  relay(box);
+  await drained(0, box);
+  expect(await values()).toEqual(['1']);
+});

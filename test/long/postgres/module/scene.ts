@@ -107,10 +107,10 @@ function pausing(pool: Queryable, point: PausePoint) {
     resume,
     isReached: () => isReached,
     async query(text: string, values: string[]) {
-      await pauseIf(point === 'before the mark' && text.includes('marked as'));
-      await pauseIf(point === 'before the deletion' && text.includes('deleted as'));
+      await pauseIf(point === 'before the mark' && text.includes('_mark"'));
+      await pauseIf(point === 'before the deletion' && text.includes('_settle"'));
       const answer = await pool.query(text, values);
-      await pauseIf(point === 'before the send' && text.includes('marked as'));
+      await pauseIf(point === 'before the send' && text.includes('_mark"'));
       return answer;
     },
   };
