@@ -14,7 +14,12 @@ export interface StoredStatement {
  * A plan for an empty table must also serve a backlog, so it has to follow the indexes. The
  * statement names no schema, and each call passes one. So a schema can be copied or renamed.
  */
-export function storedStatement(schema: string | undefined, name: string, parameterCount: number, statement: string): StoredStatement {
+export function storedStatement(
+  schema: string | undefined,
+  name: string,
+  parameterCount: number,
+  statement: string,
+): StoredStatement {
   const parameters = Array.from({ length: parameterCount }, (_, index) => `$${index + 1}::text`);
   const body = `
       declare

@@ -11,9 +11,11 @@ export const IS_HELD: string = `holder = $1 and term = $2::text::bigint and ${PR
 export const withLease = ({ relay }: TableNames): string =>
   `with seriatim_lease as (select from ${relay} l where ${IS_HELD} for share)`;
 
-export const markStatement = (tables: TableNames): string => writeStatement(tables,
-      'mark json, place integer',
-      `seriatim_whole as (
+export const markStatement = (tables: TableNames): string =>
+  writeStatement(
+    tables,
+    'mark json, place integer',
+    `seriatim_whole as (
        select * from seriatim_given n where json_array_length(mark -> 'rows') =
          (select count(*) from (${rowsNamed(tables, 'n', "n.mark -> 'rows'")}) r)
      ), marked as (
@@ -22,14 +24,16 @@ export const markStatement = (tables: TableNames): string => writeStatement(tabl
        on conflict (topic, message_group) do update set mark = excluded.mark, marked_at = excluded.marked_at
        where g.mark is null returning 1
      )`,
-      // A mark that is there already means that the tables have changed under this term.
-      `case when (select count(*) from marked) = (select count(*) from seriatim_whole)
+    // A mark that is there already means that the tables have changed under this term.
+    `case when (select count(*) from marked) = (select count(*) from seriatim_whole)
        then json_build_object('places', array(select place from seriatim_whole), 'transaction', ${TRANSACTION_ID}) end`,
-);
+  );
 
-export const settleStatement = (tables: TableNames): string => writeStatement(tables,
-      'sent json, failure json, pause integer',
-      `seriatim_deleted as (
+export const settleStatement = (tables: TableNames): string =>
+  writeStatement(
+    tables,
+    'sent json, failure json, pause integer',
+    `seriatim_deleted as (
        delete from ${tables.messages} where ctid = any (array(
          select r.ctid from seriatim_given n, lateral (${rowsNamed(tables, 'n', 'n.sent')}) r))
      ), seriatim_finished as (
@@ -44,7 +48,7 @@ export const settleStatement = (tables: TableNames): string => writeStatement(ta
        on conflict (topic, message_group) do update set failure = excluded.failure, retry_at = excluded.retry_at,
          mark = case when excluded.failure ->> 'type' <> 'refused' then g.mark end
      )`,
-);
+  );
 
 /** `changes` find the records of `$4` in `seriatim_given`, which is empty if the lease is lost. */
 const writeStatement = (tables: TableNames, columns: string, changes: string, result = 'true'): string => `
