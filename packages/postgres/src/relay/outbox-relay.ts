@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { Cluster } from '@seriatim/client';
 import { argumentChecks as checks } from '@seriatim/client/internal';
 import type { Queryable } from '../database.ts';
-import type { OutboxTables } from '../outbox/outbox-tables.ts';
+import type { TableFinder } from '../outbox/table-finder.ts';
 import { throttledWarning } from '../warnings.ts';
 import { Lease } from './lease.ts';
 import { relayConnection } from './relay-connection.ts';
@@ -22,8 +22,6 @@ export interface OutboxRelayOptions {
 
 /** The pause between two attempts to get the lease. */
 const STANDBY_MILLISECONDS = 250;
-/** The pause after a relay has given the lease up, in which another one can take it. */
-const YIELD_MILLISECONDS = 1_000;
 
 const OPTIONS = checks.options<OutboxRelayOptions>({ onError: checks.optional(checks.callback()) });
 const CLUSTER = checks.accepting<Cluster>(
@@ -42,15 +40,15 @@ export class OutboxRelay {
   readonly #closed: Promise<void>;
 
   /** @hidden */
-  constructor(database: Queryable, tables: OutboxTables, cluster: Cluster, options: OutboxRelayOptions) {
-    const warn = throttledWarning('SERIATIM_OUTBOX', `the relay of ${tables.messages}`);
+  constructor(database: Queryable, finder: TableFinder, cluster: Cluster, options: OutboxRelayOptions) {
+    const warn = throttledWarning('SERIATIM_OUTBOX', `the relay of ${finder.named.messages}`);
     const { onError = warn } = OPTIONS(options, 'options');
     const report = (error: unknown): void =>
       void Promise.resolve(error as Error)
         .then(onError)
         .catch(warn);
     const stopListening = CLUSTER(cluster, 'cluster').onClose(() => this.#closing.abort());
-    this.#closed = this.#run(database, tables, cluster, report).finally(stopListening);
+    this.#closed = this.#run(database, finder, cluster, report).finally(stopListening);
   }
 
   /**
@@ -69,25 +67,22 @@ export class OutboxRelay {
 
   async #run(
     pool: Queryable,
-    tables: OutboxTables,
+    finder: TableFinder,
     cluster: Cluster,
     report: (error: unknown) => void,
   ): Promise<void> {
     const holder = randomUUID();
     const closing = this.#closing.signal;
     for (let term = 1; !closing.aborted; term++) {
-      let pause = STANDBY_MILLISECONDS;
       try {
         const database = relayConnection(pool);
+        const tables = await finder.find(database);
         const lease = await Lease.take(database, tables, holder, term);
-        if (lease !== null) {
-          await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
-          pause = YIELD_MILLISECONDS;
-        }
+        if (lease !== null) await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
       } catch (error) {
         if (!(error instanceof TermEnded || closing.aborted)) report(error);
       }
-      await setTimeout(pause, undefined, { signal: closing }).catch(() => {});
+      await setTimeout(STANDBY_MILLISECONDS, undefined, { signal: closing }).catch(() => {});
     }
   }
 }
