@@ -527,3 +527,20 @@ describe('declaring a subscription again', () => {
     expect(await broker.messages('mail')).toHaveLength(1);
   });
 });
+
+it('serves other groups while the backlog of one group emits to a full topic', async () => {
+  const { broker, send, consumer } = await setUp(STEPS);
+  const handled = new Set<string>();
+  void consumer().run(({ group, value }, step) => {
+    handled.add(group);
+    if (`${value}` === 'a1') for (let at = 0; at < 1_000; at++) step.emit('full', { group: 'y', value: 'y' });
+  });
+  // Quick steps make the consumer ask for many messages at once.
+  await send(Array(3_000).fill('a0').join(' '));
+  await broker.drain();
+  await send(Array(400).fill('a1').join(' '));
+  await broker.advance('5s');
+  await send('b1');
+  await broker.advance('2s');
+  expect([...handled]).toEqual(['a', 'b']);
+});

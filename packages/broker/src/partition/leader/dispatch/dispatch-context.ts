@@ -21,6 +21,7 @@ export interface SubscriptionsContext
     Pick<
       LeaderContext,
       | 'askHandlerTimers'
+      | 'config'
       | 'holdsTimers'
       | 'keepsHandlerTimers'
       | 'keepsStreaks'

@@ -373,10 +373,11 @@ export class SubscriptionDispatcher {
 
   #pump(): void {
     this.clock.work?.begin('requests');
-    const { term, delivers } = this.#context;
+    const { config, term, delivers } = this.#context;
     this.#readLimits.givesWay = this.#rest.isNeeded;
     this.#memory.limitReads();
-    if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
+    const takesSteps = this.progress.takesEffects && this.progress.effects.sends < config.outboxSendsMax;
+    if (this.#consumers.length > 0 && delivers() && takesSteps) {
       if (!term.leadsForSure()) this.#confirm();
       else this.#work();
     } else {

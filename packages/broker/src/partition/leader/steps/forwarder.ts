@@ -160,6 +160,11 @@ export class Forwarder implements EmitSender {
     return this.outbox.queues.open.bytes + this.outbox.unloaded.bytes;
   }
 
+  /** True while the groups with slow sends must stop, before the limit that stops all groups. */
+  get isCrowded(): boolean {
+    return this.#reachesLimit(this.outbox.queues.open);
+  }
+
   /** True while the subscription must deliver nothing. */
   get isFull(): boolean {
     const { canCarrySends, config, state, subscription } = this.#options;
@@ -253,6 +258,7 @@ export class Forwarder implements EmitSender {
       this.readFailure = null;
       const sends = outbox.load(entry, data);
       this.#inheritStuck(sends);
+      if (this.isCrowded) this.#reviewPaces(sends.map(({ queue }) => queue));
       // An emit does not wait for the pause after another group's refusal.
       for (const { key, queue } of sends)
         if (queue.refused !== null && queue.refused !== key && this.#failed.delete(queue))
@@ -345,6 +351,8 @@ export class Forwarder implements EmitSender {
     queue.retryAt = pause < TICK_MILLISECONDS ? now : now + pause;
     this.outbox.queues.setRefused(queue, refused);
     if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
+    // Until the next tick, its groups could get many more messages.
+    if (this.isCrowded) this.#reviewPaces([queue]);
     // After a discard, a stuck queue has another first send.
     this.#raiseStuckTo(queue);
   }
@@ -352,7 +360,7 @@ export class Forwarder implements EmitSender {
   #tick(): void {
     void this.#rounds.commitConfirmed.runIfIdle();
     void this.#rounds.dropConfirmed.runIfIdle();
-    this.#reviewPaces();
+    this.#reviewPaces(this.outbox.queues.notStuck());
     void this.#rounds.commitStuck.runIfIdle();
     this.#retry();
     this.#releaseHeld();
@@ -380,12 +388,11 @@ export class Forwarder implements EmitSender {
     await this.carrier.dropConfirmed(loadedTo);
   }
 
-  #reviewPaces(): void {
+  #reviewPaces(reviewed: Iterable<TargetQueue>): void {
     const { queues } = this.outbox;
     const now = this.#options.clock.now();
-    // The groups that fill the outbox must stop before they reach the limit that stops all groups.
-    const isCrowded = this.#reachesLimit(queues.open);
-    for (const queue of queues.notStuck()) {
+    const { isCrowded } = this;
+    for (const queue of reviewed) {
       const waited = now - queue.progressAt;
       if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');
       const isStuck = isCrowded || waited >= STUCK_MILLISECONDS;

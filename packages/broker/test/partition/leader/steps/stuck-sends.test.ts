@@ -137,6 +137,45 @@ describe('a group with a stuck send', () => {
     expect(setup.partition.dispatch.outboxFigures()).toMatchObject([{ unsent: 3 }]);
   });
 
+  it.each([
+    ['one by one', 250, 3],
+    ['before any is committed', 0, 6],
+  ])('does not fill the outbox with the steps of delivered messages: %s', async (_, pause, unsent) => {
+    const { setup, one, targets, wait, outboxes } = await withTargets('x', { outboxSendsMax: 3 });
+    const numbers = Array.from({ length: 12 }, (_, at) => at + 1);
+    await produce(setup, numbers.map((number) => `a${number}`).join(' '));
+    const step = () => one.step('', [`x${one.open[0].sequence}`]);
+    for (let left = 12; left > 0 && one.open.length > 0; left--) {
+      step();
+      await wait(pause);
+    }
+    await wait(500);
+    await produce(setup, 'b1');
+    expect([one.contents().slice(12), outboxes().unsent(1)]).toEqual([['b:1'], unsent]);
+    one.step('');
+    targets.refusing = '';
+    await wait(1_500);
+    while (one.open.length > 0) {
+      step();
+      await wait(500);
+    }
+    expect(targets.stored.join(' ')).toBe(numbers.map((number) => `x${number}`).join(' '));
+  });
+
+  it('gets no message while its uncommitted sends reach the limit', async () => {
+    const { setup, one, wait } = await withTargets('', { outboxSendsMax: 2 });
+    one.creditMessages = 1;
+    await produce(setup, 'a1 a2');
+    const commit = vi.spyOn(setup.shard, 'commit').mockImplementation(() => {});
+    one.step('', ['x1', 'x2']);
+    one.grant(1);
+    await wait(250);
+    expect(one.contents()).toEqual(['a:1']);
+    commit.mockRestore();
+    await wait(750);
+    expect(one.contents()).toEqual(['a:1', 'a:2']);
+  });
+
   it('stops all groups only at four times the limit', async () => {
     const { setup, one, wait, step } = await withTargets('x', { outboxSendsMax: 1 });
     await step('a1', 'x1', 'x2', 'x3', 'x4');
