@@ -94,6 +94,8 @@ export const KEEP_NAMED_LEVEL = 10;
 export const COMPRESSION_LEVEL = 10;
 /** Rows say since when their head fails, and subscriptions can retry for a time. */
 export const RETRY_FOR_LEVEL = 10;
+/** From this level on, every node tells its peers when its memory is tight. */
+export const MEMORY_REPORTS_LEVEL = 10;
 /** A deletion also empties the reasons of a group's stays that have ended. */
 export const FORGET_REASONS_LEVEL = 10;
 /** A handler's timer can be shared with the other subscriptions. */

@@ -5,6 +5,7 @@ import {
   IDS_LEVEL,
   KEEP_NAMED_LEVEL,
   LASTING_SLEEP_LEVEL,
+  MEMORY_REPORTS_LEVEL,
   RETRY_FOR_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
@@ -24,6 +25,7 @@ type LevelSwitches = Pick<
   | 'knowsIds'
   | 'canExceedGroupIds'
   | 'canKeepNamed'
+  | 'allReportMemory'
 >;
 
 /** What a partition may do at the cluster's feature level, which can rise at any time. */
@@ -39,5 +41,6 @@ export function levelSwitches(featureLevel: () => number): LevelSwitches {
     knowsIds: () => featureLevel() >= IDS_LEVEL,
     canExceedGroupIds: () => featureLevel() >= EXCESS_IDS_LEVEL,
     canKeepNamed: () => featureLevel() >= KEEP_NAMED_LEVEL,
+    allReportMemory: () => featureLevel() >= MEMORY_REPORTS_LEVEL,
   };
 }

@@ -83,7 +83,9 @@ export const ALONE = {
   sendsDeadLetters: () => false,
 } satisfies Partial<PartitionOptions>;
 
-type Surroundings = Partial<Pick<PartitionOptions, keyof typeof ALONE> & { featureLevel: () => number }>;
+type Surroundings = Partial<
+  Pick<PartitionOptions, keyof typeof ALONE | 'memory'> & { featureLevel: () => number }
+>;
 
 /** A partition on a shard that a test drives by hand. */
 export async function setUp(

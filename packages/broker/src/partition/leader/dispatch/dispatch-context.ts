@@ -56,6 +56,8 @@ export interface DispatchContext extends SubscriptionsContext {
   readonly delivers: () => boolean;
   /** True while a group must get no messages, because a send of its steps is stuck. */
   readonly isStuck: (key: GroupKey) => boolean;
+  /** With this many groups behind, the scan waits before the next sleeping group. */
+  readonly behindMax: () => number;
   /** Counts the subscription's sends that no target has confirmed. */
   readonly unsent: () => number;
   /** True in the last phase of a hand-over: settlements wait, and no lease expires. */

@@ -25,7 +25,7 @@ export const defaultSubscriptionLimits = {
   floorDistanceMax: 262_144,
   /**
    * Groups that are behind, such as parked ones. They stay in memory. At this limit the scan waits
-   * before the next sleeping group.
+   * before the next sleeping group, unless the memory and the topic's `groupsMax` allow more.
    */
   behindToWakeMax: 250_000,
   /**

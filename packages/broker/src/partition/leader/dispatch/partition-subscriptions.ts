@@ -13,7 +13,7 @@ import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
-    Pick<LeaderContext, 'definitions' | 'onLateHandOver'> {
+    Pick<LeaderContext, 'allReportMemory' | 'definitions' | 'memory' | 'onLateHandOver' | 'settings'> {
   readonly outboxes: Outboxes;
 }
 
@@ -213,12 +213,20 @@ export class PartitionSubscriptions {
         return now?.ready === true && !now.paused && now.generation === applied.generation;
       },
       isStuck: (key) => outboxes.isStuck(id, key),
+      behindMax: () => this.#behindMax(),
       unsent: () => outboxes.unsent(id),
       isSealed: () => this.#handOver.phase === 'sealed',
       reviewHandOver: () => this.#handOver.review(),
     });
     this.#dispatchers.set(id, dispatcher);
     return dispatcher;
+  }
+
+  /** A group that the scan wakes has no route, so the check of `groupsMax` does not count it. */
+  #behindMax(): number {
+    const { allReportMemory, limits, memory, partitionCount, settings } = this.#options;
+    if (memory === undefined || memory.isTight() || !allReportMemory()) return limits.behindToWakeMax;
+    return Math.max(limits.behindToWakeMax, settings().groupsMax / Math.max(1, partitionCount()));
   }
 
   #endAll(): void {

@@ -39,7 +39,17 @@ const LIMIT_PAUSES = 20;
 export interface RecordScanOptions
   extends Pick<
     DispatchContext,
-    'clock' | 'acrossTerms' | 'term' | 'limits' | 'log' | 'pool' | 'settings' | 'sleep' | 'state' | 'window'
+    | 'behindMax'
+    | 'clock'
+    | 'acrossTerms'
+    | 'term'
+    | 'limits'
+    | 'log'
+    | 'pool'
+    | 'settings'
+    | 'sleep'
+    | 'state'
+    | 'window'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
@@ -260,12 +270,12 @@ export class RecordScan {
 
   /** Wakes the next sleeping groups in these entries. Returns false if the first still sleeps. */
   async #wake(entries: readonly Entry[]): Promise<boolean> {
-    const { limits, onRead, progress, sleep, window } = this.#options;
+    const { behindMax, onRead, progress, sleep, window } = this.#options;
     // The runs that were scanned so far can be delivered meanwhile.
     onRead();
-    if (progress.rows.behind >= limits.behindToWakeMax) {
+    if (progress.rows.behind >= behindMax()) {
       // Each new attempt reads the entries again, so wait longer than usual.
-      for (let left = LIMIT_PAUSES; left > 0 && progress.rows.behind >= limits.behindToWakeMax; left--)
+      for (let left = LIMIT_PAUSES; left > 0 && progress.rows.behind >= behindMax(); left--)
         await this.#pause();
       return false;
     }

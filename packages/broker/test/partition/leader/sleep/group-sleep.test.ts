@@ -308,6 +308,33 @@ it('wakes no group for a subscription that has too many groups behind', async ()
   expect(reader.contents()).toEqual(['a:x', 'b:x']);
 });
 
+it.each([{ groupsMax: 100 }, { isTight: true }, { level: 9 }])(
+  'wakes groups beyond that limit when this obstacle ends: %j',
+  async (obstacle) => {
+    const free = { groupsMax: 200, isTight: false, level: 10 };
+    let now = { ...free, ...obstacle };
+    const settings = { groupTtlMs: TTL, cleanupIntervalMs: 1_000, groupsMax: now.groupsMax };
+    const setup = await setUp({}, { behindToWakeMax: 1 }, settings, {
+      featureLevel: () => now.level,
+      memory: { isTight: () => now.isTight, isHeavy: () => false, complaint: () => null },
+      partitionCount: () => 100,
+    });
+    setup.shard.leadConfirmed();
+    for (const group of 'ab') await send(setup, { group });
+    await sleep(setup);
+    await subscribe(setup);
+    const pause = { type: 'pause', who: '', why: '' } as const;
+    await answered(setup, setup.partition.administration.act(ID, 'a', pause, deadline(setup)));
+    const reader = await consumer(setup, 'reader');
+    await pass(setup, 500);
+    expect([awake(setup, 'ab'), reader.contents()]).toEqual(['a', []]);
+    now = free;
+    setup.settings = { ...setup.settings, groupsMax: free.groupsMax };
+    await pass(setup, 500);
+    expect(reader.contents()).toEqual(['b:x']);
+  },
+);
+
 it('counts a group once that a sleep command names twice', async () => {
   const { partition, shard } = await withGroups('ab');
   shard.push('command', encodeSleep(partition.state, 0, [0, 0]));
