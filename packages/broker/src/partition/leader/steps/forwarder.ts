@@ -161,8 +161,14 @@ export class Forwarder implements EmitSender {
   }
 
   /** True while the groups with slow sends must stop, before the limit that stops all groups. */
-  get isCrowded(): boolean {
+  get #isCrowded(): boolean {
     return this.#reachesLimit(this.outbox.queues.open);
+  }
+
+  /** True from half of the limit that stops all groups. A merely busy outbox stays below it. */
+  get isHalfFull(): boolean {
+    const { sends, bytes } = this.outbox.queues.open;
+    return this.#reachesLimit({ sends: (2 * sends) / SENDS_TIMES, bytes: (2 * bytes) / BYTES_TIMES });
   }
 
   /** True while the subscription must deliver nothing. */
@@ -258,7 +264,7 @@ export class Forwarder implements EmitSender {
       this.readFailure = null;
       const sends = outbox.load(entry, data);
       this.#inheritStuck(sends);
-      if (this.isCrowded) this.#reviewPaces(sends.map(({ queue }) => queue));
+      if (this.#isCrowded) this.#reviewPaces(sends.map(({ queue }) => queue));
       // An emit does not wait for the pause after another group's refusal.
       for (const { key, queue } of sends)
         if (queue.refused !== null && queue.refused !== key && this.#failed.delete(queue))
@@ -352,7 +358,7 @@ export class Forwarder implements EmitSender {
     this.outbox.queues.setRefused(queue, refused);
     if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
     // Until the next tick, its groups could get many more messages.
-    if (this.isCrowded) this.#reviewPaces([queue]);
+    if (this.#isCrowded) this.#reviewPaces([queue]);
     // After a discard, a stuck queue has another first send.
     this.#raiseStuckTo(queue);
   }
@@ -391,7 +397,7 @@ export class Forwarder implements EmitSender {
   #reviewPaces(reviewed: Iterable<TargetQueue>): void {
     const { queues } = this.outbox;
     const now = this.#options.clock.now();
-    const { isCrowded } = this;
+    const isCrowded = this.#isCrowded;
     for (const queue of reviewed) {
       const waited = now - queue.progressAt;
       if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');

@@ -103,7 +103,7 @@ export class Outboxes {
    */
   isFloodedBy(subscription: number, key: GroupKey, leaseSends: number, uncommittedSends: number): boolean {
     const { outboxSendsMax } = this.#options.config;
-    if (this.#forwarders.get(subscription)?.isCrowded && this.isStuck(subscription, key)) return true;
+    if (this.#forwarders.get(subscription)?.isHalfFull && this.isStuck(subscription, key)) return true;
     // Quick steps can all arrive before their target has answered.
     if (leaseSends < outboxSendsMax) return false;
     return this.unsent(subscription) + uncommittedSends >= FLOOD_TIMES * outboxSendsMax;

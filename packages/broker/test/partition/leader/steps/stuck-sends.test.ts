@@ -138,9 +138,9 @@ describe('a group with a stuck send', () => {
   });
 
   it.each([
-    ['one by one', 250, 3],
-    ['before any is committed', 0, 6],
-  ])('does not fill the outbox with the steps of delivered messages: %s', async (_, pause, unsent) => {
+    ['one by one', 250],
+    ['before any is committed', 0],
+  ])('does not fill the outbox with the steps of delivered messages: %s', async (_, pause) => {
     const { setup, one, targets, wait, outboxes } = await withTargets('x', { outboxSendsMax: 3 });
     const numbers = Array.from({ length: 12 }, (_, at) => at + 1);
     await produce(setup, numbers.map((number) => `a${number}`).join(' '));
@@ -151,7 +151,7 @@ describe('a group with a stuck send', () => {
     }
     await wait(500);
     await produce(setup, 'b1');
-    expect([one.contents().slice(12), outboxes().unsent(1)]).toEqual([['b:1'], unsent]);
+    expect([one.contents().slice(12), outboxes().unsent(1)]).toEqual([['b:1'], 6]);
     one.step('');
     targets.refusing = '';
     await wait(1_500);
@@ -160,6 +160,27 @@ describe('a group with a stuck send', () => {
       await wait(500);
     }
     expect(targets.stored.join(' ')).toBe(numbers.map((number) => `x${number}`).join(' '));
+  });
+
+  it('keeps its running step if the target of a busy outbox fails for a moment', async () => {
+    const { setup, one, targets, wait, step } = await withTargets('x', { outboxSendsMax: 3 });
+    await step('a1 a2', 'x1', 'x2', 'x3');
+    await wait(250);
+    one.step('', ['x4']);
+    await progress(setup);
+    targets.refusing = '';
+    await wait(1_500);
+    expect([one.contents(), targets.stored.join(' ')]).toEqual([['a:1', 'a:2'], 'x1 x2 x3 x4']);
+  });
+
+  it('loses its running step if the outbox is half full', async () => {
+    const { one, wait, step, outboxes } = await withTargets('x', { outboxSendsMax: 2 });
+    await step('a1 b1 b2', 'x1', 'x2', 'x3');
+    for (const send of ['x4', 'x5']) {
+      one.step('', [send]);
+      await wait(500);
+    }
+    expect(outboxes().unsent(1)).toBe(4);
   });
 
   it('gets no message while its uncommitted sends reach the limit', async () => {
