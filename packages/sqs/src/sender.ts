@@ -1,8 +1,8 @@
 import {
+  type CallOptions,
   type Cluster,
   DEFAULT_PRODUCER_CONFIG,
   type OrderedProducer,
-  type Receipt,
   SeriatimError,
   type StoredMessage,
 } from '@seriatim/client';
@@ -13,6 +13,7 @@ import { movedFrom, QUEUE_HEADER } from './moved-message.ts';
 import type { QueueDefinition } from './queue-catalog.ts';
 import { findOffset } from './receipt-log.ts';
 import { hasCode, SqsError } from './sqs-error.ts';
+import { type Stored, UnnamedSends } from './unnamed-sends.ts';
 
 /**
  * The producer keeps trying long after a request has given up. The client's retry then joins the
@@ -40,10 +41,12 @@ export class Sender {
   readonly #named: OrderedProducer;
   /** For groups that have forgotten the named producer, and so refuse it for ever. */
   readonly #unnamed: OrderedProducer;
+  readonly #unnamedSends: UnnamedSends;
   /** The one that was used longest ago is first. */
   readonly #refusingGroups = new Set<string>();
   /** By partition: the route epochs that the last read found, by offset. */
   readonly #epochs: Promise<Map<number, number> | undefined>[] = [];
+  #identity = { producerId: 0, epoch: 0 };
   #openingMilliseconds = 0;
   #activeAt = 0;
 
@@ -57,6 +60,12 @@ export class Sender {
     this.#window = resumes ? previous.#window : new DeduplicationWindow(() => cluster.clock.now(), idsMax);
     this.#named = cluster.producer({ producerName, ...PRODUCER_CONFIG });
     this.#unnamed = cluster.producer(PRODUCER_CONFIG);
+    this.#unnamedSends = new UnnamedSends({
+      cluster,
+      topic: definition.name,
+      producer: this.#unnamed,
+      requireName: (group) => this.#requireName(producerName, [group], PRODUCER_CONFIG),
+    });
     this.opened = this.#open(producerName, resumes ? previous.#pause() : 0);
   }
 
@@ -88,11 +97,16 @@ export class Sender {
 
   #sendOne(outgoing: OutgoingMessage): Promise<Place> {
     const { group } = outgoing.message;
-    return this.#window.once(this.#key(group, outgoing.deduplicationId), async () => {
+    const key = this.#key(group, outgoing.deduplicationId);
+    return this.#window.once(key, async () => {
       const message = storedForm(outgoing, this.#definition.topicId);
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
       if (producer === this.#unnamed) this.#noteRefusing(group);
-      const receipt = await producer.send(this.#topic, message).catch((error: unknown) => {
+      const sent: Promise<Stored> =
+        producer === this.#named
+          ? producer.send(this.#topic, message)
+          : this.#unnamedSends.send(message, `sqs ${this.#definition.purgedAt} ${outgoing.deduplicationId}`);
+      const receipt = await sent.catch((error: unknown) => {
         if (!(error instanceof SeriatimError)) throw error;
         if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close(error);
         if (error.code === 'WRITER_UNKNOWN') this.#noteRefusing(group);
@@ -101,8 +115,11 @@ export class Sender {
         throw error;
       });
       this.#activeAt = this.#cluster.clock.now();
-      const { partition, offset, routeEpoch } = receipt;
-      return routeEpoch === undefined ? this.#readPlace(receipt) : { partition, offset, routeEpoch };
+      const { partition, offset, routeEpoch, storedAt } = receipt;
+      const place =
+        routeEpoch === undefined ? await this.#readPlace(receipt) : { partition, offset, routeEpoch };
+      if (storedAt !== undefined) this.#window.restore(key, place, Date.now() - storedAt);
+      return place;
     });
   }
 
@@ -114,7 +131,7 @@ export class Sender {
   }
 
   /** Below feature level 9, a receipt has no route epoch. Concurrent sends share a read for it. */
-  async #readPlace({ partition, offset }: Receipt): Promise<Place> {
+  async #readPlace({ partition, offset }: Stored): Promise<Place> {
     const reading = Promise.resolve(this.#epochs[partition]).then(async (known) => {
       if (known?.has(offset)) return known;
       if (this.phase !== 'active') return undefined;
@@ -165,16 +182,25 @@ export class Sender {
    * partition that does not answer, and a late message could arrive there after it was read.
    */
   async #fence(producerName: string): Promise<void> {
-    let identity = { producerId: 0, epoch: 0 };
     this.#named.events.once('identity', ({ producerId, epoch }) => {
-      identity = { producerId, epoch };
+      this.#identity = { producerId, epoch };
     });
     await this.#named.positions(this.#topic, [], { timeoutMilliseconds: 30_000 });
-    const writer = { topic: this.#topic, producerName, ...identity };
-    const request = { ...writer, groups: [], instance: '', previousEpoch: 0 };
-    await this.#cluster.retrying('OpenWriter', {}, async ({ connection, timeoutMilliseconds }) => {
+    await this.#requireName(producerName, []);
+  }
+
+  /** Throws if the partitions of these groups know a newer sender. No groups: all partitions. */
+  async #requireName(
+    producerName: string,
+    groups: readonly string[],
+    options: CallOptions = {},
+  ): Promise<void> {
+    const writer = { topic: this.#topic, producerName, ...this.#identity };
+    const request = { ...writer, groups, instance: '', previousEpoch: 0 };
+    await this.#cluster.retrying('OpenWriter', options, async ({ connection, timeoutMilliseconds }) => {
       const [error] = (await connection.call('OpenWriter', request, timeoutMilliseconds)).partitionErrors;
-      if (error !== undefined) throw new RefusalError(error.code as ErrorCode, error.message);
+      if (error === undefined || error.code === 'WRITER_UNKNOWN') return;
+      throw new RefusalError(error.code as ErrorCode, error.message);
     });
   }
 

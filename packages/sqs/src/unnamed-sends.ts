@@ -1,0 +1,85 @@
+import { type Cluster, type OrderedProducer, type Receipt, SeriatimError } from '@seriatim/client';
+import { WINDOW_MILLISECONDS } from './deduplication-window.ts';
+import type { OutgoingMessage } from './message-format.ts';
+import { hasCode } from './sqs-error.ts';
+
+type Message = OutgoingMessage['message'];
+
+/** Where a message is stored. If it was there already, `storedAt` is its time in ms since 1970. */
+export type Stored = Pick<Receipt, 'partition' | 'offset' | 'routeEpoch'> & { readonly storedAt?: number };
+
+interface UnnamedSendsOptions {
+  readonly cluster: Cluster;
+  readonly topic: string;
+  readonly producer: OrderedProducer;
+  /** Throws `PRODUCER_FENCED` if another endpoint has taken the queue over. */
+  readonly requireName: (group: string) => Promise<void>;
+}
+
+/**
+ * Sends to groups that have forgotten the queue's producer name. Nobody can fence a producer
+ * without a name. So each send first checks the name, and has an id for a takeover after the check.
+ */
+export class UnnamedSends {
+  readonly #options: UnnamedSendsOptions;
+  /** By group. A message can need several sends, so the next one waits for it, or fails with it. */
+  readonly #lastPending = new Map<string, Promise<Stored>>();
+
+  constructor(options: UnnamedSendsOptions) {
+    this.#options = options;
+  }
+
+  /** Stores a message, unless its group got one with this id in the last five minutes. */
+  send(message: Message, id: string): Promise<Stored> {
+    const { group } = message;
+    const since = Date.now() - WINDOW_MILLISECONDS;
+    const sent = Promise.resolve(this.#lastPending.get(group)).then(() => this.#store(message, id, since));
+    this.#lastPending.set(group, sent);
+    return sent.finally(() => {
+      if (this.#lastPending.get(group) === sent) this.#lastPending.delete(group);
+    });
+  }
+
+  async #store(message: Message, id: string, since: number): Promise<Stored> {
+    await this.#options.requireName(message.group);
+    let receipt = await this.#sendWithId(message, id);
+    while (receipt.duplicate) {
+      const storedAt = await this.#timeOf(receipt);
+      if (storedAt > since) return { ...receipt, storedAt };
+      // A topic remembers an id longer than SQS does. All endpoints derive the same next id.
+      receipt = await this.#sendWithId(message, `${id} ${receipt.partition} ${receipt.offset}`);
+    }
+    return receipt;
+  }
+
+  async #sendWithId(message: Message, id: string): Promise<Stored & Pick<Receipt, 'duplicate'>> {
+    const { producer, topic } = this.#options;
+    try {
+      return await producer.send(topic, message, { id });
+    } catch (error) {
+      if (!(error instanceof SeriatimError) || error.outcome !== 'not-applied') throw error;
+      // In SQS, a repeat may have another body.
+      const first = error.details['receipt'] as Stored | undefined;
+      if (first !== undefined) return { ...first, duplicate: true };
+      if (!hasCode(error, 'ID_REUSED', 'TOO_MANY_IDS', 'UNSUPPORTED')) throw error;
+      // Released endpoints need no id, so the lack of one must not refuse the message.
+      return { ...(await producer.send(topic, message)), duplicate: false };
+    }
+  }
+
+  /** 0 if the message is no longer stored. */
+  async #timeOf({ partition, offset }: Stored): Promise<number> {
+    const { cluster, topic } = this.#options;
+    try {
+      for await (const message of cluster.reader().read({ topic, partition, from: offset, untilEnd: true }))
+        return message.offset === offset ? message.timestamp : 0;
+    } catch (cause) {
+      if (!hasCode(cause, 'OFFSET_OUT_OF_RANGE'))
+        throw new SeriatimError('CLOSED', 'the stored message could not be read', {
+          outcome: 'unknown',
+          cause,
+        });
+    }
+    return 0;
+  }
+}
