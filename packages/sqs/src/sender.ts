@@ -64,7 +64,8 @@ export class Sender {
       cluster,
       topic: definition.name,
       producer: this.#unnamed,
-      requireName: (group) => this.#requireName(producerName, [group], PRODUCER_CONFIG),
+      requireName: (group, signal) =>
+        this.#requireName(producerName, [group], { ...PRODUCER_CONFIG, signal }),
     });
     this.opened = this.#open(producerName, resumes ? previous.#pause() : 0);
   }
@@ -85,7 +86,7 @@ export class Sender {
   send(messages: readonly OutgoingMessage[]): Promise<PromiseSettledResult<Place>[]> {
     const { pendingBytesMax, pendingMessagesMax } = DEFAULT_PRODUCER_CONFIG;
     // Below these limits, the producer accepts a whole batch. So it never refuses only a part.
-    for (const { pendingBytes, pendingMessages } of [this.#named, this.#unnamed]) {
+    for (const { pendingBytes, pendingMessages } of [this.#named, this.#unnamedSends]) {
       if (pendingBytes < pendingBytesMax && pendingMessages < pendingMessagesMax) continue;
       throw new SqsError('RequestThrottled', `${pendingBytes} bytes of this queue wait for the cluster`);
     }
@@ -105,7 +106,11 @@ export class Sender {
       const sent: Promise<Stored> =
         producer === this.#named
           ? producer.send(this.#topic, message)
-          : this.#unnamedSends.send(message, `sqs ${this.#definition.purgedAt} ${outgoing.deduplicationId}`);
+          : this.#unnamedSends.send(
+              message,
+              outgoing.bytes,
+              `sqs ${this.#definition.purgedAt} ${outgoing.deduplicationId}`,
+            );
       const receipt = await sent.catch((error: unknown) => {
         if (!(error instanceof SeriatimError)) throw error;
         if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close(error);
@@ -152,7 +157,7 @@ export class Sender {
   close(cause?: unknown): void {
     if (this.phase === 'active') this.phase = hasCode(cause, 'PRODUCER_FENCED') ? 'fenced' : 'closed';
     this.#named.abort();
-    this.#unnamed.abort();
+    this.#unnamedSends.abort();
   }
 
   async #open(producerName: string, pause: number): Promise<void> {

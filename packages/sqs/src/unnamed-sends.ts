@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { type Cluster, type OrderedProducer, type Receipt, SeriatimError } from '@seriatim/client';
 import { WINDOW_MILLISECONDS } from './deduplication-window.ts';
 import type { OutgoingMessage } from './message-format.ts';
@@ -13,7 +14,7 @@ interface UnnamedSendsOptions {
   readonly topic: string;
   readonly producer: OrderedProducer;
   /** Throws `PRODUCER_FENCED` if another endpoint has taken the queue over. */
-  readonly requireName: (group: string) => Promise<void>;
+  readonly requireName: (group: string, signal: AbortSignal) => Promise<void>;
 }
 
 /**
@@ -21,27 +22,43 @@ interface UnnamedSendsOptions {
  * without a name. So each send first checks the name, and has an id for a takeover after the check.
  */
 export class UnnamedSends {
+  pendingBytes = 0;
+  pendingMessages = 0;
+  readonly #aborted = new AbortController();
   readonly #options: UnnamedSendsOptions;
   /** By group. A message can need several sends, so the next one waits for it, or fails with it. */
   readonly #lastPending = new Map<string, Promise<Stored>>();
 
   constructor(options: UnnamedSendsOptions) {
     this.#options = options;
+    setMaxListeners(0, this.#aborted.signal);
   }
 
   /** Stores a message, unless its group got one with this id in the last five minutes. */
-  send(message: Message, id: string): Promise<Stored> {
+  send(message: Message, bytes: number, id: string): Promise<Stored> {
     const { group } = message;
     const since = Date.now() - WINDOW_MILLISECONDS;
     const sent = Promise.resolve(this.#lastPending.get(group)).then(() => this.#store(message, id, since));
     this.#lastPending.set(group, sent);
+    this.pendingBytes += bytes;
+    this.pendingMessages++;
     return sent.finally(() => {
+      this.pendingBytes -= bytes;
+      this.pendingMessages--;
       if (this.#lastPending.get(group) === sent) this.#lastPending.delete(group);
     });
   }
 
+  abort(): void {
+    this.#aborted.abort();
+    this.#options.producer.abort();
+  }
+
   async #store(message: Message, id: string, since: number): Promise<Stored> {
-    await this.#options.requireName(message.group);
+    const { signal } = this.#aborted;
+    await this.#options.requireName(message.group, signal).catch((error: unknown) => {
+      throw signal.aborted ? new SeriatimError('CLOSED', 'the sender was closed') : error;
+    });
     let receipt = await this.#sendWithId(message, id);
     while (receipt.duplicate) {
       const storedAt = await this.#timeOf(receipt);

@@ -20,10 +20,15 @@ async function stage(broker: TestBroker) {
     onTestFinished(() => writer.close());
     // The first letter of a value is its deduplication id.
     return async (values: string[], group = 'g') => {
-      const rest = { hasRequestTrace: false, bytes: 1, checksums: {} };
+      const rest = { hasRequestTrace: false, checksums: {} };
       const messages = values.map((value) => {
         const headers = [{ name: DEDUPLICATION_HEADER, value: value.charAt(0) }];
-        return { message: { group, value, headers }, deduplicationId: value.charAt(0), ...rest };
+        return {
+          message: { group, value, headers },
+          deduplicationId: value.charAt(0),
+          bytes: value.length,
+          ...rest,
+        };
       });
       return writer.send(messages);
     };
@@ -86,4 +91,30 @@ it.each(['TOO_MANY_IDS', 'UNSUPPORTED'] as const)('stores a batch in order despi
   vi.spyOn(OrderedProducer.prototype, 'send').mockRejectedValueOnce(refusal);
   await one(['a', 'b']);
   expect(await stored()).toEqual(['a', 'b']);
+});
+
+it('counts the messages that wait for their turn towards the limit', async () => {
+  await using broker = await TestBroker.start();
+  const { one } = await stage(broker);
+  const send = vi.spyOn(OrderedProducer.prototype, 'send').mockReturnValueOnce(new Promise(() => {}));
+  void one(Array.from({ length: 70 }, (_, at) => String.fromCharCode(50 + at).repeat(1_000_000)));
+  await vi.waitFor(() => expect(send).toHaveBeenCalled(), 10_000);
+  await expect(one(['z'], 'h')).rejects.toThrow('bytes of this queue wait for the cluster');
+});
+
+it('gives up the check of its name when a purge replaces the sender', async () => {
+  await using broker = await TestBroker.start();
+  const { one, stored, definition } = await stage(broker);
+  const check = vi
+    .spyOn(broker.cluster, 'retrying')
+    .mockImplementationOnce(
+      (_, { signal }) => new Promise((_, reject) => signal?.addEventListener('abort', reject)),
+    );
+  const waiting = one(['a']);
+  await vi.waitFor(() => expect(check).toHaveBeenCalled(), 10_000);
+  definition.purgedAt = 1;
+  await one(['b'], 'h');
+  expect(check.mock.calls[0]?.[1].signal?.aborted).toBe(true);
+  await waiting;
+  expect((await stored()).sort()).toEqual(['a', 'b']);
 });
