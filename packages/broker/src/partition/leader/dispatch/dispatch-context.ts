@@ -21,7 +21,6 @@ export interface SubscriptionsContext
     Pick<
       LeaderContext,
       | 'askHandlerTimers'
-      | 'config'
       | 'holdsTimers'
       | 'keepsHandlerTimers'
       | 'keepsStreaks'

@@ -40,8 +40,6 @@ export class Lease {
    * stands for it in flight, but was not sent, and is not settled with it.
    */
   ahead: FiredTimer | null = null;
-  /** How many sends the accepted steps of this lease have made. */
-  sends = 0;
 
   constructor(group: ActiveGroup, holder: LeaseHolder, counter: number, clock: Time) {
     this.group = group;

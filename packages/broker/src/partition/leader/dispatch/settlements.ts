@@ -263,7 +263,7 @@ export class Settlements {
 
   /** Accepts the effects of a step up to `last`. Otherwise ends the lease, and returns false. */
   #takeStep(lease: Lease, step: CheckedStep, last: number): boolean {
-    const { applied, groups, outboxes, progress, timers } = this.#options;
+    const { groups, progress, timers } = this.#options;
     const { firstSequence, checksum, stored, sends, problem } = step;
     const { group } = lease;
     const { key } = group;
@@ -272,9 +272,7 @@ export class Settlements {
     // False if another consumer has committed the previous step, with another result.
     const knowsState = checksum === progress.effects.checksumOf(key);
     if (!progress.takesEffects) progress.flushAll();
-    const floods =
-      sends.length > 0 && outboxes.isFloodedBy(applied.id, key, lease.sends, progress.effects.sends);
-    const fits = progress.takesEffects && !floods && outboxes.takesStep(applied.id, step);
+    const fits = progress.takesEffects && this.#options.outboxes.takesStep(this.#options.applied.id, step);
     const mayCount = timers !== null && beginsAtHead && knowsState && fits;
     const changes = mayCount ? timers.order.changesOf(lease, step, last) : 'again';
     if (timers === null || typeof changes === 'string') {
@@ -286,7 +284,6 @@ export class Settlements {
     if (problem === '' && !needsGroup) {
       progress.effects.add(key, stored, sends, storedReplies(this.#options, lease, step));
       timers.list.change(key, changes);
-      lease.sends += sends.length;
       return true;
     }
     const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;

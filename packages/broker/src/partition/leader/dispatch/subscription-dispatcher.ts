@@ -373,11 +373,10 @@ export class SubscriptionDispatcher {
 
   #pump(): void {
     this.clock.work?.begin('requests');
-    const { config, term, delivers } = this.#context;
+    const { term, delivers } = this.#context;
     this.#readLimits.givesWay = this.#rest.isNeeded;
     this.#memory.limitReads();
-    const takesSteps = this.progress.takesEffects && this.progress.effects.sends < config.outboxSendsMax;
-    if (this.#consumers.length > 0 && delivers() && takesSteps) {
+    if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
       if (!term.leadsForSure()) this.#confirm();
       else this.#work();
     } else {

@@ -41,8 +41,6 @@ export class UncommittedEffects {
   unproposedReplies = 0;
   /** Another handler may wait for each of these. */
   unproposedEmits = 0;
-  /** The sends of steps that are not in the outbox yet, proposed or not. */
-  sends = 0;
   readonly #options: UncommittedEffectsOptions;
   /** Names this dispatcher in its sends. */
   readonly source: string;
@@ -105,7 +103,6 @@ export class UncommittedEffects {
       effects.replies.push(reply);
       effects.bytes += reply.value.length + reply.name.length + ITEM_BYTES;
     }
-    this.sends += sends.length;
     this.unproposedReplies += replies.length;
     this.unproposedBytes += effects.bytes;
   }
@@ -123,11 +120,7 @@ export class UncommittedEffects {
   propose(inner: Uint8Array, keys: readonly GroupKey[], settle: (fate: Fate) => void): Proposal {
     const all = this.unproposedBytes === 0 ? [] : keys.flatMap((key) => this.#unproposed.get(key) ?? []);
     if (all.length === 0) return this.#options.term.propose(inner, settle);
-    const count = all.reduce((sum, { sends }) => sum + sends.length, 0);
-    const result = this.#propose(inner, all, (fate) => {
-      this.sends -= count;
-      settle(fate);
-    });
+    const result = this.#propose(inner, all, settle);
     if (result.type === 'refused') return result;
     for (const key of keys) this.#unproposed.delete(key);
     for (const { bytes, emits, replies } of all) {

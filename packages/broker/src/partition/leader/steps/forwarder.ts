@@ -74,6 +74,8 @@ export class Forwarder implements EmitSender {
   readonly #rounds: Readonly<Record<'commitConfirmed' | 'dropConfirmed' | 'commitStuck', Round>>;
   /** The highest position at which this leader has found a stuck send. */
   #stuckTo = 0;
+  /** The sends of this group don't count for the limit that stops all groups. */
+  #largestStuck: GroupKey | null = null;
   /** All entries after this position come from this source, so none of them needs a look. */
   #newest = { source: '', after: 0 };
   /** When `#dropConfirmed` last ran. An entry that was loaded then, and still is, is delayed. */
@@ -160,17 +162,6 @@ export class Forwarder implements EmitSender {
     return this.outbox.queues.open.bytes + this.outbox.unloaded.bytes;
   }
 
-  /** True while the groups with slow sends must stop, before the limit that stops all groups. */
-  get #isCrowded(): boolean {
-    return this.#reachesLimit(this.outbox.queues.open);
-  }
-
-  /** True from half of the limit that stops all groups. A merely busy outbox stays below it. */
-  get isHalfFull(): boolean {
-    const { sends, bytes } = this.outbox.queues.open;
-    return this.#reachesLimit({ sends: (2 * sends) / SENDS_TIMES, bytes: (2 * bytes) / BYTES_TIMES });
-  }
-
   /** True while the subscription must deliver nothing. */
   get isFull(): boolean {
     const { canCarrySends, config, state, subscription } = this.#options;
@@ -178,12 +169,13 @@ export class Forwarder implements EmitSender {
     // A new leader first finds out which groups have stuck sends.
     if (next !== undefined && next.first <= stuckTo && this.readFailure === null) return true;
     const keptBytes = canCarrySends() ? 0 : (state.steps.outboxes.get(subscription)?.bytes ?? 0);
+    const sends = queues.open.sends - (this.#largestStuck === null ? 0 : queues.openOf(this.#largestStuck));
     return (
       this.#reachesLimit({
         sends: queues.flowing.sends + unloaded.sends,
         bytes: queues.flowing.bytes + unloaded.bytes,
       }) ||
-      Math.max(queues.open.sends, replicated.length) >= SENDS_TIMES * config.outboxSendsMax ||
+      Math.max(sends, replicated.length) >= SENDS_TIMES * config.outboxSendsMax ||
       Math.max(queues.open.bytes, keptBytes) >= BYTES_TIMES * config.outboxBytesMax
     );
   }
@@ -264,7 +256,6 @@ export class Forwarder implements EmitSender {
       this.readFailure = null;
       const sends = outbox.load(entry, data);
       this.#inheritStuck(sends);
-      if (this.#isCrowded) this.#reviewPaces(sends.map(({ queue }) => queue));
       // An emit does not wait for the pause after another group's refusal.
       for (const { key, queue } of sends)
         if (queue.refused !== null && queue.refused !== key && this.#failed.delete(queue))
@@ -357,8 +348,6 @@ export class Forwarder implements EmitSender {
     queue.retryAt = pause < TICK_MILLISECONDS ? now : now + pause;
     this.outbox.queues.setRefused(queue, refused);
     if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
-    // Until the next tick, its groups could get many more messages.
-    if (this.#isCrowded) this.#reviewPaces([queue]);
     // After a discard, a stuck queue has another first send.
     this.#raiseStuckTo(queue);
   }
@@ -366,7 +355,7 @@ export class Forwarder implements EmitSender {
   #tick(): void {
     void this.#rounds.commitConfirmed.runIfIdle();
     void this.#rounds.dropConfirmed.runIfIdle();
-    this.#reviewPaces(this.outbox.queues.notStuck());
+    this.#reviewPaces();
     void this.#rounds.commitStuck.runIfIdle();
     this.#retry();
     this.#releaseHeld();
@@ -394,11 +383,12 @@ export class Forwarder implements EmitSender {
     await this.carrier.dropConfirmed(loadedTo);
   }
 
-  #reviewPaces(reviewed: Iterable<TargetQueue>): void {
+  #reviewPaces(): void {
     const { queues } = this.outbox;
     const now = this.#options.clock.now();
-    const isCrowded = this.#isCrowded;
-    for (const queue of reviewed) {
+    // The groups that fill the outbox must stop before they reach the limit that stops all groups.
+    const isCrowded = this.#reachesLimit(queues.open);
+    for (const queue of queues.notStuck()) {
       const waited = now - queue.progressAt;
       if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');
       const isStuck = isCrowded || waited >= STUCK_MILLISECONDS;
@@ -406,6 +396,9 @@ export class Forwarder implements EmitSender {
       queues.setPace(queue, 'stuck');
       this.#raiseStuckTo(queue);
     }
+    // The messages that one group's consumer already has can fill the outbox alone.
+    const isAtLimit = queues.open.sends >= SENDS_TIMES * this.#options.config.outboxSendsMax;
+    this.#largestStuck = isAtLimit ? queues.largestStuck() : null;
   }
 
   /** Only an old send counts, because all open sends before it must be old too. */

@@ -23,8 +23,6 @@ import type { StepEntries } from './step-entries.ts';
 const FULL_DISK_UNSENT_BYTES_MAX = 1024 * 1024;
 /** A smaller step counts out of turn, which is cheaper than running its handler again. */
 const LARGE_STEP_BYTES = 64 * 1024;
-/** From so many times `outboxSendsMax` on, one lease can add only `outboxSendsMax` sends. */
-const FLOOD_TIMES = 2;
 
 type Disk = 'claimCopy' | 'diskHasReserve' | 'diskTakesBacklog';
 type Shared =
@@ -95,18 +93,6 @@ export class Outboxes {
     if (diskHasRoom()) return true;
     const bytes = sends.reduce((sum, send) => sum + send.bytes.length, stored?.length ?? 0);
     return bytes === 0 || (bytes < LARGE_STEP_BYTES && diskTakesBacklog()) || this.#hasSpace(subscription);
-  }
-
-  /**
-   * True if a group's next step with sends must run again later. The messages that its holder
-   * already has could otherwise fill the outbox, which stops all groups.
-   */
-  isFloodedBy(subscription: number, key: GroupKey, leaseSends: number, uncommittedSends: number): boolean {
-    const { outboxSendsMax } = this.#options.config;
-    if (this.#forwarders.get(subscription)?.isHalfFull && this.isStuck(subscription, key)) return true;
-    // Quick steps can all arrive before their target has answered.
-    if (leaseSends < outboxSendsMax) return false;
-    return this.unsent(subscription) + uncommittedSends >= FLOOD_TIMES * outboxSendsMax;
   }
 
   /** Emits that can't be stored must not take the space that other steps and retention need. */

@@ -175,6 +175,22 @@ export class TargetQueues {
     return this.#counts.has(key);
   }
 
+  openOf(key: GroupKey): number {
+    return this.#counts.get(key) ?? 0;
+  }
+
+  /** Of the groups with stuck sends, the one with the most open sends. It looks at all of them. */
+  largestStuck(): GroupKey | null {
+    let largest: GroupKey | null = null;
+    let most = 0;
+    for (const [key, count] of this.#counts) {
+      if (count <= most || !this.stuck.has(key)) continue;
+      largest = key;
+      most = count;
+    }
+    return largest;
+  }
+
   hasOpenTimers(key: GroupKey, exceptSource: string): boolean {
     const sources = this.#timers.byKey.get(key);
     return sources !== undefined && (sources.size > 1 || !sources.has(exceptSource));

@@ -137,72 +137,16 @@ describe('a group with a stuck send', () => {
     expect(setup.partition.dispatch.outboxFigures()).toMatchObject([{ unsent: 3 }]);
   });
 
-  it.each([
-    ['one by one', 250],
-    ['before any is committed', 0],
-  ])('does not fill the outbox with the steps of delivered messages: %s', async (_, pause) => {
-    const { setup, one, targets, wait, outboxes } = await withTargets('x', { outboxSendsMax: 3 });
-    const numbers = Array.from({ length: 12 }, (_, at) => at + 1);
-    await produce(setup, numbers.map((number) => `a${number}`).join(' '));
-    const step = () => one.step('', [`x${one.open[0].sequence}`]);
-    for (let left = 12; left > 0 && one.open.length > 0; left--) {
-      step();
-      await wait(pause);
-    }
-    await wait(500);
-    await produce(setup, 'b1');
-    expect([one.contents().slice(12), outboxes().unsent(1)]).toEqual([['b:1'], 6]);
-    one.step('');
-    targets.refusing = '';
-    await wait(1_500);
-    while (one.open.length > 0) {
-      step();
-      await wait(500);
-    }
-    expect(targets.stored.join(' ')).toBe(numbers.map((number) => `x${number}`).join(' '));
-  });
-
-  it('keeps its running step if the target of a busy outbox fails for a moment', async () => {
-    const { setup, one, targets, wait, step } = await withTargets('x', { outboxSendsMax: 3 });
-    await step('a1 a2', 'x1', 'x2', 'x3');
-    await wait(250);
-    one.step('', ['x4']);
-    await progress(setup);
-    targets.refusing = '';
-    await wait(1_500);
-    expect([one.contents(), targets.stored.join(' ')]).toEqual([['a:1', 'a:2'], 'x1 x2 x3 x4']);
-  });
-
-  it('loses its running step if the outbox is half full', async () => {
-    const { one, wait, step, outboxes } = await withTargets('x', { outboxSendsMax: 2 });
-    await step('a1 b1 b2', 'x1', 'x2', 'x3');
-    for (const send of ['x4', 'x5']) {
-      one.step('', [send]);
-      await wait(500);
-    }
-    expect(outboxes().unsent(1)).toBe(4);
-  });
-
-  it('gets no message while its uncommitted sends reach the limit', async () => {
-    const { setup, one, wait } = await withTargets('', { outboxSendsMax: 2 });
-    one.creditMessages = 1;
-    await produce(setup, 'a1 a2');
-    const commit = vi.spyOn(setup.shard, 'commit').mockImplementation(() => {});
-    one.step('', ['x1', 'x2']);
-    one.grant(1);
-    await wait(250);
-    expect(one.contents()).toEqual(['a:1']);
-    commit.mockRestore();
-    await wait(750);
-    expect(one.contents()).toEqual(['a:1', 'a:2']);
-  });
-
-  it('stops all groups only at four times the limit', async () => {
+  it('stops all groups only when other groups have four times the limit', async () => {
     const { setup, one, wait, step } = await withTargets('x', { outboxSendsMax: 1 });
-    await step('a1', 'x1', 'x2', 'x3', 'x4');
+    await step('a1', 'x1', 'x2', 'x3', 'x4', 'x5');
     await wait(250);
-    await produce(setup, 'b1');
-    expect(one.contents()).toEqual(['a:1']);
+    await step('b1', 'x6', 'x7', 'x8');
+    await wait(250);
+    await step('c1', 'x9');
+    await wait(250);
+    await produce(setup, 'd1');
+    expect(one.contents()).toEqual(['a:1', 'b:1', 'c:1']);
   });
 });
 
