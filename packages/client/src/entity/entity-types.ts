@@ -24,6 +24,7 @@ export interface EntityDefinition {
   readonly idWindow?: string | undefined;
   /**
    * For how long a send or a timer can fail before it parks its key. `serve` never shortens it.
+   * Keep it well above four times `handlerTimeout`, or a call that hangs can park its key too.
    * @defaultValue `'1h'`
    */
   readonly retryFor?: Duration | undefined;

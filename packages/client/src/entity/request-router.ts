@@ -14,7 +14,7 @@ import { invalidInput, readInput } from './method-input.ts';
 import type { EntityRequest, MethodRunner } from './method-runner.ts';
 import { isRefusal, Refusal } from './refusal.ts';
 
-/** It is below the default of `maxDeliveries`, so not even a call that crashes workers parks. */
+/** For calls that hang or crash their workers. It is below the default of `maxDeliveries`. */
 const CALL_ATTEMPTS_MAX = 4;
 /** Other callers of the key wait behind a failing call, and a long pause cures no bug. */
 const CALL_PAUSE_MILLISECONDS = 100;
@@ -81,7 +81,10 @@ export class RequestRouter {
     });
   }
 
-  /** A second failure can come `retryFor` after the first, and would park. So a call has none. */
+  /**
+   * Refuses a call at its second exception, because a failure that comes `retryFor` after the first
+   * parks the key. The consumer and the broker count timeouts and crashes, so those still can.
+   */
   #failed(request: EntityRequest, error: unknown): void {
     const { type, message } = request;
     if (type === 'send' || message.settled || signalIn(error) !== undefined) throw error;
