@@ -12,6 +12,7 @@ import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { UNKNOWN } from '../output/figures.ts';
 import { type Columns, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { moveListed } from './move-listed.ts';
 import { isSilent, noneText, noteSilent, type Outage, reading, unknownField } from './outage.ts';
 import { leaderText } from './topic-command.ts';
 
@@ -100,8 +101,11 @@ export async function moveGroups(terminal: Terminal, options: MoveOptions): Prom
   const areSome = group === undefined && from !== undefined && wanted !== undefined;
   if (!isOne && !areSome) throw new UsageError('name either a group, or both --from and --count');
   await withAdmin(options, async (admin, call) => {
-    const groups = group === undefined ? await firstGroups(admin, topic, from, wanted) : [group];
-    const moved = await admin.routes.move(topic, groups, to, call);
+    const move = (groups: readonly string[]): Promise<number> => admin.routes.move(topic, groups, to, call);
+    const moved =
+      group === undefined
+        ? await moveListed(await firstGroups(admin, topic, from, wanted), move)
+        : await move([group]);
     const text = `${count(moved, 'group')} now in partition ${to}`;
     await say(terminal, options, { topic, partition: to, moved }, text);
   });
@@ -177,7 +181,7 @@ export async function rebalance(
     else await writeTable(terminal, moves, MOVES);
     if (options.dryRun) return;
     for (const [to, groups] of groupsByTarget(moves)) {
-      const moved = await admin.routes.move(topic, groups, to, call);
+      const moved = await moveListed(groups, (some) => admin.routes.move(topic, some, to, call));
       note(terminal, `${count(moved, 'group')} moved to partition ${to}`);
     }
   });
