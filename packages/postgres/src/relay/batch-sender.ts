@@ -3,7 +3,8 @@ import { type Cluster, SeriatimError } from '@seriatim/client';
 import { toSeriatimError } from '@seriatim/client/internal';
 import { type Batch, batchesBy, keyOf, keysOf, type Mark, type Outcome, type Position } from './batch.ts';
 import type { Lease } from './lease.ts';
-import { MarkResolver } from './mark-resolver.ts';
+import { LogEnds } from './log-ends.ts';
+import { forgotten, MarkResolver } from './mark-resolver.ts';
 import { NamedProducer } from './named-producer.ts';
 
 /** How long the relay leaves a topic out after a request for it has failed as a whole. */
@@ -33,6 +34,7 @@ export class BatchSender {
   readonly #cluster: Cluster;
   readonly #lease: Lease;
   readonly #signal: AbortSignal;
+  readonly #logEnds: LogEnds;
   /** By name: those of this term, and those of older marks. */
   readonly #producers = new Map<string, NamedProducer>();
   readonly #pausedUntil = new Map<string, number>();
@@ -45,6 +47,7 @@ export class BatchSender {
     this.#cluster = cluster;
     this.#lease = lease;
     this.#signal = signal;
+    this.#logEnds = new LogEnds(cluster, signal);
   }
 
   pausedTopics(): string[] {
@@ -105,6 +108,8 @@ export class BatchSender {
       this.#topicSuffixes.set(topic, `-${createHash('sha256').update(topic).digest('hex').slice(0, 12)}`);
       return this.send(batches);
     }
+    const hasFirstSend = positions.some((one) => !(one instanceof SeriatimError) && one.own === 0);
+    const logEnds = hasFirstSend ? await this.#logEnds.of(topic) : [];
     const resolver = new MarkResolver(this.#cluster, this.#signal);
     const resolutions: Promise<unknown>[] = [];
     const marks: Marked[] = [];
@@ -112,9 +117,10 @@ export class BatchSender {
       const batch = batches[index] as Batch;
       if (position instanceof SeriatimError)
         this.outcomes.push(this.#withoutPosition(batch, producerName, position));
-      else if (batch.mark === null)
-        marks.push({ batch, mark: { producerName, before: position, rows: keysOf(batch.rows) } });
-      else {
+      else if (batch.mark === null) {
+        const logEnd = logEnds[position.partition];
+        marks.push({ batch, mark: { producerName, before: position, logEnd, rows: keysOf(batch.rows) } });
+      } else {
         const resolved = resolver
           .resolve(batch, batch.mark, position)
           .catch((error) => unanswered(batch, toSeriatimError(error)));
@@ -156,7 +162,6 @@ export class BatchSender {
 }
 
 function unanswered(batch: Batch, error: SeriatimError): Outcome {
-  if (batch.mark !== null && error.code === 'WRITER_UNKNOWN')
-    return { batch, stored: [], failure: { type: 'forgotten', error, rows: batch.mark.rows } };
+  if (batch.mark !== null && error.code === 'WRITER_UNKNOWN') return forgotten(batch, batch.mark);
   return { batch, stored: [], failure: { type: 'unknown', error, rows: batch.rows.slice(0, 1) } };
 }

@@ -36,6 +36,8 @@ export interface Position {
 export interface Mark {
   readonly producerName: string;
   readonly before: Position;
+  /** For the name's first send to a group: a recent end of its partition's log. */
+  readonly logEnd?: number | undefined;
   readonly rows: readonly RowKey[];
 }
 

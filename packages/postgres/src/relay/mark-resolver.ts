@@ -1,14 +1,21 @@
 import { type Cluster, type DescribeTopicResponse, SeriatimError } from '@seriatim/client';
 import { toSeriatimError } from '@seriatim/client/internal';
-import { groupLifeOf } from '@seriatim/protocol';
+import { groupLifeOf, messageLifeOf } from '@seriatim/protocol';
 import type { RowKey } from '../outbox/row-codec.ts';
 import { outboxIdOf } from '../outbox-id.ts';
 import type { Batch, Mark, Outcome, Position } from './batch.ts';
+import { LOG_END_AGE_MILLISECONDS_MAX } from './log-ends.ts';
 
 /** How many messages of a restored group the relay reads to find its own. */
 const SEARCHED_MESSAGES_MAX = 100_000;
 const FORGOTTEN =
-  'a send was interrupted, and the group might have ended since, so nobody knows whether it was stored; call retry(id) to send it again, or skip(id)';
+  'a send was interrupted, and the group might have ended or forgotten the relay since, so nobody knows whether it was stored; call retry(id) to send it again, or skip(id) to delete all of its messages';
+
+/** The outcome of a marked send of which the broker has no evidence left. */
+export function forgotten(batch: Batch, { rows }: Mark): Outcome {
+  const error = new SeriatimError('WRITER_UNKNOWN', FORGOTTEN, { outcome: 'unknown' });
+  return { batch, stored: [], failure: { type: 'forgotten', error, rows } };
+}
 
 /** Finds out which rows of interrupted sends to one topic are stored. It serves one round. */
 export class MarkResolver {
@@ -27,16 +34,19 @@ export class MarkResolver {
     if (now.clusterId !== mark.before.clusterId)
       return { batch, stored: counted.length === 0 ? [] : await this.#search(batch, mark, counted) };
     if (now.own > 0 || !(await this.#mayHaveEnded(batch, mark))) return { batch, stored: counted };
-    const error = new SeriatimError('WRITER_UNKNOWN', FORGOTTEN, { outcome: 'unknown' });
-    return { batch, stored: [], failure: { type: 'forgotten', error, rows: mark.rows } };
+    return forgotten(batch, mark);
   }
 
-  async #mayHaveEnded({ topic: name, markedAt }: Batch, { before }: Mark): Promise<boolean> {
+  async #mayHaveEnded({ topic: name, markedAt }: Batch, { before, logEnd }: Mark): Promise<boolean> {
     this.#description ??= this.#cluster.admin.topics.get(name, { signal: this.#signal });
     const { topic, partitions } = await this.#description;
-    const life = topic === null ? 0 : groupLifeOf(topic, false);
-    // The other half is for clocks that differ.
-    if (before.own === 0 && performance.now() - markedAt < life / 2) return false;
+    const age = performance.now() - markedAt;
+    // The other half of each life is for clocks that differ.
+    if (before.own === 0 && topic !== null && age < groupLifeOf(topic, false) / 2) {
+      // If messages are gone that these settings would keep, the topic had others in between.
+      const wouldKeep = age + LOG_END_AGE_MILLISECONDS_MAX < messageLifeOf(topic) / 2;
+      return wouldKeep && logEnd !== undefined && (partitions[before.partition]?.lowWatermark ?? 0) > logEnd;
+    }
     if (partitions.some(({ lowWatermark }) => lowWatermark > 0)) return true;
     if (!partitions.some(({ silent }) => silent)) return false;
     throw new SeriatimError('NO_LEADER', 'a partition does not say whether retention has removed messages');

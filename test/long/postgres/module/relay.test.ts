@@ -151,6 +151,30 @@ it.each([
   expect(await events[action](stopped?.id ?? '')).toBe(false);
 });
 
+it('does not send again if the group has ended under a retention that was short for a while', async () => {
+  const { broker, events, commit, pausedRelay, expireLease, relay, values } = await newScene();
+  const { topics } = broker.cluster.admin;
+  await topics.create({
+    name: 'brief',
+    partitions: 1,
+    retention: '7d',
+    groupTtl: '10m',
+    cleanupInterval: '1m',
+  });
+  await commit(to('a', '1', '2'), 'brief');
+  await pausedRelay('before the deletion');
+  await topics.alter('brief', { retention: '10m' });
+  await broker.advance('1h');
+  await topics.alter('brief', { retention: '7d' });
+  await expireLease();
+  relay();
+  await eventually(() =>
+    events.status().then(({ stoppedGroups, waiting }) => stoppedGroups > 0 || waiting === 0),
+  );
+  expect(await values('a', 'brief')).toEqual([]);
+  expect((await events.status()).stopped).toMatchObject([{ code: 'WRITER_UNKNOWN', messages: 2 }]);
+});
+
 it('stores a message once if its send times out without an answer', async () => {
   const { broker, commit, relay, drained, values } = await newScene();
   const heal = broker.loseAnswer({ times: Number.POSITIVE_INFINITY });
