@@ -26,19 +26,15 @@ export async function queryJson<Result>(
   text: string,
   values: string[] = [],
 ): Promise<Result> {
-  const result = resultRows(await database.query(text, values))[0]?.result;
-  if (result === undefined) throw wrongAnswer();
+  const answer = await database.query(text, values);
+  const rows = Array.isArray(answer)
+    ? answer
+    : (answer as { rows?: { result?: unknown }[] } | undefined)?.rows;
+  const result: unknown = rows?.[0]?.result;
+  if (result === undefined)
+    throw checks.invalidArgument('query', 'it must resolve with { rows }, where each row is an object');
   return JSON.parse(String(result)) as Result;
 }
-
-export function resultRows(answer: unknown): readonly { readonly result?: unknown }[] {
-  const rows: unknown = Array.isArray(answer) ? answer : Object(answer).rows;
-  if (!Array.isArray(rows) || rows.some((row) => row?.result === undefined)) throw wrongAnswer();
-  return rows;
-}
-
-const wrongAnswer = (): SeriatimError =>
-  checks.invalidArgument('query', 'it must resolve with { rows }, where each row is an object');
 
 /** Outside a transaction, each statement has another id. So a write can demand this one. */
 export const transactionIdOf = (connection: Queryable): Promise<string> =>

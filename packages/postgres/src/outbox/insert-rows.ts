@@ -1,28 +1,42 @@
-import { noTransaction, type Queryable, resultRows, transactionIdOf } from '../database.ts';
-import type { OutboxTables } from './outbox-tables.ts';
+import { noTransaction, type Queryable, queryJson } from '../database.ts';
 import type { NewRow } from './row-codec.ts';
+import type { TableFinder } from './table-finder.ts';
 
-/** A pattern for `like`. */
-const ANY_ID = '%';
+/** Names a transaction. Assigning an id instead would let a later call overtake this one. */
+const STAMP = "concat_ws(' ', pg_backend_pid(), extract(epoch from now()))";
+const HAS_WRITTEN = 'pg_current_xact_id_if_assigned() is not null';
 
 /**
- * Writes the rows only inside an open transaction. One that has written before has an id already,
- * which a statement on its own never has. Any other gets an id, and a second attempt demands that.
+ * Writes the rows only inside an open transaction. One that has written before has an id, which a
+ * statement on its own lacks. Otherwise, the insert demands the stamp that the first statement saw,
+ * because the connection might be in its next transaction by then.
  */
 export async function insertRows(
   transaction: Queryable,
-  { messages }: OutboxTables,
+  finder: TableFinder,
   topic: string,
   rows: readonly NewRow[],
 ): Promise<void> {
   if (rows.length === 0) return;
   const [source, values] = rows.length === 1 ? oneRow(rows[0] as NewRow) : manyRows(rows);
-  const text = `insert into ${messages} (topic, message_group, bytes, key, value, headers, producer_timestamp)
-    select $2::text, ${source} where pg_current_xact_id_if_assigned()::text like $1 returning '' as result`;
-  const attempt = async (idPattern: string): Promise<boolean> =>
-    resultRows(await transaction.query(text, [idPattern, topic, ...values])).length > 0;
-  if (await attempt(ANY_ID)) return;
-  if (!(await attempt(await transactionIdOf(transaction)))) throw noTransaction();
+  const insert = (table: string, stamp = ''): Promise<true | string> =>
+    queryJson(
+      transaction,
+      `with added as (
+         insert into ${table} (topic, message_group, bytes, key, value, headers, producer_timestamp)
+         select $2::text, ${source} where case when $1 = '' then ${HAS_WRITTEN} else ${STAMP} = $1 end
+         returning 1
+       )
+       select case when count(*) > 0 then 'true' else to_json(${STAMP})::text end as result from added`,
+      [stamp, topic, ...values],
+    );
+  const first =
+    finder.found === undefined
+      ? await queryJson<string>(transaction, `select to_json(${STAMP})::text as result`)
+      : await insert(finder.found.messages);
+  if (first === true) return;
+  const { messages } = await finder.find(transaction);
+  if ((await insert(messages, first)) !== true) throw noTransaction();
 }
 
 /** The rest of a `select`, and its parameters from `$3`. */

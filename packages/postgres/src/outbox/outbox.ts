@@ -65,9 +65,7 @@ export class Outbox {
     if (options !== undefined) throw checks.invalidArgument('options', 'add() takes none');
     if (!TOPIC_NAME.test(checks.text(topic, 'topic')))
       throw new SeriatimError('INVALID_TOPIC_NAME', "a topic's name must have 1 to 128 of [A-Za-z0-9._-]");
-    const rows = rowsOf(messages);
-    const tables = this.#tables.found ?? (await this.#tables.find(transaction));
-    await insertRows(transaction, tables, topic, rows);
+    await insertRows(transaction, this.#tables, topic, rowsOf(messages));
   }
 
   /** Starts a relay. It needs the `produce` right on each topic. Throws INVALID_ARGUMENT. */

@@ -206,3 +206,22 @@ it('finds the only table of its name under any search_path', async () => {
   await connection.query('commit');
   expect((await box.status()).waiting).toBe(1);
 });
+
+it.each(['known', 'unknown'])('adds nothing to the next transaction if its table is %s', async (table) => {
+  const { pool, events } = await newScene();
+  const connection = await begin(pool);
+  const notAwaited = (table === 'known' ? events : outbox(pool)).add(connection, 'orders', to('a', 'undone'));
+  await Promise.all([connection.query('rollback; begin'), expect(notAwaited).rejects.toThrow('not open')]);
+  await connection.query('commit');
+  expect((await events.status()).waiting).toBe(0);
+});
+
+it('keeps the order of calls that begin a transaction together', async () => {
+  const { pool, events, relay, drained, values } = await newScene();
+  const connection = await begin(pool);
+  await Promise.all(to('a', '1', '2', '3').map((message) => events.add(connection, 'orders', message)));
+  await connection.query('commit');
+  relay();
+  await drained();
+  expect(await values()).toEqual(['1', '2', '3']);
+});
