@@ -34,7 +34,7 @@ export class NamedProducer {
   readonly #doubtful = new Set<string>();
   /** Where the last send has left each group. Only this epoch can raise `own` beyond that. */
   readonly #remembered = new RecentMap<{ readonly position: Position; readonly until: number }>();
-  /** Topics whose partitions were all asked to fence older epochs, because a group can move. */
+  /** Topics in which all partitions were asked to fence: an ended group can begin again in any. */
   readonly #fenced = new Set<string>();
   #opening: { readonly topic: string; readonly opened: Promise<Opened> } | null = null;
 
