@@ -2,15 +2,14 @@ import { noTransaction, type Queryable, queryJson } from '../database.ts';
 import type { NewRow } from './row-codec.ts';
 import type { TableFinder } from './table-finder.ts';
 
-/** Names a transaction. Assigning an id instead would let a later call overtake this one. */
+/** Names a transaction. Unlike an id, it costs no write. */
 const STAMP = "concat_ws(' ', pg_backend_pid(), extract(epoch from now()))";
 const HAS_WRITTEN = 'pg_current_xact_id_if_assigned() is not null';
 
-/**
- * Writes the rows only inside an open transaction. One that has written before has an id, which a
- * statement on its own lacks. Otherwise, the insert demands the stamp that the first statement saw,
- * because the connection might be in its next transaction by then.
- */
+/** The last unfinished call on each connection. It never rejects. */
+const unfinished = new WeakMap<Queryable, Promise<unknown>>();
+
+/** A call can take several statements, so it waits for the earlier calls on its connection. */
 export async function insertRows(
   transaction: Queryable,
   finder: TableFinder,
@@ -18,6 +17,26 @@ export async function insertRows(
   rows: readonly NewRow[],
 ): Promise<void> {
   if (rows.length === 0) return;
+  const inserted = insertAfter(unfinished.get(transaction), transaction, finder, topic, rows);
+  const ended = inserted.catch(() => {});
+  unfinished.set(transaction, ended);
+  await ended;
+  if (unfinished.get(transaction) === ended) unfinished.delete(transaction);
+  return inserted;
+}
+
+/**
+ * Writes the rows only inside an open transaction. One that has written before has an id, which a
+ * statement on its own lacks. Otherwise, the insert demands the stamp that the first statement saw,
+ * because the connection might be in its next transaction by then.
+ */
+async function insertAfter(
+  earlier: Promise<unknown> | undefined,
+  transaction: Queryable,
+  finder: TableFinder,
+  topic: string,
+  rows: readonly NewRow[],
+): Promise<void> {
   const [source, values] = rows.length === 1 ? oneRow(rows[0] as NewRow) : manyRows(rows);
   const insert = (table: string, stamp = ''): Promise<true | string> =>
     queryJson(
@@ -31,10 +50,11 @@ export async function insertRows(
       [stamp, topic, ...values],
     );
   const first =
-    finder.found === undefined
+    finder.found === undefined || earlier !== undefined
       ? await queryJson<string>(transaction, `select to_json(${STAMP})::text as result`)
       : await insert(finder.found.messages);
   if (first === true) return;
+  await earlier;
   const { messages } = await finder.find(transaction);
   if ((await insert(messages, first)) !== true) throw noTransaction();
 }

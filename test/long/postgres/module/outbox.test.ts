@@ -225,3 +225,17 @@ it('keeps the order of calls that begin a transaction together', async () => {
   await drained();
   expect(await values()).toEqual(['1', '2', '3']);
 });
+
+it('keeps the order of two calls if the first write of the transaction is between them', async () => {
+  const { pool, events, relay, drained, values } = await newScene();
+  const connection = await begin(pool);
+  await Promise.all([
+    events.add(connection, 'orders', to('a', '1')),
+    connection.query('select pg_current_xact_id()'),
+    events.add(connection, 'orders', to('a', '2')),
+  ]);
+  await connection.query('commit');
+  relay();
+  await drained();
+  expect(await values()).toEqual(['1', '2']);
+});
