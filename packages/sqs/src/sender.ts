@@ -204,6 +204,7 @@ export class Sender {
     const request = { ...writer, groups, instance: '', previousEpoch: 0 };
     await this.#cluster.retrying('OpenWriter', options, async ({ connection, timeoutMilliseconds }) => {
       const [error] = (await connection.call('OpenWriter', request, timeoutMilliseconds)).partitionErrors;
+      // WRITER_UNKNOWN says only that the group has forgotten the name.
       if (error === undefined || error.code === 'WRITER_UNKNOWN') return;
       throw new RefusalError(error.code as ErrorCode, error.message);
     });

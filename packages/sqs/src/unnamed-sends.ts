@@ -4,6 +4,9 @@ import { WINDOW_MILLISECONDS } from './deduplication-window.ts';
 import type { OutgoingMessage } from './message-format.ts';
 import { hasCode } from './sqs-error.ts';
 
+/** An id that is used again and again costs a send and a read for each earlier use, up to this. */
+const EARLIER_USES_MAX = 12;
+
 type Message = OutgoingMessage['message'];
 
 /** Where a message is stored. If it was there already, `storedAt` is its time in ms since 1970. */
@@ -60,9 +63,10 @@ export class UnnamedSends {
       throw signal.aborted ? new SeriatimError('CLOSED', 'the sender was closed') : error;
     });
     let receipt = await this.#sendWithId(message, id);
-    while (receipt.duplicate) {
+    for (let uses = 1; receipt.duplicate; uses++) {
       const storedAt = await this.#timeOf(receipt);
       if (storedAt > since) return { ...receipt, storedAt };
+      if (uses === EARLIER_USES_MAX) return this.#options.producer.send(this.#options.topic, message);
       // A topic remembers an id longer than SQS does. All endpoints derive the same next id.
       receipt = await this.#sendWithId(message, `${id} ${receipt.partition} ${receipt.offset}`);
     }
@@ -87,8 +91,9 @@ export class UnnamedSends {
   /** 0 if the message is no longer stored. */
   async #timeOf({ partition, offset }: Stored): Promise<number> {
     const { cluster, topic } = this.#options;
+    const read = { topic, partition, from: offset, untilEnd: true, signal: this.#aborted.signal };
     try {
-      for await (const message of cluster.reader().read({ topic, partition, from: offset, untilEnd: true }))
+      for await (const message of cluster.reader().read(read))
         return message.offset === offset ? message.timestamp : 0;
     } catch (cause) {
       if (!hasCode(cause, 'OFFSET_OUT_OF_RANGE'))

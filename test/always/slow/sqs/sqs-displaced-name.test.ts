@@ -118,3 +118,20 @@ it('gives up the check of its name when a purge replaces the sender', async () =
   await waiting;
   expect((await stored()).sort()).toEqual(['a', 'b']);
 });
+
+it('needs no more sends for an id with each of its uses', async () => {
+  await using broker = await TestBroker.start();
+  const { one, stored, definition } = await stage(broker);
+  vi.spyOn(Date, 'now').mockReturnValue(Date.now() + WINDOW_MILLISECONDS + 600_000);
+  const send = vi.spyOn(OrderedProducer.prototype, 'send');
+  const costs: number[] = [];
+  for (let use = 1; use <= 15; use++) {
+    // This opens a sender with an empty window.
+    definition.scopeChangedAt = use;
+    send.mockClear();
+    await one(['a']);
+    costs.push(send.mock.calls.length);
+  }
+  expect(await stored()).toHaveLength(15);
+  expect(costs[14]).toBe(costs[13]);
+});
