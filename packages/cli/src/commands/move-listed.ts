@@ -10,6 +10,7 @@ export async function moveListed(
   move: (groups: readonly string[]) => Promise<number>,
 ): Promise<number> {
   try {
+    // With one request for each attempt, a refusal has moved nothing.
     if (groups.length <= MOVED_GROUPS_MAX) return await move(groups);
   } catch (error) {
     if (!(error instanceof SeriatimError) || error.code !== 'UNKNOWN_GROUP') throw error;

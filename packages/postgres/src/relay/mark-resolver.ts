@@ -45,11 +45,13 @@ export class MarkResolver {
     if (before.own === 0 && topic !== null && age < groupLifeOf(topic, false) / 2) {
       // If messages are gone that these settings would keep, the topic had others in between.
       const wouldKeep = age + LOG_END_AGE_MILLISECONDS_MAX < messageLifeOf(topic) / 2;
-      return wouldKeep && logEnd !== undefined && (partitions[before.partition]?.lowWatermark ?? 0) > logEnd;
+      if (!wouldKeep || logEnd === undefined) return false;
+      return hasRemovedBeyond(
+        partitions.filter(({ partition }) => partition === before.partition),
+        logEnd,
+      );
     }
-    if (partitions.some(({ lowWatermark }) => lowWatermark > 0)) return true;
-    if (!partitions.some(({ silent }) => silent)) return false;
-    throw new SeriatimError('NO_LEADER', 'a partition does not say whether retention has removed messages');
+    return hasRemovedBeyond(partitions, 0);
   }
 
   /** In a restored cluster, the count might be that of an earlier topic or group of this name. */
@@ -66,4 +68,10 @@ export class MarkResolver {
     }
     return [];
   }
+}
+
+function hasRemovedBeyond(partitions: DescribeTopicResponse['partitions'], offset: number): boolean {
+  if (partitions.some(({ lowWatermark }) => lowWatermark > offset)) return true;
+  if (!partitions.some(({ silent }) => silent)) return false;
+  throw new SeriatimError('NO_LEADER', 'a partition does not say whether retention has removed messages');
 }
