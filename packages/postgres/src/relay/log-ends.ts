@@ -2,7 +2,7 @@ import type { Cluster } from '@seriatim/client';
 import { RecentMap } from '@seriatim/client/internal';
 
 export const LOG_END_AGE_MILLISECONDS_MAX = 60_000;
-/** An answer with gaps is kept only so long. */
+/** After this time, an answer with gaps is renewed in the background. */
 const INCOMPLETE_MILLISECONDS = 5_000;
 const QUESTION_MILLISECONDS = 1_000;
 
@@ -13,7 +13,7 @@ type Ends = readonly (number | undefined)[];
 export class LogEnds {
   readonly #cluster: Cluster;
   readonly #signal: AbortSignal;
-  readonly #known = new RecentMap<{ readonly ends: Promise<Ends>; until: number }>();
+  readonly #known = new RecentMap<{ readonly ends: Ends; readonly until: number; renewAt: number }>();
 
   constructor(cluster: Cluster, signal: AbortSignal) {
     this.#cluster = cluster;
@@ -23,18 +23,26 @@ export class LogEnds {
   /** Never rejects: a send must not depend on the other partitions. */
   async of(topic: string): Promise<Ends> {
     const known = this.#known.get(topic);
-    if (known !== undefined && known.until > performance.now()) return known.ends;
-    const ends: Promise<Ends> = this.#cluster.admin.topics
+    const now = performance.now();
+    if (known === undefined || known.until <= now) return this.#ask(topic);
+    if (known.renewAt <= now) {
+      known.renewAt = known.until;
+      void this.#ask(topic);
+    }
+    return known.ends;
+  }
+
+  async #ask(topic: string): Promise<Ends> {
+    const began = performance.now();
+    const ends: Ends = await this.#cluster.admin.topics
       .get(topic, { signal: this.#signal, timeoutMilliseconds: QUESTION_MILLISECONDS })
       .then(({ partitions }) =>
         partitions.map(({ silent, highWatermark }) => (silent ? undefined : highWatermark)),
       )
       .catch(() => []);
-    const began = performance.now();
-    const entry = { ends, until: began + INCOMPLETE_MILLISECONDS };
-    this.#known.set(topic, entry);
-    const answer = await ends;
-    if (answer.length > 0 && !answer.includes(undefined)) entry.until = began + LOG_END_AGE_MILLISECONDS_MAX;
-    return answer;
+    const until = began + LOG_END_AGE_MILLISECONDS_MAX;
+    const isComplete = ends.length > 0 && !ends.includes(undefined);
+    this.#known.set(topic, { ends, until, renewAt: isComplete ? until : began + INCOMPLETE_MILLISECONDS });
+    return ends;
   }
 }
