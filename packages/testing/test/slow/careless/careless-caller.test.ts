@@ -39,6 +39,7 @@ const INTERNAL = [
   'writeTo',
   'park',
   'handled',
+  'seriatim.pinSequence',
 ];
 
 const ALL_EXPORTS = { ...EXPORTS, ...LEGACY_EXPORTS };
