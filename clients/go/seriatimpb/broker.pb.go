@@ -2498,7 +2498,14 @@ type OrderedProduceRequest struct {
 	// messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
 	StopWaiting bool `protobuf:"varint,14,opt,name=stop_waiting,json=stopWaiting,proto3" json:"stop_waiting,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
-	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
+	Messages []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
+	// The id of a named producer; 0: none. The request is refused with PRODUCER_FENCED once an epoch
+	// above `guard_epoch` has opened that name in this topic, or had opened it before the topic or
+	// the partition was created. An opening in another topic may refuse it too. So does an id without
+	// a name. The guard need not be the sender. It needs feature level 10.
+	GuardProducerId uint64 `protobuf:"varint,16,opt,name=guard_producer_id,json=guardProducerId,proto3" json:"guard_producer_id,omitempty"`
+	// From 1. Only with `guard_producer_id`.
+	GuardEpoch    uint32 `protobuf:"varint,17,opt,name=guard_epoch,json=guardEpoch,proto3" json:"guard_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2636,6 +2643,20 @@ func (x *OrderedProduceRequest) GetMessages() []*Message {
 		return x.Messages
 	}
 	return nil
+}
+
+func (x *OrderedProduceRequest) GetGuardProducerId() uint64 {
+	if x != nil {
+		return x.GuardProducerId
+	}
+	return 0
+}
+
+func (x *OrderedProduceRequest) GetGuardEpoch() uint32 {
+	if x != nil {
+		return x.GuardEpoch
+	}
+	return 0
 }
 
 type ListTimersRequest struct {
@@ -5580,7 +5601,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
 	"\x06opened\x18\a \x01(\bR\x06opened\x12#\n" +
-	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\xa5\x04\n" +
+	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\xf2\x04\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -5599,7 +5620,10 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\bpart_ids\x18\f \x03(\tR\apartIds\x12\x17\n" +
 	"\await_ms\x18\r \x01(\rR\x06waitMs\x12!\n" +
 	"\fstop_waiting\x18\x0e \x01(\bR\vstopWaiting\x120\n" +
-	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
+	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\x12*\n" +
+	"\x11guard_producer_id\x18\x10 \x01(\x04R\x0fguardProducerId\x12\x1f\n" +
+	"\vguard_epoch\x18\x11 \x01(\rR\n" +
+	"guardEpoch\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +

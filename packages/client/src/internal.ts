@@ -19,6 +19,7 @@ export type {
 } from './contracts/ports.ts';
 export { reasonOf } from './contracts/reason.ts';
 export { emitWarning } from './contracts/standard-error.ts';
+export { guardSends } from './producer/guarded-sends.ts';
 export { pinSequence } from './producer/pinned-sequence.ts';
 export { RecentMap } from './runtime/recent-map.ts';
 export { storedValueOf, subscriptionOf } from './typed/typed-consumer.ts';

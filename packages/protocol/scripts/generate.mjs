@@ -45,6 +45,8 @@ const OPTIONAL = new Set([
   'OrderedProduceRequest.partIds',
   'OrderedProduceRequest.waitMs',
   'OrderedProduceRequest.stopWaiting',
+  'OrderedProduceRequest.guardProducerId',
+  'OrderedProduceRequest.guardEpoch',
   'InitProducerResponse.featureLevel',
   'OpenWriterResponse.featureLevel',
   'PartitionError.retryable',

@@ -1,11 +1,12 @@
 import {
-  type CallOptions,
   type Cluster,
   DEFAULT_PRODUCER_CONFIG,
   type OrderedProducer,
+  type Receipt,
   SeriatimError,
   type StoredMessage,
 } from '@seriatim/client';
+import { guardSends } from '@seriatim/client/internal';
 import { type ErrorCode, encodeGroupField, messageSize, RefusalError } from '@seriatim/protocol';
 import { DeduplicationWindow, type Place, WINDOW_MILLISECONDS } from './deduplication-window.ts';
 import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage, TRACE_HEADER } from './message-format.ts';
@@ -13,7 +14,6 @@ import { movedFrom, QUEUE_HEADER } from './moved-message.ts';
 import type { QueueDefinition } from './queue-catalog.ts';
 import { findOffset } from './receipt-log.ts';
 import { hasCode, SqsError } from './sqs-error.ts';
-import { type Stored, UnnamedSends } from './unnamed-sends.ts';
 
 /**
  * The producer keeps trying long after a request has given up. The client's retry then joins the
@@ -41,12 +41,10 @@ export class Sender {
   readonly #named: OrderedProducer;
   /** For groups that have forgotten the named producer, and so refuse it for ever. */
   readonly #unnamed: OrderedProducer;
-  readonly #unnamedSends: UnnamedSends;
   /** The one that was used longest ago is first. */
   readonly #refusingGroups = new Set<string>();
   /** By partition: the route epochs that the last read found, by offset. */
   readonly #epochs: Promise<Map<number, number> | undefined>[] = [];
-  #identity = { producerId: 0, epoch: 0 };
   #openingMilliseconds = 0;
   #activeAt = 0;
 
@@ -60,13 +58,6 @@ export class Sender {
     this.#window = resumes ? previous.#window : new DeduplicationWindow(() => cluster.clock.now(), idsMax);
     this.#named = cluster.producer({ producerName, ...PRODUCER_CONFIG });
     this.#unnamed = cluster.producer(PRODUCER_CONFIG);
-    this.#unnamedSends = new UnnamedSends({
-      cluster,
-      topic: definition.name,
-      producer: this.#unnamed,
-      requireName: (group, signal) =>
-        this.#requireName(producerName, [group], { ...PRODUCER_CONFIG, signal }),
-    });
     this.opened = this.#open(producerName, resumes ? previous.#pause() : 0);
   }
 
@@ -86,7 +77,7 @@ export class Sender {
   send(messages: readonly OutgoingMessage[]): Promise<PromiseSettledResult<Place>[]> {
     const { pendingBytesMax, pendingMessagesMax } = DEFAULT_PRODUCER_CONFIG;
     // Below these limits, the producer accepts a whole batch. So it never refuses only a part.
-    for (const { pendingBytes, pendingMessages } of [this.#named, this.#unnamedSends]) {
+    for (const { pendingBytes, pendingMessages } of [this.#named, this.#unnamed]) {
       if (pendingBytes < pendingBytesMax && pendingMessages < pendingMessagesMax) continue;
       throw new SqsError('RequestThrottled', `${pendingBytes} bytes of this queue wait for the cluster`);
     }
@@ -98,20 +89,11 @@ export class Sender {
 
   #sendOne(outgoing: OutgoingMessage): Promise<Place> {
     const { group } = outgoing.message;
-    const key = this.#key(group, outgoing.deduplicationId);
-    return this.#window.once(key, async () => {
+    return this.#window.once(this.#key(group, outgoing.deduplicationId), async () => {
       const message = storedForm(outgoing, this.#definition.topicId);
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
       if (producer === this.#unnamed) this.#noteRefusing(group);
-      const sent: Promise<Stored> =
-        producer === this.#named
-          ? producer.send(this.#topic, message)
-          : this.#unnamedSends.send(
-              message,
-              outgoing.bytes,
-              `sqs ${this.#definition.purgedAt} ${outgoing.deduplicationId}`,
-            );
-      const receipt = await sent.catch((error: unknown) => {
+      const receipt = await producer.send(this.#topic, message).catch((error: unknown) => {
         if (!(error instanceof SeriatimError)) throw error;
         if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close(error);
         if (error.code === 'WRITER_UNKNOWN') this.#noteRefusing(group);
@@ -120,11 +102,8 @@ export class Sender {
         throw error;
       });
       this.#activeAt = this.#cluster.clock.now();
-      const { partition, offset, routeEpoch, storedAt } = receipt;
-      const place =
-        routeEpoch === undefined ? await this.#readPlace(receipt) : { partition, offset, routeEpoch };
-      if (storedAt !== undefined) this.#window.restore(key, place, Date.now() - storedAt);
-      return place;
+      const { partition, offset, routeEpoch } = receipt;
+      return routeEpoch === undefined ? this.#readPlace(receipt) : { partition, offset, routeEpoch };
     });
   }
 
@@ -136,7 +115,7 @@ export class Sender {
   }
 
   /** Below feature level 9, a receipt has no route epoch. Concurrent sends share a read for it. */
-  async #readPlace({ partition, offset }: Stored): Promise<Place> {
+  async #readPlace({ partition, offset }: Receipt): Promise<Place> {
     const reading = Promise.resolve(this.#epochs[partition]).then(async (known) => {
       if (known?.has(offset)) return known;
       if (this.phase !== 'active') return undefined;
@@ -157,7 +136,7 @@ export class Sender {
   close(cause?: unknown): void {
     if (this.phase === 'active') this.phase = hasCode(cause, 'PRODUCER_FENCED') ? 'fenced' : 'closed';
     this.#named.abort();
-    this.#unnamedSends.abort();
+    this.#unnamed.abort();
   }
 
   async #open(producerName: string, pause: number): Promise<void> {
@@ -187,26 +166,17 @@ export class Sender {
    * partition that does not answer, and a late message could arrive there after it was read.
    */
   async #fence(producerName: string): Promise<void> {
-    this.#named.events.once('identity', ({ producerId, epoch }) => {
-      this.#identity = { producerId, epoch };
+    let identity = { producerId: 0, epoch: 0 };
+    this.#named.events.on('identity', (opened) => {
+      identity = opened;
+      for (const producer of [this.#named, this.#unnamed]) guardSends(producer, opened);
     });
     await this.#named.positions(this.#topic, [], { timeoutMilliseconds: 30_000 });
-    await this.#requireName(producerName, []);
-  }
-
-  /** Throws if the partitions of these groups know a newer sender. No groups: all partitions. */
-  async #requireName(
-    producerName: string,
-    groups: readonly string[],
-    options: CallOptions = {},
-  ): Promise<void> {
-    const writer = { topic: this.#topic, producerName, ...this.#identity };
-    const request = { ...writer, groups, instance: '', previousEpoch: 0 };
-    await this.#cluster.retrying('OpenWriter', options, async ({ connection, timeoutMilliseconds }) => {
+    const writer = { topic: this.#topic, producerName, ...identity };
+    const request = { ...writer, groups: [], instance: '', previousEpoch: 0 };
+    await this.#cluster.retrying('OpenWriter', {}, async ({ connection, timeoutMilliseconds }) => {
       const [error] = (await connection.call('OpenWriter', request, timeoutMilliseconds)).partitionErrors;
-      // WRITER_UNKNOWN says only that the group has forgotten the name.
-      if (error === undefined || error.code === 'WRITER_UNKNOWN') return;
-      throw new RefusalError(error.code as ErrorCode, error.message);
+      if (error !== undefined) throw new RefusalError(error.code as ErrorCode, error.message);
     });
   }
 

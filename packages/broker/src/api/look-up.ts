@@ -1,9 +1,9 @@
 /** Finds what a request names, or refuses it with the name in the message. */
 import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
-import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
+import type { Guard, MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
 import type { AwakeGroups } from '../control/awake-groups.ts';
-import { IDS_LEVEL, RUN_PARTS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { GUARDS_LEVEL, IDS_LEVEL, RUN_PARTS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 
 /**
  * This node's copy of the meta state does not have what a request names. The copy may be behind, so
@@ -136,6 +136,24 @@ export function requireParts(state: MetaView): void {
   requireLevel(state, RUN_PARTS_LEVEL, 'parts');
 }
 
+/** A guard without a name comes from another cluster. Like a fenced one, it must open again. */
+export function requireGuard(state: MetaView, { producerId }: Guard): void {
+  requireLevel(state, GUARDS_LEVEL, 'guards');
+  if (state.writerById(producerId) !== undefined) return;
+  throw new AbsentError(
+    'PRODUCER_FENCED',
+    `guard_producer_id ${producerId} is no named producer of this cluster`,
+  );
+}
+
+/** Null unless this node knows a newer instance of the guard. */
+export function guardRefusal(state: MetaView, { producerId, epoch }: Guard): RefusalError | null {
+  const newest = state.writerById(producerId)?.epoch ?? 0;
+  if (newest <= epoch) return null;
+  const message = `producer ${producerId} was opened with epoch ${newest}, the guard's is ${epoch}: another instance took over`;
+  return new RefusalError('PRODUCER_FENCED', message);
+}
+
 /** Like {@link requireTimers}, for `run_ages_ms`. */
 export function requireRunAges(state: MetaView, ages: readonly number[]): void {
   requireLevel(state, IDS_LEVEL, 'run ages', () => {
@@ -152,7 +170,7 @@ export function requireTimers(state: MetaView, findRun?: FindRun): void {
 function requireLevel(
   { featureLevel }: MetaView,
   level: number,
-  what: 'ids' | 'parts' | 'run ages' | 'timers',
+  what: 'guards' | 'ids' | 'parts' | 'run ages' | 'timers',
   findRun?: FindRun,
 ): void {
   if (featureLevel >= level) return;

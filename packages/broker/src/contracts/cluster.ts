@@ -12,6 +12,9 @@ export type TopicId = number & { readonly brand: 'TopicId' };
 /** Dense position of a record in its partition, from 0. Never a Raft index. */
 export type Offset = number & { readonly brand: 'Offset' };
 
+/** See `guard_producer_id` of an OrderedProduceRequest. */
+export type Guard = Pick<WriterView, 'producerId' | 'epoch'>;
+
 /**
  * Messages for one partition, in columns. Each row is a run: messages of one group, next to each
  * other. `body` holds each message as protobuf field 15 (tag 0x7a, length, bytes), run after run
@@ -24,6 +27,8 @@ export interface AppendBatch {
   readonly producerEpoch: number;
   /** See WriterRecord. The sender says it, because the leader may not know the name yet. */
   readonly isAlwaysFenced?: true;
+  /** A fence against this instance of a named producer refuses the batch too. */
+  readonly guard?: Guard | undefined;
   readonly runs: number;
   /**
    * Start of the group's name in `body`, inside the run's first message. If start and end are
@@ -299,6 +304,7 @@ export interface MetaView {
   loads(topic: TopicId): readonly number[];
   /** The newest instance of a named producer that this replica knows of. */
   writer(name: string): WriterView | undefined;
+  writerById(producerId: number): WriterView | undefined;
   /** Calls `listener` after applied entries have changed nodes, topics or placement. */
   onChange(listener: () => void): void;
 }

@@ -90,6 +90,8 @@ export const EXCESS_IDS_LEVEL = 10;
 export const RUN_PARTS_LEVEL = 10;
 /** Producers without a name don't displace the named ones of a group. */
 export const KEEP_NAMED_LEVEL = 10;
+/** A send can have a named producer as its guard. */
+export const GUARDS_LEVEL = 10;
 /** Leaders compress entries, and topics have `compress`. */
 export const COMPRESSION_LEVEL = 10;
 /** Rows say since when their head fails, and subscriptions can retry for a time. */

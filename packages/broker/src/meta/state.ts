@@ -416,6 +416,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   writer(name: string): WriterView | undefined {
     return this.#tables.writers.get(name);
   }
+  writerById(producerId: number): WriterView | undefined {
+    return this.#tables.writersById.get(producerId);
+  }
   onChange(listener: () => void): void {
     this.#changeListeners.push(listener);
   }

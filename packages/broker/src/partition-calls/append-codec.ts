@@ -13,7 +13,7 @@
  *
  * In version 4, {@link FORWARDED} follows the runs. Version 6 says `isAlwaysFenced`, and a whole
  * request of another version follows its first byte. Version 7 has {@link PARTS}, and then a whole
- * request of a version up to 5.
+ * request of a version up to 5. Version 8 has {@link GUARD}, and then a whole request.
  *
  * An answer has u8 version and u8 type. A refusal (type 1) continues with u8 "not applied", text
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
@@ -36,6 +36,7 @@ import {
   type AppendRefusal,
   type CancellingRun,
   type ForwardedRuns,
+  type Guard,
   type PartVerdict,
   RUN_REPEAT,
   RUN_UNKNOWN,
@@ -60,6 +61,7 @@ const VERSION_ALWAYS_FENCED = 6;
 /** Of an answer. */
 const VERSION_WITH_REPEATS = 4;
 const VERSION_WITH_PARTS = 7;
+const VERSION_WITH_GUARD = 8;
 /** Of an answer. */
 const VERSION_WITH_VERDICTS = 5;
 const RECEIPT = 0;
@@ -68,6 +70,7 @@ const REFUSAL = 1;
 const RUNS_MAX = 1_000_000;
 
 const FORWARDED = record<ForwardedRuns>({ source: text, first: list(varint), last: list(varint) });
+const GUARD = record<Guard>({ producerId: varint, epoch: varint });
 
 const COUNTS = list(varint);
 const PARTS = list(
@@ -90,6 +93,7 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
   const ofClient = timers ? VERSION_WITH_TIMERS : expectedSequence ? VERSION_WITH_EXPECTATIONS : VERSION;
   const withoutIds = forwarded ? VERSION_FORWARDED : ofClient;
   const version = ids ? VERSION_WITH_IDS : withoutIds;
+  if (batch.guard) GUARD.write(writer.u8(VERSION_WITH_GUARD), batch.guard);
   if (batch.isAlwaysFenced) writer.u8(VERSION_ALWAYS_FENCED);
   if (batch.parts) PARTS.write(writer.u8(VERSION_WITH_PARTS), batch.parts);
   writer.u8(version);
@@ -121,6 +125,13 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
+  if (bytes[0] !== VERSION_WITH_GUARD) return decodeAlwaysFenced(bytes);
+  const reader = new ByteReader(bytes, 1);
+  const guard = GUARD.read(reader);
+  return { guard, ...decodeAlwaysFenced(bytes.subarray(reader.position)) };
+}
+
+function decodeAlwaysFenced(bytes: Uint8Array): AppendBatch {
   if (bytes[0] !== VERSION_ALWAYS_FENCED) return decodeWithParts(bytes);
   return { isAlwaysFenced: true, ...decodeWithParts(bytes.subarray(1)) };
 }

@@ -435,6 +435,7 @@ export class FakeCluster {
       sleepProgress: () => undefined,
       loads: () =>
         this.partitions.map((_, at) => this.routes.filter(({ partition }) => partition === at).length),
+      writerById: (id) => [...this.writers.values()].find(({ producerId }) => producerId === id),
       writer: (name) => this.writers.get(name),
       onChange: () => undefined,
     };

@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { GroupHaltedError, replacedCluster, type SeriatimError } from '../contracts/error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
+import type { Guard } from './guarded-sends.ts';
 import { isAwaited, type Lane, type Run, type RunRefusal, segmentsOf, TopicLanes } from './lane.ts';
 import {
   abandonLane,
@@ -42,6 +43,8 @@ export class ProducerLanes {
   obstacle: FailureReason | null = null;
   /** Set after a newer instance of the named producer took over. */
   fenced: SeriatimError | null = null;
+  /** Goes with each request. */
+  guard: Guard | null = null;
   /** A topic has more lanes than the producer should remember: {@link forgetIdle} is due. */
   crowded = false;
 

@@ -11,6 +11,7 @@ import {
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
+import { GUARD_SENDS } from './guarded-sends.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import { PIN_SEQUENCE } from './pinned-sequence.ts';
 import { type ProducerSettings, producerOptionsOf } from './producer-config.ts';
@@ -76,6 +77,7 @@ export class OrderedProducer {
     this.events = this.#core.events;
     const { loop } = this.#core;
     Object.defineProperty(this, PIN_SEQUENCE, { value: loop.pinSequence.bind(loop) });
+    Object.defineProperty(this, GUARD_SENDS, { value: loop.guardSends.bind(loop) });
   }
 
   /** @deprecated Name the field `group`. */

@@ -3,6 +3,7 @@ import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
 import { WAIT_LEVEL } from './allowed-wait.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
+import { GUARDS_LEVEL, type Guard } from './guarded-sends.ts';
 import type { Lane, LaneQueue, Part, ProducerIdentity, Run, TopicLanes } from './lane.ts';
 import { ageOf, needsAge, needsProbe } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
@@ -281,6 +282,7 @@ export class RequestBuilder {
     link: NodeLink,
     queues: ReadonlySet<LaneQueue>,
     waitMilliseconds: number,
+    guard: Guard | null,
   ): BuiltRequest {
     const runs = this.#runs;
     const { idempotent } = this.#config;
@@ -301,6 +303,11 @@ export class RequestBuilder {
       waitMs: mayWait ? waitMilliseconds : 0,
     });
     if (this.#partBytes > 0) writeOrderedProduceRequest(this.#writer, partFields(runs));
+    if (guard !== null && featureLevel >= GUARDS_LEVEL)
+      writeOrderedProduceRequest(this.#writer, {
+        guardProducerId: guard.producerId,
+        guardEpoch: guard.epoch,
+      });
     // Without retries, an attempt that ends at one call's deadline fails all calls in it.
     const mayEndEarly = idempotent || !runs.some(({ first }) => first.call.independent);
     return {

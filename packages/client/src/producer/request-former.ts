@@ -148,7 +148,7 @@ export class RequestFormer {
       this.#writers.push(writer);
       return null;
     }
-    const request = builder.build(topic, link, used, this.#calls.waitMilliseconds);
+    const request = builder.build(topic, link, used, this.#calls.waitMilliseconds, this.#lanes.guard);
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
     const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;

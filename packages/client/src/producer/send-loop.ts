@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { Gatherer } from './gatherer.ts';
+import type { Guard } from './guarded-sends.ts';
 import { HeldRequests } from './held-requests.ts';
 import { IdentitySource } from './identity-source.ts';
 import type { ProducerIdentity } from './lane.ts';
@@ -81,6 +82,11 @@ export class SendLoop {
     lane.partition = partition;
     lane.begin(identity, lastProducerSequence + 1);
     return true;
+  }
+
+  /** See `guarded-sends.ts`. */
+  guardSends(guard: Guard): void {
+    this.lanes.guard = guard;
   }
 
   /** Fails all pending messages with CLOSED. */

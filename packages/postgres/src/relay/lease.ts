@@ -90,7 +90,7 @@ export class Lease {
       !(await queryJson(this.#database, HAS_COMMITTED, [written.transaction]))
     )
       throw insideTransaction();
-    // A successor has fenced this term, but not in partitions that were created since.
+    // Below feature level 10, no guard stops a paused relay in a partition that was created since.
     if (performance.now() - began > MARK_MILLISECONDS_MAX) await this.#update(`expires_at = ${EXPIRY}`);
     const places = new Set(written.places);
     return new Set(marks.filter((_, place) => places.has(place)).map(({ batch }) => keyOf(batch)));

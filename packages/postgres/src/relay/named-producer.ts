@@ -5,7 +5,7 @@ import {
   type SendResult,
   SeriatimError,
 } from '@seriatim/client';
-import { pinSequence, RecentMap, toSeriatimError } from '@seriatim/client/internal';
+import { guardSends, pinSequence, RecentMap, toSeriatimError } from '@seriatim/client/internal';
 import type { OpenWriterResponse } from '@seriatim/protocol';
 import { messageOf, type Row } from '../outbox/row-codec.ts';
 import { type Batch, keyOf, type Outcome, type Position } from './batch.ts';
@@ -171,6 +171,8 @@ export class NamedProducer {
       producer.events.once('identity', (identity) => {
         // In a new cluster, the producer takes a new epoch by itself. No mark covers that.
         producer.events.once('identity', abort);
+        // A successor can't fence a partition that is created later.
+        guardSends(producer, identity);
         resolve({ ...identity, producer, clusterId: this.#cluster.identity.id });
       });
     });

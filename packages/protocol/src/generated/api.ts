@@ -1624,6 +1624,15 @@ export interface OrderedProduceRequest {
    * messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
    */
   readonly stopWaiting?: boolean;
+  /**
+   * The id of a named producer; 0: none. The request is refused with PRODUCER_FENCED once an epoch
+   * above `guard_epoch` has opened that name in this topic, or had opened it before the topic or
+   * the partition was created. An opening in another topic may refuse it too. So does an id without
+   * a name. The guard need not be the sender. It needs feature level 10.
+   */
+  readonly guardProducerId?: number;
+  /** From 1. Only with `guard_producer_id`. */
+  readonly guardEpoch?: number;
 }
 
 export interface ListTimersRequest {

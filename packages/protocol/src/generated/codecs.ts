@@ -58,6 +58,8 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   if (from.partIds?.length) for (const one of from.partIds) stringItem(writer, 12, one);
   writer.varintField(13, from.waitMs ?? 0);
   writer.varintField(14, from.stopWaiting ? 1 : 0);
+  writer.varintField(16, from.guardProducerId ?? 0);
+  writer.varintField(17, from.guardEpoch ?? 0);
 }
 
 /** Appends the fields of OrderedProduceResponse. */

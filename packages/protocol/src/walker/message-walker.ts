@@ -59,6 +59,8 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly waitMs?: number | undefined;
   /** True: the request has no messages, and only ends the waits of its producer. */
   readonly stopWaiting?: boolean | undefined;
+  /** The instance of a named producer whose fence refuses the request too. */
+  readonly guard?: { readonly producerId: number; readonly epoch: number } | undefined;
   /** Left out if the request gives no parts. */
   readonly parts?: WalkedParts | undefined;
   /** Left out if there are none. The router checks that they fit the messages. */
@@ -81,7 +83,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -127,6 +129,8 @@ export class MessageWalker {
     let stopWaiting: boolean | undefined;
     let producerId = 0;
     let producerEpoch = 0;
+    let guardProducerId = 0;
+    let guardEpoch = 0;
     let seen = 0;
     while (at.position < bytes.length) {
       const start = at.position;
@@ -178,8 +182,19 @@ export class MessageWalker {
       } else if (tag === 0x70) {
         seen = at.once(seen, 16, 'stop_waiting');
         stopWaiting = at.number('stop_waiting', 1) === 1;
+      } else if (tag === 0x80 && bytes[at.position] === 1) {
+        // From field 16 on, a tag has two bytes.
+        at.position++;
+        seen = at.once(seen, 32, 'guard_producer_id');
+        guardProducerId = at.number('guard_producer_id', Number.MAX_SAFE_INTEGER);
+      } else if (tag === 0x88 && bytes[at.position] === 1) {
+        at.position++;
+        seen = at.once(seen, 64, 'guard_epoch');
+        guardEpoch = at.number('guard_epoch', UINT32_MAX);
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
+    if ((guardProducerId === 0) !== (guardEpoch === 0))
+      throw at.fail('give both guard_producer_id and guard_epoch, or neither');
     if (stopWaiting && (producerId === 0 || this.#count > 0 || timers !== undefined))
       throw at.fail('stop_waiting needs a producer_id, and allows no messages and no timers');
     // Field by field: spreading objects costs more than walking a small request.
@@ -201,6 +216,7 @@ export class MessageWalker {
       runAgesMs,
       waitMs,
       stopWaiting,
+      guard: guardProducerId === 0 ? undefined : { producerId: guardProducerId, epoch: guardEpoch },
       // Some encoders write a packed field that has no values.
       parts: parts?.counts.length || parts?.lengths.length || parts?.idBounds.length ? parts : undefined,
       timers,

@@ -86,7 +86,8 @@ export class WalkCursor {
     const tag = this.varint(at);
     const field = Math.floor(tag / 8);
     if (!known.includes(field)) return this.fail('unknown field', field);
-    if (this.position > at + 1) return this.fail('a tag is not in its shortest form; field', field);
+    if (this.position > at + (tag < 0x80 ? 1 : 2))
+      return this.fail('a tag is not in its shortest form; field', field);
     return this.fail(`wire type ${tag & 7} is wrong for field`, field);
   }
 

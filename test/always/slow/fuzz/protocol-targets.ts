@@ -156,6 +156,11 @@ function walked(
       if ('runAgesMs' in fields) fields.runAgesMs ??= [];
       if ('waitMs' in fields) fields.waitMs ??= 0;
       if ('stopWaiting' in fields) fields.stopWaiting ??= false;
+      if ('guard' in fields) {
+        const guard = fields.guard as protocol.WalkedOrderedProduce['guard'];
+        delete fields.guard;
+        Object.assign(fields, { guardProducerId: guard?.producerId ?? 0, guardEpoch: guard?.epoch ?? 0 });
+      }
       if ('runIdBounds' in fields) {
         const bounds = (fields.runIdBounds ?? []) as readonly number[];
         const runIds = Array.from({ length: bounds.length / 2 }, (_, run) =>

@@ -1,5 +1,5 @@
 /** Deduplication by two endpoints, in a group that has forgotten the queue's producer name. */
-import { OrderedProducer, SeriatimError } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { TestBroker } from '@seriatim/testing';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { WINDOW_MILLISECONDS } from '../../../../packages/sqs/src/deduplication-window.ts';
@@ -51,7 +51,11 @@ it.each(['g', 'h'])('knows an id that another endpoint has stored in group %s', 
   expect(await stored()).toEqual(['a']);
 });
 
-it.each(['a', 'a changed'])('drops a slow send that its repeat "%s" has overtaken', async (value) => {
+it.each([
+  ['a', 'g'],
+  ['a changed', 'g'],
+  ['a', 'h'],
+])('drops a slow send that its repeat "%s" in group %s has overtaken', async (value, group) => {
   await using broker = await TestBroker.start();
   const { one, other, stored } = await stage(broker);
   let repeat: unknown;
@@ -59,7 +63,7 @@ it.each(['a', 'a changed'])('drops a slow send that its repeat "%s" has overtake
     this: OrderedProducer,
     ...given
   ) {
-    repeat = await other([value]);
+    repeat = await other([value], group);
     return send.apply(this, given);
   });
   expect(await one(['a'])).toEqual(repeat);
@@ -84,54 +88,19 @@ it('stores an id again after a purge', async () => {
   expect(await stored()).toEqual(['a', 'a']);
 });
 
-it.each(['TOO_MANY_IDS', 'UNSUPPORTED'] as const)('stores a batch in order despite %s', async (code) => {
-  await using broker = await TestBroker.start();
-  const { one, stored } = await stage(broker);
-  const refusal = new SeriatimError(code, 'refused', { outcome: 'not-applied' });
-  vi.spyOn(OrderedProducer.prototype, 'send').mockRejectedValueOnce(refusal);
-  await one(['a', 'b']);
-  expect(await stored()).toEqual(['a', 'b']);
-});
-
-it('counts the messages that wait for their turn towards the limit', async () => {
+it('counts the messages of such a group towards the limit', async () => {
   await using broker = await TestBroker.start();
   const { one } = await stage(broker);
-  const send = vi.spyOn(OrderedProducer.prototype, 'send').mockReturnValueOnce(new Promise(() => {}));
-  void one(Array.from({ length: 70 }, (_, at) => String.fromCharCode(50 + at).repeat(1_000_000)));
-  await vi.waitFor(() => expect(send).toHaveBeenCalled(), 10_000);
+  const large = one(Array.from({ length: 70 }, (_, at) => String.fromCharCode(50 + at).repeat(1_000_000)));
   await expect(one(['z'], 'h')).rejects.toThrow('bytes of this queue wait for the cluster');
+  await large;
 });
 
-it('gives up the check of its name when a purge replaces the sender', async () => {
+it('stores a batch in order, and takes no native ids', async () => {
   await using broker = await TestBroker.start();
-  const { one, stored, definition } = await stage(broker);
-  const check = vi
-    .spyOn(broker.cluster, 'retrying')
-    .mockImplementationOnce(
-      (_, { signal }) => new Promise((_, reject) => signal?.addEventListener('abort', reject)),
-    );
-  const waiting = one(['a']);
-  await vi.waitFor(() => expect(check).toHaveBeenCalled(), 10_000);
-  definition.purgedAt = 1;
-  await one(['b'], 'h');
-  expect(check.mock.calls[0]?.[1].signal?.aborted).toBe(true);
-  await waiting;
-  expect((await stored()).sort()).toEqual(['a', 'b']);
-});
-
-it('needs no more sends for an id with each of its uses', async () => {
-  await using broker = await TestBroker.start();
-  const { one, stored, definition } = await stage(broker);
-  vi.spyOn(Date, 'now').mockReturnValue(Date.now() + WINDOW_MILLISECONDS + 600_000);
+  const { one, stored } = await stage(broker);
   const send = vi.spyOn(OrderedProducer.prototype, 'send');
-  const costs: number[] = [];
-  for (let use = 1; use <= 15; use++) {
-    // This opens a sender with an empty window.
-    definition.scopeChangedAt = use;
-    send.mockClear();
-    await one(['a']);
-    costs.push(send.mock.calls.length);
-  }
-  expect(await stored()).toHaveLength(15);
-  expect(costs[14]).toBe(costs[13]);
+  await one(['a', 'b']);
+  expect(await stored()).toEqual(['a', 'b']);
+  expect(send.mock.calls.map(([, , options]) => options)).toEqual([undefined, undefined]);
 });

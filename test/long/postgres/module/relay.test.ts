@@ -378,28 +378,31 @@ it('works in a schema that was renamed', async () => {
   expect(await values()).toEqual(['1']);
 });
 
-it('does not let a relay that wakes repeat a message in a topic that was created again', async () => {
-  const { pool, broker, commit, expireLease, relay, drained, values } = await newScene();
-  let wake: (() => void) | undefined;
-  const query = async (text: string, given: string[]) => {
-    // The broker answers sooner than the database can say that the lease is lost.
-    if (wake !== undefined) await broker.advance('1s');
-    const answer = await pool.query(text, given);
-    if (text.includes('_mark"')) await new Promise<void>((resolve) => (wake = resolve));
-    return answer;
-  };
-  await commit(to('a', 'deleted'));
-  const paused = relay(outbox(Object.create(pool, { query: { value: query } })));
-  await eventually(() => wake !== undefined);
-  const now = performance.now.bind(performance);
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + 5_000);
-  onTestFinished(() => clock.mockRestore());
-  await expireLease();
-  relay();
-  await drained();
-  await broker.cluster.admin.topics.delete('orders');
-  await broker.cluster.admin.topics.create({ name: 'orders' });
-  wake?.();
-  await paused.close();
-  expect(await values()).toEqual([]);
-});
+it.each([0, 5_000])(
+  'repeats nothing in a new topic if a relay notices %i ms of its pause',
+  async (noticed) => {
+    const { pool, broker, commit, expireLease, relay, drained, values } = await newScene();
+    let wake: (() => void) | undefined;
+    const query = async (text: string, given: string[]) => {
+      // The broker answers sooner than the database can say that the lease is lost.
+      if (wake !== undefined) await broker.advance('1s');
+      const answer = await pool.query(text, given);
+      if (text.includes('_mark"')) await new Promise<void>((resolve) => (wake = resolve));
+      return answer;
+    };
+    await commit(to('a', 'deleted'));
+    const paused = relay(outbox(Object.create(pool, { query: { value: query } })));
+    await eventually(() => wake !== undefined);
+    const now = performance.now.bind(performance);
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + noticed);
+    onTestFinished(() => clock.mockRestore());
+    await expireLease();
+    relay();
+    await drained();
+    await broker.cluster.admin.topics.delete('orders');
+    await broker.cluster.admin.topics.create({ name: 'orders' });
+    wake?.();
+    await paused.close();
+    expect(await values()).toEqual([]);
+  },
+);

@@ -1171,6 +1171,8 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     WAIT_MS_FIELD_NUMBER: builtins.int
     STOP_WAITING_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
+    GUARD_PRODUCER_ID_FIELD_NUMBER: builtins.int
+    GUARD_EPOCH_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
     """From InitProducer or OpenWriter; 0: not idempotent, and the request has no runs."""
@@ -1186,6 +1188,14 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     those that are still on their way. Such a request has a `producer_id` and its epoch, and no
     messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
     """
+    guard_producer_id: builtins.int
+    """The id of a named producer; 0: none. The request is refused with PRODUCER_FENCED once an epoch
+    above `guard_epoch` has opened that name in this topic, or had opened it before the topic or
+    the partition was created. An opening in another topic may refuse it too. So does an id without
+    a name. The guard need not be the sender. It needs feature level 10.
+    """
+    guard_epoch: builtins.int
+    """From 1. Only with `guard_producer_id`."""
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Number of messages in each run, at least 1. Their sum is the number of messages. A group has at
@@ -1283,8 +1293,10 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         wait_ms: builtins.int = ...,
         stop_waiting: builtins.bool = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
+        guard_producer_id: builtins.int = ...,
+        guard_epoch: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "stop_waiting", b"stop_waiting", "timers", b"timers", "topic", b"topic", "wait_ms", b"wait_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["guard_epoch", b"guard_epoch", "guard_producer_id", b"guard_producer_id", "messages", b"messages", "part_ids", b"part_ids", "part_lengths", b"part_lengths", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_parts", b"run_parts", "run_sequences", b"run_sequences", "stop_waiting", b"stop_waiting", "timers", b"timers", "topic", b"topic", "wait_ms", b"wait_ms"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
 

@@ -1,7 +1,7 @@
 /** Builds one {@link AppendBatch} per partition out of a request's runs. */
 import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
-import type { AppendBatch, PartitionView, RunParts, RunTimers } from '../../contracts/cluster.ts';
+import type { AppendBatch, Guard, PartitionView, RunParts, RunTimers } from '../../contracts/cluster.ts';
 import { RUN_ID_WORDS } from '../../contracts/ids.ts';
 import { PLAIN_RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { RequestRuns } from './request-runs.ts';
@@ -18,6 +18,7 @@ export interface PlannedBatch {
 export interface ProducerStamp {
   readonly producerId: number;
   readonly producerEpoch: number;
+  readonly guard?: Guard | undefined;
 }
 
 /**
@@ -61,6 +62,7 @@ function buildBatch(
     shard: partition.shard,
     producerId: stamp.producerId,
     producerEpoch: stamp.producerEpoch,
+    guard: stamp.guard,
     runs: list.length,
     groupStart: [] as number[],
     groupEnd: [] as number[],

@@ -13,6 +13,7 @@ import type { Origin } from '../../access/caller.ts';
 import {
   type AppendBatch,
   type AppendReceipt,
+  type Guard,
   RUN_REFUSED,
   RUN_STORED,
   type TopicView,
@@ -29,8 +30,10 @@ import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
 import { forwardingTarget, forwardProduce, forwardToAll } from '../forwarding.ts';
 import {
+  guardRefusal,
   leaderAddress,
   readyTopic,
+  requireGuard,
   requireIds,
   requirePartition,
   requireParts,
@@ -111,8 +114,9 @@ export class ProduceHandler {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
     if (walked.stopWaiting) return this.#stopWaiting(walked, deadline, origin);
-    // Check this before forwarding, because the other node may be of an earlier release.
+    // Check these before forwarding, because the other node may be of an earlier release.
     if (walked.runAgesMs !== undefined) requireRunAges(this.#context.state, walked.runAgesMs);
+    if (walked.guard !== undefined) requireGuard(this.#context.state, walked.guard);
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
     const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
     if (target !== undefined && origin !== undefined) {
@@ -127,7 +131,7 @@ export class ProduceHandler {
     const retries = list?.length
       ? { list, unconfirmed: await catchUpIfPossible(this.#context, deadline) }
       : null;
-    this.#requireUnfenced(attempt);
+    this.#requireUnfenced(attempt, walked.guard);
     const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
     const plain = this.#runs.build(walked, topic);
@@ -198,12 +202,14 @@ export class ProduceHandler {
    * Call it in the step that looks up the topic or the routes. The meta state may be behind. But if
    * it has a topic or a route from after a fence, it has that fence too.
    */
-  #fenceOf(attempt: Attempt | undefined): RefusalError | null {
-    return attempt === undefined ? null : this.#context.fences.refusalOf([sendId(attemptId(attempt))]);
+  #fenceOf(attempt: Attempt | undefined, guard: Guard | undefined): RefusalError | null {
+    const { fences, state } = this.#context;
+    const ofAttempt = attempt === undefined ? null : fences.refusalOf([sendId(attemptId(attempt))]);
+    return ofAttempt ?? (guard === undefined ? null : guardRefusal(state, guard));
   }
 
-  #requireUnfenced(attempt: Attempt | undefined): void {
-    const refusal = this.#fenceOf(attempt);
+  #requireUnfenced(attempt: Attempt | undefined, guard?: Guard): void {
+    const refusal = this.#fenceOf(attempt, guard);
     if (refusal !== null) throw refusal;
   }
 
@@ -287,7 +293,7 @@ export class ProduceHandler {
     clock.work?.begin('requests');
     const topic = state.topicById(before.id);
     if (topic === undefined) return answer.unrouted(slice, withoutRoute(this.#context, before));
-    const fenced = this.#fenceOf(attempt);
+    const fenced = this.#fenceOf(attempt, walked.guard);
     if (fenced !== null) return answer.unrouted(slice, fenced);
     for (const run of slice) runs.partition[run] = UNROUTED;
     const routed = routeAgain(state, walked, topic, runs, slice);
@@ -316,7 +322,7 @@ export class ProduceHandler {
     let ahead = null as Promise<void> | null;
     try {
       await assignRoutes(this.#context, { topic: topic.id, names, adder, deadline }, (route) => {
-        if (this.#fenceOf(sending.attempt) !== null) return;
+        if (this.#fenceOf(sending.attempt, walked.guard) !== null) return;
         ahead = this.#appendAhead(sending, unrouted, topic, route);
       });
     } catch (error) {
@@ -324,7 +330,7 @@ export class ProduceHandler {
     }
     // Only the partition knows the outcome of these runs, whatever became of the route.
     if (ahead !== null) return ahead;
-    const fenced = this.#fenceOf(sending.attempt);
+    const fenced = this.#fenceOf(sending.attempt, walked.guard);
     if (fenced !== null) return answer.unrouted(unrouted, fenced);
     // Look even after a failure. Some groups may have a route by now, from this or another request.
     const routed = routeAgain(this.#context.state, walked, topic, runs, unrouted);

@@ -142,6 +142,16 @@ describe('OrderedProduce beside a quiet topic', () => {
     });
   });
 
+  test('stores no further slice after its guard is replaced', async () => {
+    const cluster = crowded();
+    cluster.writers.set('guard', { producerId: 7, epoch: 1 });
+    const answer = send(cluster, request(lines, { waitMs: 2_000, guardProducerId: 7, guardEpoch: 1 }));
+    cluster.writers.set('guard', { producerId: 7, epoch: 2 });
+    expect((await answer).partitionErrors).toMatchObject([
+      { code: 'PRODUCER_FENCED', notApplied: true, messageIndexes: [1, 2, 3] },
+    ]);
+  });
+
   test('stores no further slice of an attempt that is fenced meanwhile', async () => {
     const cluster = crowded();
     const context = cluster.context(1 as NodeId);
@@ -543,4 +553,52 @@ test('tells local and remote leaders which producers need a fence', async () => 
       );
     expect(append.mock.calls.map(([batch]) => batch.isAlwaysFenced)).toEqual([true, undefined]);
   }
+});
+
+describe('a request with a guard', () => {
+  const guarded = (guardProducerId: number, guardEpoch: number, group = 'a'): Buffer =>
+    request([[group, '1']], { guardProducerId, guardEpoch });
+  function withGuard(): FakeCluster {
+    const cluster = new FakeCluster(2, 2);
+    cluster.writers.set('guard', { producerId: 7, epoch: 2 });
+    cluster.addRoute('a', 0);
+    cluster.addRoute('b', 1);
+    return cluster;
+  }
+
+  test.each([2, 3])('brings epoch %i to local and remote leaders', async (epoch) => {
+    const cluster = withGuard();
+    for (const [partition, group] of ['a', 'b'].entries()) {
+      const append = vi.spyOn(cluster.partitions[partition], 'append');
+      await send(cluster, guarded(7, epoch, group));
+      expect(append.mock.calls.map(([batch]) => batch.guard)).toEqual([{ producerId: 7, epoch }]);
+    }
+  });
+
+  test.each([
+    [7, 1, 'PRODUCER_FENCED'],
+    [8, 2, 'PRODUCER_FENCED'],
+    [7, 0, 'INVALID_REQUEST'],
+    [0, 2, 'INVALID_REQUEST'],
+  ])('of producer %i with epoch %i gets %s', async (producerId, epoch, code) => {
+    const cluster = withGuard();
+    expect(await refused(send(cluster, guarded(producerId, epoch)))).toMatchObject({
+      code,
+      outcome: 'not-applied',
+    });
+    expect(cluster.partitions[0]?.records).toEqual([]);
+  });
+
+  test('is refused if the guard is replaced while its group gets a route', async () => {
+    const cluster = withGuard();
+    const answer = send(cluster, guarded(7, 2, 'new'));
+    cluster.writers.set('guard', { producerId: 7, epoch: 3 });
+    expect((await refused(answer)).code).toBe('PRODUCER_FENCED');
+  });
+
+  test('needs feature level 10', async () => {
+    const cluster = withGuard();
+    cluster.setLevel(9);
+    expect((await refused(send(cluster, guarded(7, 2)))).code).toBe('UNSUPPORTED');
+  });
 });

@@ -39,6 +39,7 @@ const INTERNAL = [
   'writeTo',
   'park',
   'handled',
+  'seriatim.guardSends',
   'seriatim.pinSequence',
 ];
 

@@ -120,6 +120,12 @@ export class RunChecker {
     }
     const fence = this.#fence(batch.producerId);
     if (batch.producerEpoch < fence) return this.#fenced(batch, fence);
+    const { guard } = batch;
+    if (guard !== undefined && guard.epoch < this.#fence(guard.producerId))
+      return this.refuse(
+        'PRODUCER_FENCED',
+        `another instance of producer ${guard.producerId}, the request's guard, took over`,
+      );
     const routeEpoch = batch.routeEpoch[run] as number;
     let group = this.#state.names.find(batch.body, start, end);
     if (group < 0) {

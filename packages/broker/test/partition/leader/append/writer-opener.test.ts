@@ -78,6 +78,24 @@ describe('a named producer in a partition', () => {
     expect(refused.errors).toMatchObject([{ code: 'PRODUCER_FENCED' }]);
   });
 
+  it.each([
+    [1, [{ code: 'PRODUCER_FENCED' }]],
+    [2, []],
+  ])(
+    "guards another producer's batch with epoch %i as soon as the fence is proposed",
+    async (epoch, errors) => {
+      const setup = await leading();
+      const told = setup.partition.openWriter(opening(2, []), DEADLINE);
+      const guarded = { ...batch(FIRST, { id: 5, epoch: 1 }), guard: { producerId: NEW.id, epoch } };
+      const answer = setup.partition.append(guarded, DEADLINE);
+      setup.clock.turn();
+      setup.shard.commit();
+      setup.shard.confirmReads();
+      await told;
+      expect(await answer).toMatchObject({ type: 'receipt', errors });
+    },
+  );
+
   it('forgets a fence that the next leader did not keep', async () => {
     const setup = await leading();
     const told = setup.partition.openWriter(opening(2, ['a']), DEADLINE).catch((error: unknown) => error);
