@@ -90,9 +90,9 @@ describe('MessageWalker', () => {
   const wrong: readonly (readonly [string, Buffer, string, RegExp, number?])[] = [
     [
       'an unknown field of the request',
-      bytesOf(good, Buffer.from([0x80, 1, 1])),
+      bytesOf(good, Buffer.from([0x90, 1, 1])),
       'INVALID_REQUEST',
-      /unknown field: 16/,
+      /unknown field: 18/,
     ],
     [
       'expected sequences that are not as many as the runs',

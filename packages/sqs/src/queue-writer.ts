@@ -33,7 +33,10 @@ export class QueueWriter {
     };
   }
 
-  /** Stores messages in their order. A retry recognises those that an earlier attempt stored. */
+  /**
+   * Stores messages in their order. A retry recognises those that an earlier attempt stored. As in
+   * SQS, calls that overlap have no order.
+   */
   async send(
     messages: readonly OutgoingMessage[],
     options: SendOptions = {},
@@ -70,5 +73,9 @@ export class QueueWriter {
   }
 }
 
-const needsAnotherProducer = (result: PromiseSettledResult<Place>): boolean =>
-  result.status === 'rejected' && hasCode(result.reason, 'PRODUCER_FENCED', 'CLOSED', 'WRITER_UNKNOWN');
+function needsAnotherProducer(result: PromiseSettledResult<Place>): boolean {
+  if (result.status === 'fulfilled') return false;
+  // The message may have waited behind the refused one of another request.
+  const cause: unknown = hasCode(result.reason, 'EARLIER_FAILED') ? result.reason.cause : result.reason;
+  return hasCode(cause, 'PRODUCER_FENCED', 'CLOSED', 'WRITER_UNKNOWN');
+}

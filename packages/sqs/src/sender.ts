@@ -36,6 +36,7 @@ export class Sender {
   readonly opened: Promise<void>;
   readonly #definition: QueueDefinition;
   readonly #cluster: Cluster;
+  readonly #generation: number;
   readonly #topic: string;
   readonly #window: DeduplicationWindow;
   readonly #named: OrderedProducer;
@@ -53,16 +54,23 @@ export class Sender {
     const producerName = `sqs:${definition.name}`;
     const resumes = previous?.phase === 'fenced' && previous.follows(definition);
     this.#cluster = cluster;
+    this.#generation = cluster.identity.generation;
     this.#topic = definition.name;
     this.#definition = definition;
     this.#window = resumes ? previous.#window : new DeduplicationWindow(() => cluster.clock.now(), idsMax);
     this.#named = cluster.producer({ producerName, ...PRODUCER_CONFIG });
     this.#unnamed = cluster.producer(PRODUCER_CONFIG);
+    // A producer goes on in a new cluster by itself, where the window and the guard are wrong.
+    for (const { events } of [this.#named, this.#unnamed])
+      events.on('identity', () => {
+        if (!this.follows(definition)) this.close();
+      });
     this.opened = this.#open(producerName, resumes ? previous.#pause() : 0);
   }
 
-  /** False if a purge or a change of scope has made the window wrong. */
+  /** False if a purge, a change of scope or a new cluster has made the window wrong. */
   follows({ purgedAt, scopeChangedAt }: QueueDefinition): boolean {
+    if (this.#cluster.identity.generation !== this.#generation) return false;
     return purgedAt === this.#definition.purgedAt && scopeChangedAt === this.#definition.scopeChangedAt;
   }
 
@@ -167,7 +175,7 @@ export class Sender {
    */
   async #fence(producerName: string): Promise<void> {
     let identity = { producerId: 0, epoch: 0 };
-    this.#named.events.on('identity', (opened) => {
+    this.#named.events.once('identity', (opened) => {
       identity = opened;
       for (const producer of [this.#named, this.#unnamed]) guardSends(producer, opened);
     });

@@ -21,7 +21,8 @@ it('forgets the refusing group that was used longest ago, and still stores its m
     },
   });
   const admin = { topics: { get: async () => ({ partitions: [] }) } };
-  const cluster = { clock: { now: () => 0 }, retrying: async () => {}, admin, producer };
+  const identity = { generation: 0 };
+  const cluster = { clock: { now: () => 0 }, identity, retrying: async () => {}, admin, producer };
   const definition = { name: 'q.fifo', topicId: 1, attributes: {} } as QueueDefinition;
   const writer = new QueueWriter(cluster as unknown as Cluster, () => definition, 2 * REFUSING_GROUPS_MAX);
   const refusalsOf = async (group: string): Promise<number> => {

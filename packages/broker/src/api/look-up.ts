@@ -136,9 +136,13 @@ export function requireParts(state: MetaView): void {
   requireLevel(state, RUN_PARTS_LEVEL, 'parts');
 }
 
-/** A guard without a name comes from another cluster. Like a fenced one, it must open again. */
-export function requireGuard(state: MetaView, { producerId }: Guard): void {
+/** Throws UNSUPPORTED below the feature level of guards. */
+export function requireGuards(state: MetaView): void {
   requireLevel(state, GUARDS_LEVEL, 'guards');
+}
+
+/** An unknown guard may be from a replaced cluster. Like a fenced one, it must open again. */
+export function requireNamedGuard(state: MetaView, { producerId }: Guard): void {
   if (state.writerById(producerId) !== undefined) return;
   throw new AbsentError(
     'PRODUCER_FENCED',

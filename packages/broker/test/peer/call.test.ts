@@ -42,7 +42,7 @@ describe('calls between nodes', () => {
   });
 
   test.each([
-    [1, '08', 'INVALID_REQUEST', 'request of another node: version 8 is not known here'],
+    [1, '09', 'INVALID_REQUEST', 'request of another node: version 9 is not known here'],
     [1, '0105', 'INVALID_REQUEST', 'request of another node: bytes end early: 1 needed at byte 2 of 2'],
     [3, '6e756c6c', 'INVALID_REQUEST', 'question of the meta leader must be an object'],
     [4, '02', 'INVALID_REQUEST', 'request of another node: version 2 is not known here'],

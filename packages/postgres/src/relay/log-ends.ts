@@ -40,6 +40,14 @@ export class LogEnds {
         partitions.map(({ silent, highWatermark }) => (silent ? undefined : highWatermark)),
       )
       .catch(() => []);
+    // Where a partition has fallen silent, its earlier end holds until that is too old.
+    const earlier = this.#known.get(topic);
+    const hasLost = earlier?.ends.some((end, at) => end !== undefined && ends[at] === undefined);
+    if (earlier !== undefined && hasLost && earlier.until > performance.now()) {
+      const merged = earlier.ends.map((end, at) => ends[at] ?? end);
+      this.#known.set(topic, { ...earlier, ends: merged, renewAt: began + INCOMPLETE_MILLISECONDS });
+      return merged;
+    }
     const until = began + LOG_END_AGE_MILLISECONDS_MAX;
     const isComplete = ends.length > 0 && !ends.includes(undefined);
     this.#known.set(topic, { ends, until, renewAt: isComplete ? until : began + INCOMPLETE_MILLISECONDS });

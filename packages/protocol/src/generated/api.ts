@@ -1625,13 +1625,14 @@ export interface OrderedProduceRequest {
    */
   readonly stopWaiting?: boolean;
   /**
-   * The id of a named producer; 0: none. The request is refused with PRODUCER_FENCED once an epoch
-   * above `guard_epoch` has opened that name in this topic, or had opened it before the topic or
-   * the partition was created. An opening in another topic may refuse it too. So does an id without
-   * a name. The guard need not be the sender. It needs feature level 10.
+   * The id of a named producer, which need not be the sender; 0: none. A run gets PRODUCER_FENCED
+   * if its partition has fenced `guard_epoch`, or if the node knows a higher epoch. The node always
+   * knows an epoch that is older than the partition. An id that belongs to no name gets that error
+   * too. An earlier attempt of a refused run may be stored. Send this field only if the producer's
+   * `feature_level` is at least 10.
    */
   readonly guardProducerId?: number;
-  /** From 1. Only with `guard_producer_id`. */
+  /** The epoch that OpenWriter gave with `guard_producer_id`. */
   readonly guardEpoch?: number;
 }
 

@@ -96,11 +96,46 @@ it('counts the messages of such a group towards the limit', async () => {
   await large;
 });
 
-it('stores a batch in order, and takes no native ids', async () => {
+it.each(['g', 'h'])('repeats a request that waits behind a fenced one in group %s', async (group) => {
   await using broker = await TestBroker.start();
-  const { one, stored } = await stage(broker);
-  const send = vi.spyOn(OrderedProducer.prototype, 'send');
-  await one(['a', 'b']);
-  expect(await stored()).toEqual(['a', 'b']);
-  expect(send.mock.calls.map(([, , options]) => options)).toEqual([undefined, undefined]);
+  const { one, other, stored } = await stage(broker);
+  await one(['a'], group);
+  await other(['b'], group);
+  // These need several requests, so the last ones wait behind the refused run.
+  const ids = [...'cdefghijkl'];
+  const results = await Promise.all(ids.map((id) => one([id.repeat(900_000)], group)));
+  expect(results.flat().map(({ status }) => status)).toEqual(ids.map(() => 'fulfilled'));
+  expect((await stored()).map((value) => value[0]).sort()).toEqual(['a', 'b', ...ids]);
 });
+
+it('forgets the ids of a cluster that its client has left', async () => {
+  await using broker = await TestBroker.start();
+  const {
+    one,
+    definition: { name },
+  } = await stage(broker);
+  await broker.cluster.admin.topics.delete(name);
+  await broker.cluster.admin.topics.create({ name, partitions: 1 });
+  broker.cluster.identity.generation++;
+  await one(['1']);
+  expect((await broker.messages(name)).map(({ value }) => String(value))).toEqual(['1']);
+});
+
+it.each(['g', 'h'])(
+  'reads the ids of a new cluster before a waiting send goes to group %s there',
+  async (group) => {
+    await using broker = await TestBroker.start();
+    const { one, stored, definition } = await stage(broker);
+    vi.spyOn(OrderedProducer.prototype, 'send').mockImplementationOnce(async function (
+      this: OrderedProducer,
+      ...given
+    ) {
+      broker.cluster.identity.generation++;
+      const headers = [{ name: DEDUPLICATION_HEADER, value: 'a' }];
+      await broker.cluster.producer().send(definition.name, { group, value: 'a first', headers });
+      return send.apply(this, given);
+    });
+    expect(await one(['a'], group)).toMatchObject([{ status: 'fulfilled' }]);
+    expect(await stored()).toEqual(['a first']);
+  },
+);

@@ -3,6 +3,7 @@ import { Cluster } from 'seriatim';
 import { outbox } from 'seriatim/postgres';
 import { TestBroker } from 'seriatim/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { SendLoop } from '../../../../packages/client/src/producer/send-loop.ts';
 import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { begin, eventually, newScene, PAUSE_POINTS, to, usePostgres } from './scene.ts';
 
@@ -378,10 +379,16 @@ it('works in a schema that was renamed', async () => {
   expect(await values()).toEqual(['1']);
 });
 
-it.each([0, 5_000])(
-  'repeats nothing in a new topic if a relay notices %i ms of its pause',
-  async (noticed) => {
+it.each([
+  [0, 'with'],
+  [5_000, 'without'],
+])(
+  'repeats nothing in a new topic if a relay notices %i ms of its pause, %s a guard',
+  async (noticed, guard) => {
     const { pool, broker, commit, expireLease, relay, drained, values } = await newScene();
+    const guardSends = vi.spyOn(SendLoop.prototype, 'guardSends');
+    onTestFinished(() => guardSends.mockRestore());
+    if (guard === 'without') guardSends.mockImplementation(() => {});
     let wake: (() => void) | undefined;
     const query = async (text: string, given: string[]) => {
       // The broker answers sooner than the database can say that the lease is lost.
@@ -403,6 +410,7 @@ it.each([0, 5_000])(
     await broker.cluster.admin.topics.create({ name: 'orders' });
     wake?.();
     await paused.close();
+    expect(guardSends).toHaveBeenCalled();
     expect(await values()).toEqual([]);
   },
 );

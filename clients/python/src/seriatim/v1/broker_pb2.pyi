@@ -1189,13 +1189,14 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
     """
     guard_producer_id: builtins.int
-    """The id of a named producer; 0: none. The request is refused with PRODUCER_FENCED once an epoch
-    above `guard_epoch` has opened that name in this topic, or had opened it before the topic or
-    the partition was created. An opening in another topic may refuse it too. So does an id without
-    a name. The guard need not be the sender. It needs feature level 10.
+    """The id of a named producer, which need not be the sender; 0: none. A run gets PRODUCER_FENCED
+    if its partition has fenced `guard_epoch`, or if the node knows a higher epoch. The node always
+    knows an epoch that is older than the partition. An id that belongs to no name gets that error
+    too. An earlier attempt of a refused run may be stored. Send this field only if the producer's
+    `feature_level` is at least 10.
     """
     guard_epoch: builtins.int
-    """From 1. Only with `guard_producer_id`."""
+    """The epoch that OpenWriter gave with `guard_producer_id`."""
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Number of messages in each run, at least 1. Their sum is the number of messages. A group has at

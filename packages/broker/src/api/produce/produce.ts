@@ -33,8 +33,9 @@ import {
   guardRefusal,
   leaderAddress,
   readyTopic,
-  requireGuard,
+  requireGuards,
   requireIds,
+  requireNamedGuard,
   requirePartition,
   requireParts,
   requireProducer,
@@ -116,7 +117,7 @@ export class ProduceHandler {
     if (walked.stopWaiting) return this.#stopWaiting(walked, deadline, origin);
     // Check these before forwarding, because the other node may be of an earlier release.
     if (walked.runAgesMs !== undefined) requireRunAges(this.#context.state, walked.runAgesMs);
-    if (walked.guard !== undefined) requireGuard(this.#context.state, walked.guard);
+    if (walked.guard !== undefined) requireGuards(this.#context.state);
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
     const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
     if (target !== undefined && origin !== undefined) {
@@ -125,6 +126,7 @@ export class ProduceHandler {
       if (response !== null) return withRetryable(response);
     }
     requireProducer(this.#context.state, walked.producerId);
+    if (walked.guard !== undefined) requireNamedGuard(this.#context.state, walked.guard);
     this.#requireFeatures(walked);
     const list = walked.runAgesMs === undefined ? null : retriesOf(walked, arrivedAt);
     // The topic's settings decide about a retry, and this node may have missed a change of them.
