@@ -96,6 +96,13 @@ it('counts the messages of such a group towards the limit', async () => {
   await large;
 });
 
+it('stores a batch in order', async () => {
+  await using broker = await TestBroker.start();
+  const { one, stored } = await stage(broker);
+  await one(['b', 'c', 'a']);
+  expect(await stored()).toEqual(['b', 'c', 'a']);
+});
+
 it.each(['g', 'h'])('repeats a request that waits behind a fenced one in group %s', async (group) => {
   await using broker = await TestBroker.start();
   const { one, other, stored } = await stage(broker);
