@@ -21,7 +21,7 @@ import { isAwaited, type Run, type RunRefusal } from './lane.ts';
 import type { BuiltRequest } from './request-builder.ts';
 
 /** From this feature level, nodes accept `run_ages_ms`. */
-const RUN_AGES_LEVEL = 9;
+export const RUN_AGES_LEVEL = 9;
 /** How long the producer relies on a topic's settings. An operator may change them. */
 const SETTINGS_MILLISECONDS = 10_000;
 /** Timeout of the request for the settings. */

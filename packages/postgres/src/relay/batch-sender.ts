@@ -3,9 +3,9 @@ import { type Cluster, SeriatimError } from '@seriatim/client';
 import { toSeriatimError } from '@seriatim/client/internal';
 import { type Batch, batchesBy, keyOf, keysOf, type Mark, type Outcome, type Position } from './batch.ts';
 import type { Lease } from './lease.ts';
-import { LogEnds } from './log-ends.ts';
 import { forgotten, MarkResolver } from './mark-resolver.ts';
 import { NamedProducer } from './named-producer.ts';
+import { TermEnded } from './term-ended.ts';
 
 /** How long the relay leaves a topic out after a request for it has failed as a whole. */
 const TOPIC_PAUSE_MILLISECONDS = 1_000;
@@ -34,7 +34,6 @@ export class BatchSender {
   readonly #cluster: Cluster;
   readonly #lease: Lease;
   readonly #signal: AbortSignal;
-  readonly #logEnds: LogEnds;
   /** By name: those of this term, and those of older marks. */
   readonly #producers = new Map<string, NamedProducer>();
   readonly #pausedUntil = new Map<string, number>();
@@ -47,7 +46,6 @@ export class BatchSender {
     this.#cluster = cluster;
     this.#lease = lease;
     this.#signal = signal;
-    this.#logEnds = new LogEnds(cluster, signal);
   }
 
   pausedTopics(): string[] {
@@ -108,9 +106,7 @@ export class BatchSender {
       this.#topicSuffixes.set(topic, `-${createHash('sha256').update(topic).digest('hex').slice(0, 12)}`);
       return this.send(batches);
     }
-    const hasFirstSend = positions.some((one) => !(one instanceof SeriatimError) && one.own === 0);
-    const logEnds = hasFirstSend ? await this.#logEnds.of(topic) : [];
-    const resolver = new MarkResolver(this.#cluster, this.#signal);
+    const resolver = new MarkResolver(this.#cluster, producer, this.#signal);
     const resolutions: Promise<unknown>[] = [];
     const marks: Marked[] = [];
     for (const [index, position] of positions.entries()) {
@@ -118,12 +114,12 @@ export class BatchSender {
       if (position instanceof SeriatimError)
         this.outcomes.push(this.#withoutPosition(batch, producerName, position));
       else if (batch.mark === null) {
-        const logEnd = logEnds[position.partition];
-        marks.push({ batch, mark: { producerName, before: position, logEnd, rows: keysOf(batch.rows) } });
+        marks.push({ batch, mark: { producerName, before: position, rows: keysOf(batch.rows) } });
       } else {
-        const resolved = resolver
-          .resolve(batch, batch.mark, position)
-          .catch((error) => unanswered(batch, toSeriatimError(error)));
+        const resolved = resolver.resolve(batch, batch.mark, position).catch((error) => {
+          if (error instanceof TermEnded) throw error;
+          return unanswered(batch, toSeriatimError(error));
+        });
         resolutions.push(resolved.then((outcome) => this.outcomes.push(outcome)));
       }
     }

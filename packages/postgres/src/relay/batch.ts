@@ -25,6 +25,7 @@ export interface Batch extends GroupKey {
 /** How many messages a group has. */
 export interface Position {
   readonly clusterId: string;
+  readonly featureLevel: number;
   readonly partition: number;
   /** Those of one producer name. */
   readonly own: number;
@@ -36,8 +37,6 @@ export interface Position {
 export interface Mark {
   readonly producerName: string;
   readonly before: Position;
-  /** For the name's first send to a group: a recent end of its partition's log. */
-  readonly logEnd?: number | undefined;
   readonly rows: readonly RowKey[];
 }
 

@@ -1,10 +1,9 @@
 import { type Cluster, type DescribeTopicResponse, SeriatimError } from '@seriatim/client';
-import { toSeriatimError } from '@seriatim/client/internal';
-import { groupLifeOf, messageLifeOf } from '@seriatim/protocol';
+import { RUN_AGES_LEVEL, toSeriatimError } from '@seriatim/client/internal';
 import type { RowKey } from '../outbox/row-codec.ts';
 import { outboxIdOf } from '../outbox-id.ts';
 import type { Batch, Mark, Outcome, Position } from './batch.ts';
-import { LOG_END_AGE_MILLISECONDS_MAX } from './log-ends.ts';
+import type { NamedProducer } from './named-producer.ts';
 
 /** How many messages of a restored group the relay reads to find its own. */
 const SEARCHED_MESSAGES_MAX = 100_000;
@@ -20,11 +19,15 @@ export function forgotten(batch: Batch, { rows }: Mark): Outcome {
 /** Finds out which rows of interrupted sends to one topic are stored. It serves one round. */
 export class MarkResolver {
   readonly #cluster: Cluster;
+  readonly #producer: NamedProducer;
   readonly #signal: AbortSignal;
+  /** By `markedAt`, which is equal for the marks of one statement. */
+  readonly #probes = new Map<number, Promise<boolean>>();
   #description: Promise<DescribeTopicResponse> | undefined;
 
-  constructor(cluster: Cluster, signal: AbortSignal) {
+  constructor(cluster: Cluster, producer: NamedProducer, signal: AbortSignal) {
     this.#cluster = cluster;
+    this.#producer = producer;
     this.#signal = signal;
   }
 
@@ -37,21 +40,27 @@ export class MarkResolver {
     return forgotten(batch, mark);
   }
 
-  async #mayHaveEnded({ topic: name, markedAt }: Batch, { before, logEnd }: Mark): Promise<boolean> {
-    this.#description ??= this.#cluster.admin.topics.get(name, { signal: this.#signal });
-    const { topic, partitions } = await this.#description;
-    const age = performance.now() - markedAt;
-    // The other half of each life is for clocks that differ.
-    if (before.own === 0 && topic !== null && age < groupLifeOf(topic, false) / 2) {
-      // If messages are gone that these settings would keep, the topic had others in between.
-      const wouldKeep = age + LOG_END_AGE_MILLISECONDS_MAX < messageLifeOf(topic) / 2;
-      if (!wouldKeep || logEnd === undefined) return false;
-      return hasRemovedBeyond(
-        partitions.filter(({ partition }) => partition === before.partition),
-        logEnd,
-      );
-    }
-    return hasRemovedBeyond(partitions, 0);
+  async #mayHaveEnded(batch: Batch, { before }: Mark): Promise<boolean> {
+    // Below that level, the broker keeps no former settings. So the level at the mark counts.
+    const canProbe = before.own === 0 && before.featureLevel >= RUN_AGES_LEVEL;
+    if (canProbe && !(await this.#mayBeForgotten(batch))) return false;
+    // A group ends only after retention has removed its messages.
+    this.#description ??= this.#cluster.admin.topics.get(batch.topic, { signal: this.#signal });
+    const { partitions } = await this.#description;
+    if (partitions.some(({ lowWatermark }) => lowWatermark > 0)) return true;
+    if (!partitions.some(({ silent }) => silent)) return false;
+    throw new SeriatimError('NO_LEADER', 'a partition does not say whether retention has removed messages');
+  }
+
+  /** Marks of one age share only a proof. Any other answer might concern a single group. */
+  async #mayBeForgotten(batch: Batch): Promise<boolean> {
+    // The database's clock has gone back, so the age is unknown.
+    if (batch.markedAt > performance.now()) return true;
+    const shared = this.#probes.get(batch.markedAt);
+    if (shared !== undefined && !(await shared.catch(() => true))) return false;
+    const probe = this.#producer.mayBeForgotten(batch);
+    this.#probes.set(batch.markedAt, probe);
+    return probe;
   }
 
   /** In a restored cluster, the count might be that of an earlier topic or group of this name. */
@@ -68,10 +77,4 @@ export class MarkResolver {
     }
     return [];
   }
-}
-
-function hasRemovedBeyond(partitions: DescribeTopicResponse['partitions'], offset: number): boolean {
-  if (partitions.some(({ lowWatermark }) => lowWatermark > offset)) return true;
-  if (!partitions.some(({ silent }) => silent)) return false;
-  throw new SeriatimError('NO_LEADER', 'a partition does not say whether retention has removed messages');
 }

@@ -5,9 +5,16 @@ import {
   type SendResult,
   SeriatimError,
 } from '@seriatim/client';
-import { guardSends, pinSequence, RecentMap, toSeriatimError } from '@seriatim/client/internal';
+import {
+  type BrokerConnection,
+  guardSends,
+  pinSequence,
+  RecentMap,
+  toSeriatimError,
+} from '@seriatim/client/internal';
 import type { OpenWriterResponse } from '@seriatim/protocol';
 import { messageOf, type Row } from '../outbox/row-codec.ts';
+import { ageProbe, requireConflict } from './age-probe.ts';
 import { type Batch, keyOf, type Outcome, type Position } from './batch.ts';
 import { TermEnded } from './term-ended.ts';
 
@@ -73,11 +80,30 @@ export class NamedProducer {
       (_, index) =>
         errors.get(index) ?? {
           clusterId: opened.clusterId,
+          featureLevel: answer.featureLevel ?? 0,
           partition: answer.partitions[index] ?? 0,
           own: answer.lastProducerSequences[index] ?? 0,
           all: answer.lastGroupSequences[index] ?? 0,
         },
     );
+  }
+
+  /**
+   * Tells whether the group might have stored the name's first send, and ended since the batch's
+   * mark. Call it after {@link positions} has found no message of the name there.
+   */
+  async mayBeForgotten(batch: Batch): Promise<boolean> {
+    const { producerId, epoch, clusterId } = await this.#opened(batch.topic);
+    try {
+      const answer = await this.#call('OrderedProduce', clusterId, (connection, timeoutMilliseconds) =>
+        connection.orderedProduce(ageProbe(batch, producerId, epoch), timeoutMilliseconds),
+      );
+      requireConflict(answer);
+      return false;
+    } catch (error) {
+      if (error instanceof SeriatimError && error.code === 'WRITER_UNKNOWN') return true;
+      throw error;
+    }
   }
 
   /** Sends a marked batch, or its first rows. The broker stores them only right after `before`. */
@@ -124,17 +150,27 @@ export class NamedProducer {
     return { batch, stored: rows.slice(0, count), failure };
   }
 
-  async #ask(
+  #ask(
     { producerId, epoch, clusterId }: Opened,
     topic: string,
     groups: string[],
   ): Promise<OpenWriterResponse> {
     const writer = { producerName: this.#name, producerId, epoch, instance: '', previousEpoch: 0 };
+    return this.#call('OpenWriter', clusterId, (connection, timeoutMilliseconds) =>
+      connection.call('OpenWriter', { ...writer, topic, groups }, timeoutMilliseconds),
+    );
+  }
+
+  async #call<Answer>(
+    name: string,
+    clusterId: string,
+    attempt: (connection: BrokerConnection, timeoutMilliseconds: number) => Promise<Answer>,
+  ): Promise<Answer> {
     const limits = { timeoutMilliseconds: QUESTION_MILLISECONDS, signal: this.#signal };
     const answer = await this.#cluster
-      .retrying('OpenWriter', limits, ({ connection, timeoutMilliseconds }) => {
+      .retrying(name, limits, ({ connection, timeoutMilliseconds }) => {
         this.#requireCluster(clusterId);
-        return connection.call('OpenWriter', { ...writer, topic, groups }, timeoutMilliseconds);
+        return attempt(connection, timeoutMilliseconds);
       })
       .catch(toSeriatimError);
     this.#requireCluster(clusterId);

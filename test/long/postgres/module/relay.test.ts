@@ -1,5 +1,5 @@
 import type pg from 'pg';
-import { Cluster } from 'seriatim';
+import { Cluster, SeriatimError } from 'seriatim';
 import { outbox } from 'seriatim/postgres';
 import { TestBroker } from 'seriatim/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -18,6 +18,10 @@ async function rowsReadBy(transaction: pg.PoolClient, text: string, values: stri
   expect(read).toBeGreaterThan(0);
   return read;
 }
+
+/** The database's clock does not follow `broker.advance`. */
+const ageMarks = (pool: pg.Pool, minutes: number) =>
+  pool.query('update seriatim_outbox_groups set marked_at = marked_at - $1::interval', [`${minutes} min`]);
 
 it.each(PAUSE_POINTS)('doubles nothing if a relay pauses %s for longer than idWindow', async (point) => {
   const { broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
@@ -133,7 +137,7 @@ it.each([
   await commit(to('a', '1', '2'), 'brief');
   await pausedRelay('before the deletion');
   await broker.advance('1h');
-  await pool.query("update seriatim_outbox_groups set marked_at = marked_at - interval '1 hour'");
+  await ageMarks(pool, 60);
   await commit(to('a', '3'), 'brief');
   await expireLease();
   const first = relay();
@@ -152,21 +156,20 @@ it.each([
   expect(await events[action](stopped?.id ?? '')).toBe(false);
 });
 
-it('does not send again if the group has ended under a retention that was short for a while', async () => {
-  const { broker, events, commit, pausedRelay, expireLease, relay, values } = await newScene();
+it.each([
+  ['retention was short for a while', 60, 60, { retention: '10m' }, { retention: '7d' }],
+  ['groupTtl was short for a while', 4, 4, { retention: '1m', groupTtl: '1m' }, { groupTtl: '1d' }],
+  ["the database's clock went back", 60, -60, { retention: '10m' }, { retention: '10m' }],
+])('does not send again if the group has ended while %s', async (_, minutes, age, meanwhile, afterwards) => {
+  const { pool, broker, events, commit, pausedRelay, expireLease, relay, values } = await newScene();
   const { topics } = broker.cluster.admin;
-  await topics.create({
-    name: 'brief',
-    partitions: 1,
-    retention: '7d',
-    groupTtl: '10m',
-    cleanupInterval: '1m',
-  });
+  await topics.create({ name: 'brief', partitions: 1, groupTtl: '10m', cleanupInterval: '10s' });
   await commit(to('a', '1', '2'), 'brief');
   await pausedRelay('before the deletion');
-  await topics.alter('brief', { retention: '10m' });
-  await broker.advance('1h');
-  await topics.alter('brief', { retention: '7d' });
+  await topics.alter('brief', meanwhile);
+  await broker.advance(`${minutes}m`);
+  await ageMarks(pool, age);
+  await topics.alter('brief', afterwards);
   await expireLease();
   relay();
   await eventually(() =>
@@ -174,6 +177,88 @@ it('does not send again if the group has ended under a retention that was short 
   );
   expect(await values('a', 'brief')).toEqual([]);
   expect((await events.status()).stopped).toMatchObject([{ code: 'WRITER_UNKNOWN', messages: 2 }]);
+});
+
+it('sends interrupted first sends after a long outage, in a log that retention trims', async () => {
+  const { pool, broker, commit, pausedRelay, expireLease, relay, drained, errors } = await newScene();
+  const { topics } = broker.cluster.admin;
+  await topics.create({ name: 'trimmed', partitions: 1, retention: '10m', cleanupInterval: '1m' });
+  await broker.cluster.producer().send('trimmed', to('old', 'removed'));
+  await broker.advance('1h');
+  expect((await topics.get('trimmed')).partitions[0]?.lowWatermark).toBe(1);
+  await topics.alter('trimmed', { retention: '7d' });
+  const groups = Array.from({ length: 500 }, (_, index) => `${index}`).sort();
+  await commit(
+    groups.flatMap((group) => to(group, group)),
+    'trimmed',
+  );
+  await pausedRelay('before the send');
+  await broker.advance('1h');
+  await ageMarks(pool, 60);
+  await expireLease();
+  const retrying = vi.spyOn(broker.cluster, 'retrying');
+  relay();
+  await drained();
+  expect(retrying.mock.calls.filter(([name]) => name === 'OrderedProduce')).toHaveLength(1);
+  expect((await broker.messages('trimmed')).map(({ value }) => `${value}`).sort()).toEqual(groups);
+  expect(errors).toEqual([]);
+});
+
+it.each([
+  ['WRITER_UNKNOWN', 1],
+  ['NO_LEADER', 0],
+  ['PRODUCER_FENCED', 0],
+] as const)('goes on in the other groups if one probe gets %s', async (code, left) => {
+  const { broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
+  const { cluster } = broker;
+  await cluster.admin.topics.create({ name: 'trimmed', retention: '10m', cleanupInterval: '1m' });
+  await cluster.producer().send('trimmed', to('old', 'removed'));
+  await broker.advance('1h');
+  await commit([...to('a', 'a'), ...to('b', 'b'), ...to('c', 'c')], 'trimmed');
+  await pausedRelay('before the send');
+  const retrying = cluster.retrying.bind(cluster);
+  let probes = 0;
+  vi.spyOn(cluster, 'retrying').mockImplementation(async (name, ...rest) => {
+    if (name === 'OrderedProduce' && probes++ === 0) throw new SeriatimError(code, 'refused');
+    return retrying(name, ...rest);
+  });
+  await expireLease();
+  relay();
+  await drained(left);
+  expect((await values(undefined, 'trimmed')).sort()).toEqual(['a', 'b', 'c'].slice(left));
+});
+
+it('sends again after any outage if retention has removed nothing', async () => {
+  const { pool, broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
+  await broker.cluster.admin.topics.alter('orders', { retentionBytes: 2 ** 30 });
+  await commit(to('a', '1'));
+  await pausedRelay('before the send');
+  await broker.advance('1h');
+  await ageMarks(pool, 60);
+  await expireLease();
+  relay();
+  await drained();
+  expect(await values()).toEqual(['1']);
+});
+
+it('stops a group in a trimmed log if its mark is from before the broker kept former settings', async () => {
+  const { broker, events, commit, pausedRelay, expireLease, relay } = await newScene();
+  const { cluster } = broker;
+  await cluster.admin.topics.create({ name: 'trimmed', retention: '10m', cleanupInterval: '1m' });
+  await cluster.producer().send('trimmed', to('old', 'removed'));
+  await broker.advance('1h');
+  const retrying = cluster.retrying.bind(cluster);
+  const oldLevel = vi.spyOn(cluster, 'retrying').mockImplementation(async (name, ...rest) => {
+    const answer = await retrying(name, ...rest);
+    return name === 'OpenWriter' ? { ...(answer as object), featureLevel: 8 } : answer;
+  });
+  await commit(to('a', '1'), 'trimmed');
+  await pausedRelay('before the send');
+  oldLevel.mockRestore();
+  await expireLease();
+  relay();
+  await eventually(async () => (await events.status()).stoppedGroups === 1);
+  expect((await events.status()).stopped).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
 });
 
 it('stores a message once if its send times out without an answer', async () => {
