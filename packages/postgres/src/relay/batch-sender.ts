@@ -3,9 +3,8 @@ import { type Cluster, SeriatimError } from '@seriatim/client';
 import { toSeriatimError } from '@seriatim/client/internal';
 import { type Batch, batchesBy, keyOf, keysOf, type Mark, type Outcome, type Position } from './batch.ts';
 import type { Lease } from './lease.ts';
-import { forgotten, MarkResolver } from './mark-resolver.ts';
+import { forgotten, type Interrupted, MarkResolver, needsProbe } from './mark-resolver.ts';
 import { NamedProducer } from './named-producer.ts';
-import { TermEnded } from './term-ended.ts';
 
 /** How long the relay leaves a topic out after a request for it has failed as a whole. */
 const TOPIC_PAUSE_MILLISECONDS = 1_000;
@@ -106,24 +105,31 @@ export class BatchSender {
       this.#topicSuffixes.set(topic, `-${createHash('sha256').update(topic).digest('hex').slice(0, 12)}`);
       return this.send(batches);
     }
-    const resolver = new MarkResolver(this.#cluster, producer, this.#signal);
-    const resolutions: Promise<unknown>[] = [];
+    const interrupted: Interrupted[] = [];
     const marks: Marked[] = [];
     for (const [index, position] of positions.entries()) {
       const batch = batches[index] as Batch;
       if (position instanceof SeriatimError)
         this.outcomes.push(this.#withoutPosition(batch, producerName, position));
-      else if (batch.mark === null) {
+      else if (batch.mark === null)
         marks.push({ batch, mark: { producerName, before: position, rows: keysOf(batch.rows) } });
-      } else {
-        const resolved = resolver.resolve(batch, batch.mark, position).catch((error) => {
-          if (error instanceof TermEnded) throw error;
-          return unanswered(batch, toSeriatimError(error));
-        });
-        resolutions.push(resolved.then((outcome) => this.outcomes.push(outcome)));
-      }
+      else interrupted.push({ batch, mark: batch.mark, now: position });
     }
-    await Promise.all([...resolutions, this.#markAndSend(producer, marks)]);
+    await Promise.all([this.#resolve(producer, topic, interrupted), this.#markAndSend(producer, marks)]);
+  }
+
+  async #resolve(producer: NamedProducer, topic: string, interrupted: readonly Interrupted[]): Promise<void> {
+    const toProbe = interrupted.filter(needsProbe).map(({ batch }) => batch);
+    const refusals = toProbe.length === 0 ? [] : producer.probe(topic, toProbe);
+    const resolver = new MarkResolver(this.#cluster, this.#signal);
+    const resolutions = interrupted.map(async (one) => {
+      const index = toProbe.indexOf(one.batch);
+      const outcome = await resolver
+        .resolve(one, index < 0 ? undefined : (await refusals)[index])
+        .catch((error) => unanswered(one.batch, toSeriatimError(error)));
+      this.outcomes.push(outcome);
+    });
+    await Promise.all(resolutions);
   }
 
   async #markAndSend(producer: NamedProducer, marks: readonly Marked[]): Promise<void> {

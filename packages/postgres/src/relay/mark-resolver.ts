@@ -3,12 +3,27 @@ import { RUN_AGES_LEVEL, toSeriatimError } from '@seriatim/client/internal';
 import type { RowKey } from '../outbox/row-codec.ts';
 import { outboxIdOf } from '../outbox-id.ts';
 import type { Batch, Mark, Outcome, Position } from './batch.ts';
-import type { NamedProducer } from './named-producer.ts';
 
 /** How many messages of a restored group the relay reads to find its own. */
 const SEARCHED_MESSAGES_MAX = 100_000;
 const FORGOTTEN =
   'a send was interrupted, and the group might have ended or forgotten the relay since, so nobody knows whether it was stored; call retry(id) to send it again, or skip(id) to delete all of its messages';
+
+export interface Interrupted {
+  readonly batch: Batch;
+  readonly mark: Mark;
+  /** The position of the mark's name, after its send was fenced. */
+  readonly now: Position;
+}
+
+/** True for a name's first send that has left no trace, if the broker can check its age. */
+export function needsProbe({ batch, mark: { before }, now }: Interrupted): boolean {
+  if (now.clusterId !== before.clusterId || before.own > 0 || now.own > 0) return false;
+  // The database's clock has gone back, so the age is unknown.
+  if (batch.markedAt > performance.now()) return false;
+  // Below that level, the broker keeps no former settings. So the level at the mark counts.
+  return before.featureLevel >= RUN_AGES_LEVEL;
+}
 
 /** The outcome of a marked send of which the broker has no evidence left. */
 export function forgotten(batch: Batch, { rows }: Mark): Outcome {
@@ -19,48 +34,31 @@ export function forgotten(batch: Batch, { rows }: Mark): Outcome {
 /** Finds out which rows of interrupted sends to one topic are stored. It serves one round. */
 export class MarkResolver {
   readonly #cluster: Cluster;
-  readonly #producer: NamedProducer;
   readonly #signal: AbortSignal;
-  /** By `markedAt`, which is equal for the marks of one statement. */
-  readonly #probes = new Map<number, Promise<boolean>>();
   #description: Promise<DescribeTopicResponse> | undefined;
 
-  constructor(cluster: Cluster, producer: NamedProducer, signal: AbortSignal) {
+  constructor(cluster: Cluster, signal: AbortSignal) {
     this.#cluster = cluster;
-    this.#producer = producer;
     this.#signal = signal;
   }
 
-  /** `now` is the position of the mark's name, after its send was fenced. */
-  async resolve(batch: Batch, mark: Mark, now: Position): Promise<Outcome> {
+  async resolve({ batch, mark, now }: Interrupted, probeRefusal?: SeriatimError): Promise<Outcome> {
     const counted = mark.rows.slice(0, Math.max(0, now.own - mark.before.own));
     if (now.clusterId !== mark.before.clusterId)
       return { batch, stored: counted.length === 0 ? [] : await this.#search(batch, mark, counted) };
-    if (now.own > 0 || !(await this.#mayHaveEnded(batch, mark))) return { batch, stored: counted };
+    if (now.own > 0 || !(await this.#mayHaveEnded(batch, probeRefusal))) return { batch, stored: counted };
     return forgotten(batch, mark);
   }
 
-  async #mayHaveEnded(batch: Batch, { before }: Mark): Promise<boolean> {
-    // Below that level, the broker keeps no former settings. So the level at the mark counts.
-    const canProbe = before.own === 0 && before.featureLevel >= RUN_AGES_LEVEL;
-    if (canProbe && !(await this.#mayBeForgotten(batch))) return false;
+  async #mayHaveEnded(batch: Batch, probeRefusal?: SeriatimError): Promise<boolean> {
+    if (probeRefusal?.code === 'SEQUENCE_CONFLICT') return false;
+    if (probeRefusal !== undefined && probeRefusal.code !== 'WRITER_UNKNOWN') throw probeRefusal;
     // A group ends only after retention has removed its messages.
     this.#description ??= this.#cluster.admin.topics.get(batch.topic, { signal: this.#signal });
     const { partitions } = await this.#description;
     if (partitions.some(({ lowWatermark }) => lowWatermark > 0)) return true;
     if (!partitions.some(({ silent }) => silent)) return false;
     throw new SeriatimError('NO_LEADER', 'a partition does not say whether retention has removed messages');
-  }
-
-  /** Marks of one age share only a proof. Any other answer might concern a single group. */
-  async #mayBeForgotten(batch: Batch): Promise<boolean> {
-    // The database's clock has gone back, so the age is unknown.
-    if (batch.markedAt > performance.now()) return true;
-    const shared = this.#probes.get(batch.markedAt);
-    if (shared !== undefined && !(await shared.catch(() => true))) return false;
-    const probe = this.#producer.mayBeForgotten(batch);
-    this.#probes.set(batch.markedAt, probe);
-    return probe;
   }
 
   /** In a restored cluster, the count might be that of an earlier topic or group of this name. */

@@ -12,9 +12,13 @@ import {
   RecentMap,
   toSeriatimError,
 } from '@seriatim/client/internal';
-import type { OpenWriterResponse } from '@seriatim/protocol';
+import {
+  decodeOrderedProduceResponse,
+  type OpenWriterResponse,
+  type PartitionError,
+} from '@seriatim/protocol';
 import { messageOf, type Row } from '../outbox/row-codec.ts';
-import { ageProbe, requireConflict } from './age-probe.ts';
+import { ageProbes } from './age-probe.ts';
 import { type Batch, keyOf, type Outcome, type Position } from './batch.ts';
 import { TermEnded } from './term-ended.ts';
 
@@ -24,6 +28,7 @@ const SEND_MILLISECONDS = 15_000;
 const REMEMBER_MILLISECONDS = 60_000;
 /** The group has ended, or has displaced the name. */
 const POSITION_LOST: readonly string[] = ['WRITER_UNKNOWN', 'SEQUENCE_GAP'];
+const TOO_LARGE: readonly string[] = ['BATCH_TOO_LARGE', 'MESSAGE_TOO_LARGE'];
 
 interface Opened {
   readonly producer: OrderedProducer;
@@ -69,11 +74,7 @@ export class NamedProducer {
     this.#fenced.add(topic);
     const groups = batches.map(({ group }) => group);
     const answer = await this.#ask(opened, topic, groups);
-    const errors = new Map<number, SeriatimError>();
-    for (const { code, message, messageIndexes } of answer.partitionErrors) {
-      const error = new SeriatimError(code as SeriatimError['code'], message);
-      for (const index of messageIndexes) errors.set(index, error);
-    }
+    const errors = errorsByIndex(answer.partitionErrors);
     if (batches.some((batch, index) => !errors.has(index) && this.#doubtful.has(keyOf(batch))))
       throw new TermEnded();
     return batches.map(
@@ -88,21 +89,23 @@ export class NamedProducer {
     );
   }
 
-  /**
-   * Tells whether the group might have stored the name's first send, and ended since the batch's
-   * mark. Call it after {@link positions} has found no message of the name there.
-   */
-  async mayBeForgotten(batch: Batch): Promise<boolean> {
-    const { producerId, epoch, clusterId } = await this.#opened(batch.topic);
+  /** Sends {@link ageProbes}, and gives the refusal of each batch's probe. */
+  async probe(topic: string, batches: readonly Batch[]): Promise<SeriatimError[]> {
     try {
+      const { producerId, epoch, clusterId } = await this.#opened(topic);
       const answer = await this.#call('OrderedProduce', clusterId, (connection, timeoutMilliseconds) =>
-        connection.orderedProduce(ageProbe(batch, producerId, epoch), timeoutMilliseconds),
+        connection.orderedProduce(ageProbes(topic, batches, producerId, epoch), timeoutMilliseconds),
       );
-      requireConflict(answer);
-      return false;
+      const errors = errorsByIndex(decodeOrderedProduceResponse(answer).partitionErrors);
+      return batches.map(
+        (_, index) => errors.get(index) ?? new SeriatimError('INTERNAL', 'the broker did not refuse a probe'),
+      );
     } catch (error) {
-      if (error instanceof SeriatimError && error.code === 'WRITER_UNKNOWN') return true;
-      throw error;
+      if (!(error instanceof SeriatimError)) throw error;
+      if (!TOO_LARGE.includes(error.code) || batches.length === 1) return batches.map(() => error);
+      const half = batches.length >> 1;
+      const first = await this.probe(topic, batches.slice(0, half));
+      return [...first, ...(await this.probe(topic, batches.slice(half)))];
     }
   }
 
@@ -225,4 +228,13 @@ export class NamedProducer {
   #requireCluster(clusterId: string): void {
     if (this.#cluster.identity.id !== clusterId) throw new TermEnded();
   }
+}
+
+function errorsByIndex(partitionErrors: readonly PartitionError[]): Map<number, SeriatimError> {
+  const errors = new Map<number, SeriatimError>();
+  for (const { code, message, messageIndexes } of partitionErrors) {
+    const error = new SeriatimError(code as SeriatimError['code'], message);
+    for (const index of messageIndexes) errors.set(index, error);
+  }
+  return errors;
 }

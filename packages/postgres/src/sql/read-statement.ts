@@ -26,7 +26,7 @@ export const readStatement = ({ messages, groups }: TableNames): string => `
       case when b.taken > 0 then json_build_object(
         'topic', head.topic, 'hex', encode(head.message_group, 'hex'), 'rows', b.contents, 'bytes', b.bytes,
         'attempts', coalesce(g.failure -> 'attempts', '0'), 'mark', g.mark,
-        'markAge', 1000 * extract(epoch from statement_timestamp() - g.marked_at)) end
+        'markAge', 1000 * extract(epoch from clock_timestamp() - g.marked_at)) end
     from seriatim_walk w
     cross join lateral (
       select topic, message_group, number from ${messages} m

@@ -20,7 +20,7 @@ export const markStatement = (tables: TableNames): string =>
          (select count(*) from (${rowsNamed(tables, 'n', "n.mark -> 'rows'")}) r)
      ), marked as (
        insert into ${tables.groups} as g (topic, message_group, mark, marked_at)
-       select topic, message_group, mark, statement_timestamp() from seriatim_whole
+       select topic, message_group, mark, clock_timestamp() from seriatim_whole
        on conflict (topic, message_group) do update set mark = excluded.mark, marked_at = excluded.marked_at
        where g.mark is null returning 1
      )`,

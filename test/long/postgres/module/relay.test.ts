@@ -204,28 +204,50 @@ it('sends interrupted first sends after a long outage, in a log that retention t
   expect(errors).toEqual([]);
 });
 
-it.each([
-  ['WRITER_UNKNOWN', 1],
-  ['NO_LEADER', 0],
-  ['PRODUCER_FENCED', 0],
-] as const)('goes on in the other groups if one probe gets %s', async (code, left) => {
-  const { broker, commit, pausedRelay, expireLease, relay, drained, values } = await newScene();
-  const { cluster } = broker;
-  await cluster.admin.topics.create({ name: 'trimmed', retention: '10m', cleanupInterval: '1m' });
-  await cluster.producer().send('trimmed', to('old', 'removed'));
-  await broker.advance('1h');
-  await commit([...to('a', 'a'), ...to('b', 'b'), ...to('c', 'c')], 'trimmed');
-  await pausedRelay('before the send');
-  const retrying = cluster.retrying.bind(cluster);
-  let probes = 0;
-  vi.spyOn(cluster, 'retrying').mockImplementation(async (name, ...rest) => {
-    if (name === 'OrderedProduce' && probes++ === 0) throw new SeriatimError(code, 'refused');
-    return retrying(name, ...rest);
-  });
+it.each(['NO_LEADER', 'PRODUCER_FENCED'] as const)(
+  'probes again after %s, and stops only the group with an old mark',
+  async (code) => {
+    const { pool, broker, events, commit, pausedRelay, expireLease, relay, drained, values } =
+      await newScene();
+    const { cluster } = broker;
+    await cluster.admin.topics.create({ name: 'trimmed', retention: '10m', cleanupInterval: '1m' });
+    await cluster.producer().send('trimmed', to('old', 'removed'));
+    await broker.advance('1h');
+    await commit([...to('a', 'a'), ...to('b', 'b'), ...to('c', 'c')], 'trimmed');
+    await pausedRelay('before the send');
+    await pool.query(
+      "update seriatim_outbox_groups set marked_at = now() - interval '1 hour' where message_group = 'b'",
+    );
+    const retrying = cluster.retrying.bind(cluster);
+    let requests = 0;
+    vi.spyOn(cluster, 'retrying').mockImplementation(async (name, ...rest) => {
+      if (name === 'OrderedProduce' && requests++ === 0) throw new SeriatimError(code, 'refused');
+      return retrying(name, ...rest);
+    });
+    await expireLease();
+    relay();
+    await drained(1);
+    await eventually(async () => (await events.status()).stopped[0]?.code === 'WRITER_UNKNOWN');
+    expect((await values(undefined, 'trimmed')).sort()).toEqual(['a', 'c']);
+  },
+);
+
+it('probes more groups than a node takes in one request', async () => {
+  const nodes = await ProcessCluster.start({ nodes: 1, settings: { limits: { requestMessagesMax: 2 } } });
+  onTestFinished(() => nodes.destroy());
+  const cluster = new Cluster({ endpoints: nodes.endpoints });
+  onTestFinished(() => cluster.close());
+  await cluster.admin.topics.create({ name: 'orders', partitions: 1 });
+  const { commit, pausedRelay, expireLease, relay, drained } = await newScene();
+  await commit([...'abcde'].flatMap((group) => to(group, group)));
+  await pausedRelay('before the send', cluster);
   await expireLease();
-  relay();
-  await drained(left);
-  expect((await values(undefined, 'trimmed')).sort()).toEqual(['a', 'b', 'c'].slice(left));
+  const retrying = vi.spyOn(cluster, 'retrying');
+  relay(undefined, cluster);
+  await drained();
+  // Five groups, then two and three, then one and two.
+  expect(retrying.mock.calls.filter(([name]) => name === 'OrderedProduce')).toHaveLength(5);
+  expect((await cluster.admin.topics.get('orders')).partitions[0]?.highWatermark).toBe(5);
 });
 
 it('sends again after any outage if retention has removed nothing', async () => {

@@ -77,9 +77,9 @@ export async function newScene(config: pg.PoolConfig = {}) {
       (await broker.messages(topic, group)).map(({ value }) => `${value}`),
     expireLease: () => pool.query("update seriatim_outbox_relay set expires_at = '-infinity'"),
     /** Runs a relay up to that point. It gives a function that lets it go on, and closes it. */
-    async pausedRelay(point: PausePoint) {
+    async pausedRelay(point: PausePoint, cluster?: Cluster) {
       const paused = pausing(pool, point);
-      const started = relay(outbox(paused));
+      const started = relay(outbox(paused), cluster);
       onTestFinished(paused.resume);
       await eventually(paused.isReached);
       return (): Promise<void> => {
