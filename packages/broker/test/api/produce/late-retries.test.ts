@@ -104,6 +104,14 @@ test('a young retry and a probe of the caller keep their conflicts', async () =>
   expect(await errorsAt(900_000, { runExpectedSequences: [0, PROBE_SEQUENCE] })).toMatchObject(conflict);
 });
 
+// The outbox's relay takes a conflict as proof that the group has not forgotten its send.
+test('an old retry is refused for its age, not for its expected sequence', async () => {
+  const { errorsAt } = sceneOf();
+  const impossible = { runExpectedSequences: [0, PROBE_SEQUENCE - 1] };
+  expect(await errorsAt(1, impossible)).toMatchObject([{ code: 'SEQUENCE_CONFLICT' }]);
+  expect(await errorsAt(900_000, impossible)).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
+});
+
 test('first attempts and later sequences do not wait for the meta shard', async () => {
   const { cluster, errorsAt } = sceneOf();
   cluster.catchUp = vi.fn(async () => {});
