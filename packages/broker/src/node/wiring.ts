@@ -3,6 +3,7 @@
  * and the test broker all start a node here. Each step says how to stop it; a stop goes backwards.
  */
 
+import { crc32 } from '@seriatim/bytes';
 import {
   type Clock,
   defaultHostConfig,
@@ -228,7 +229,10 @@ function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base
   const isTrusted = config.trustClock === true;
   const { openClock = (given: NodeClockOptions) => new NodeClock(given) } = machine;
   const clock = openClock({ node, links: paths, clock: options.clock, log, members, isTrusted });
-  const framed = new FramedPeerCalls(paths, clock, defaultPeerCallLimits);
+  const framed = new FramedPeerCalls(paths, clock, defaultPeerCallLimits, {
+    firstId: crc32(machine.processToken),
+    bootOf: (peer) => machine.storage.store.identity.seenBoot(peer),
+  });
   stops.add('peer calls', () => framed.close());
   const fitness = new Fitness(clock);
   const calls = watchedCalls(framed, fitness);

@@ -32,6 +32,20 @@ export const defaultPeerCallLimits: PeerCallLimits = {
   sweepMilliseconds: 20,
 };
 
+/**
+ * Keeps a restarted node from taking an answer to its earlier process for its own. A reply names
+ * only the id of its call, and that could be the receipt of another send.
+ */
+export interface ProcessGuard {
+  /**
+   * The id of the first call: 32 bits that differ by chance from start to start. This covers
+   * answers that are on their way already, and nodes of releases that lack `bootOf`.
+   */
+  readonly firstId: number;
+  /** The highest boot number that was seen of a node. A call is not answered once it has risen. */
+  readonly bootOf: (node: NodeId) => number;
+}
+
 type Handler = Parameters<PeerCalls['handle']>[1];
 
 interface Outstanding {
@@ -56,18 +70,21 @@ export class FramedPeerCalls implements PeerCalls {
   readonly #transport: PeerTransport;
   readonly #clock: Clock;
   readonly #limits: PeerCallLimits;
+  readonly #bootOf: ProcessGuard['bootOf'];
   readonly #handlers = new Map<number, Handler>();
   readonly #outstanding = new Map<number, Outstanding>();
   readonly #outstandingBytes = new Map<NodeId, number>();
   readonly #handled = new Map<NodeId, number>();
   readonly #waitingReads = new Map<NodeId, number>();
-  #nextId = 1;
+  #nextId: number;
   #cancelSweep: (() => void) | null = null;
 
-  constructor(transport: PeerTransport, clock: Clock, limits: PeerCallLimits) {
+  constructor(transport: PeerTransport, clock: Clock, limits: PeerCallLimits, guard: ProcessGuard) {
     this.#transport = transport;
     this.#clock = clock;
     this.#limits = limits;
+    this.#bootOf = guard.bootOf;
+    this.#nextId = guard.firstId;
     transport.onFrame((from, _channel, frame) => {
       if (frame[0] === FRAME_CALL) this.#onCall(from, frame);
       else if (frame[0] === FRAME_REPLY) this.#onReply(from, frame);
@@ -197,12 +214,13 @@ export class FramedPeerCalls implements PeerCalls {
       counts = this.#waitingReads;
       count(1);
     };
+    const boot = this.#bootOf(from);
     count(1);
     try {
       const parts = await handler(from, body, deadline, beginWait);
-      this.#transport.send(from, 'bulk', [replyHead(id, true), ...parts]);
+      if (this.#bootOf(from) === boot) this.#transport.send(from, 'bulk', [replyHead(id, true), ...parts]);
     } catch (error) {
-      this.#refuse(from, id, error);
+      if (this.#bootOf(from) === boot) this.#refuse(from, id, error);
     } finally {
       count(-1);
     }

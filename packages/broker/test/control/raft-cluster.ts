@@ -137,7 +137,10 @@ export class RaftCluster {
     });
     const recovered = new Map(store.recovered().map((shard) => [shard.shard, shard]));
     const leaders = new SharedLeaderDirectory(id, transport, clock, () => peers);
-    const calls = new FramedPeerCalls(transport, clock, defaultPeerCallLimits);
+    const calls = new FramedPeerCalls(transport, clock, defaultPeerCallLimits, {
+      firstId: boot * 1_000_000,
+      bootOf: (peer) => this.#boots.get(peer) ?? 0,
+    });
     const random = this.#random.fork(`${id}/${boot}`);
     const multi = new MultiRaft({
       node: id,

@@ -11,6 +11,7 @@ import {
   FRAME_REPLY,
   FramedPeerCalls,
   type PeerCallLimits,
+  type ProcessGuard,
 } from '../../src/peer/peer-calls.ts';
 
 const one = 1 as NodeId;
@@ -59,12 +60,12 @@ function wires(): [Wire, Wire] {
   return [a, b];
 }
 
-function setUp(limits: Partial<PeerCallLimits> = {}) {
+function setUp(limits: Partial<PeerCallLimits> = {}, guard: Partial<ProcessGuard> = {}) {
   const [a, b] = wires();
   const clock = new ManualClock();
   const given = { ...defaultPeerCallLimits, ...limits };
-  const caller = new FramedPeerCalls(a, clock, given);
-  const callee = new FramedPeerCalls(b, clock, given);
+  const caller = new FramedPeerCalls(a, clock, given, { firstId: 1, bootOf: () => 1, ...guard });
+  const callee = new FramedPeerCalls(b, clock, given, { firstId: 1, bootOf: () => 1, ...guard });
   return { a, b, clock, caller, callee };
 }
 
@@ -144,6 +145,38 @@ describe('peer calls', () => {
       code: 'NOT_READY',
       message: expect.stringContaining('kind 5'),
     });
+  });
+
+  test.each(['answer', 'refusal'])('of a restarted node do not get the %s to an earlier one', async (end) => {
+    let boot = 1;
+    const { a, clock, caller, callee } = setUp({}, { bootOf: () => boot });
+    const open: Record<string, () => void>[] = [];
+    callee.handle(
+      3,
+      (_from, body) =>
+        new Promise((resolve, reject) =>
+          open.push({ answer: () => resolve([body]), refusal: () => reject(new Error('late')) }),
+        ),
+    );
+    const lost = refused(caller.call(two, 3, [Buffer.from('earlier')], 500));
+    caller.close();
+    await lost;
+    boot++;
+    // As in earlier releases, its ids begin at 1 again.
+    const restarted = new FramedPeerCalls(a, clock, defaultPeerCallLimits, { firstId: 1, bootOf: () => 1 });
+    const answer = restarted.call(two, 3, [Buffer.from('later')], 500);
+    open[0][end]();
+    open[1].answer();
+    expect(Buffer.from(await answer).toString()).toBe('later');
+  });
+
+  test('are answered when their ids wrap around', async () => {
+    const { caller, callee } = setUp({}, { firstId: 2 ** 32 - 2 });
+    callee.handle(3, async (_from, body) => [body]);
+    const answers = await Promise.all(
+      [1, 2, 3, 4].map((byte) => caller.call(two, 3, [Buffer.of(byte)], 500)),
+    );
+    expect(answers.map(([byte]) => byte)).toEqual([1, 2, 3, 4]);
   });
 
   test('that were never sent were not applied; those that were lost are unknown', async () => {

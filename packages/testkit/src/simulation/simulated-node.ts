@@ -7,6 +7,7 @@ import {
   RECORDS,
   serveRecords,
 } from '@seriatim/broker/internal';
+import { crc32 } from '@seriatim/bytes';
 import {
   type HostConfig,
   type LogStore,
@@ -347,7 +348,10 @@ export class SimulatedNode {
         }
       },
     });
-    const calls = new FramedPeerCalls(transport, process.clock, defaultPeerCallLimits);
+    const calls = new FramedPeerCalls(transport, process.clock, defaultPeerCallLimits, {
+      firstId: crc32(`process ${process.id}`),
+      bootOf: (peer) => identity.seenBoot(peer),
+    });
     serveRecords(calls, store);
     async function* ask(shard: ShardId, question: Uint8Array): AsyncIterable<Uint8Array | null> {
       for (const { node } of directory.ofShard(shard)) {

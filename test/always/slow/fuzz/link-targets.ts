@@ -26,6 +26,7 @@ import { MetaFormatError } from '../../../../packages/broker/src/runtime/json.ts
 import { FakeLink, PEER } from './fake-link.ts';
 import { REFUSED, type Target, target } from './target.ts';
 
+const FIRST_START = { firstId: 1, bootOf: () => 1 };
 const clock: Clock = { now: () => 0, wallTime: () => 0, after: () => () => {}, soon: () => {} };
 const body = Buffer.from('some body');
 const membership: Membership = {
@@ -123,7 +124,9 @@ export const LINK_TARGETS: readonly Target[] = [
     samples: [frame(FRAME_CALL).u8(1).u32(7).u32(500).raw(body).view()],
     async decode(bytes) {
       const link = new FakeLink();
-      new FramedPeerCalls(link, clock, defaultPeerCallLimits).handle(1, async (_from, asked) => [asked]);
+      new FramedPeerCalls(link, clock, defaultPeerCallLimits, FIRST_START).handle(1, async (_from, asked) => [
+        asked,
+      ]);
       link.deliver(bytes);
       await Promise.resolve();
       return link.sent[0]?.[1] === 1 ? link.sent : REFUSED;
@@ -143,7 +146,7 @@ export const LINK_TARGETS: readonly Target[] = [
     ],
     decode(bytes) {
       const link = new FakeLink();
-      const calls = new FramedPeerCalls(link, clock, defaultPeerCallLimits);
+      const calls = new FramedPeerCalls(link, clock, defaultPeerCallLimits, FIRST_START);
       const answer = calls.call(PEER, 1, [], 1_000);
       link.deliver(bytes);
       calls.close();
