@@ -76,7 +76,7 @@ export interface Machine extends PartitionPorts {
   readonly random: () => number;
   /** Draws a random word. */
   readonly token: () => string;
-  /** Differs for each start of each node. The ids of its attempts begin with it. */
+  /** Differs for each start of each node. The ids of its attempts and calls derive from it. */
   readonly processToken: string;
   /** Without it, the node has no memory budget. */
   readonly gauge?: MemoryGauge | undefined;

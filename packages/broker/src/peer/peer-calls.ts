@@ -34,15 +34,15 @@ export const defaultPeerCallLimits: PeerCallLimits = {
 
 /**
  * Keeps a restarted node from taking an answer to its earlier process for its own. A reply names
- * only the id of its call, and that could be the receipt of another send.
+ * its call only by id, so a send could get another send's receipt.
  */
 export interface ProcessGuard {
   /**
-   * The id of the first call: 32 bits that differ by chance from start to start. This covers
-   * answers that are on their way already, and nodes of releases that lack `bootOf`.
+   * The id of the first call: 32 bits, random for each start. This covers answers that are on
+   * their way already, and peers of earlier releases, which always answer.
    */
   readonly firstId: number;
-  /** The highest boot number that was seen of a node. A call is not answered once it has risen. */
+  /** A peer's highest known boot number. If it rises during a call, the answer is dropped. */
   readonly bootOf: (node: NodeId) => number;
 }
 

@@ -170,13 +170,14 @@ describe('peer calls', () => {
     expect(Buffer.from(await answer).toString()).toBe('later');
   });
 
-  test('are answered when their ids wrap around', async () => {
-    const { caller, callee } = setUp({}, { firstId: 2 ** 32 - 2 });
+  test('begin with the first id, and are answered when their ids wrap around', async () => {
+    const { a, caller, callee } = setUp({}, { firstId: 2 ** 32 - 2 });
     callee.handle(3, async (_from, body) => [body]);
     const answers = await Promise.all(
       [1, 2, 3, 4].map((byte) => caller.call(two, 3, [Buffer.of(byte)], 500)),
     );
     expect(answers.map(([byte]) => byte)).toEqual([1, 2, 3, 4]);
+    expect(a.sent.map((frame) => frame.readUInt32LE(2))).toEqual([2 ** 32 - 2, 2 ** 32 - 1, 1, 2]);
   });
 
   test('that were never sent were not applied; those that were lost are unknown', async () => {

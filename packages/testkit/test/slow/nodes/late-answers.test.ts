@@ -5,11 +5,14 @@ import { LateScene } from './late-scene.ts';
 
 const SENDS = 20;
 const UNUSED_KIND = 250;
+const RESTART_MILLISECONDS = 1_500;
+/** The old answers arrive while the new process waits for its own. */
+const ANSWER_MILLISECONDS = RESTART_MILLISECONDS + 1_000;
 
 async function restart(scene: LateScene, node: number) {
   scene.world.kill(node);
   scene.world.start(node, [1, 2, 3]);
-  await scene.sleep(1_500);
+  await scene.sleep(RESTART_MILLISECONDS);
   return scene.world.nodes.get(node);
 }
 
@@ -29,11 +32,11 @@ test('a send does not get the receipt that was on its way to an earlier process'
   LateScene.run(async (scene) => {
     const { follower, world } = scene;
     const earlier = await restart(scene, follower.node);
-    world.answerDelay = () => 2_500;
+    world.answerDelay = () => ANSWER_MILLISECONDS;
     await send(scene, earlier);
     world.answerDelay = () => 0;
     const later = await restart(scene, follower.node);
-    world.answerDelay = () => 2_500;
+    world.answerDelay = () => ANSWER_MILLISECONDS;
     const sequences = await Promise.all(await send(scene, later));
     // The scene begins with one message.
     expect(sequences).toEqual(Array.from({ length: SENDS }, (_, at) => 2 + SENDS + at));
