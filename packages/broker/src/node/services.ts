@@ -56,6 +56,8 @@ interface Foundation
   readonly busyMilliseconds?: () => number;
   /** True while most nodes agree on the time. */
   readonly clockTrusted: () => boolean;
+  /** What the node registers. Default: the values of this build and process. */
+  readonly program?: { readonly commit: string; readonly pid: number };
 }
 
 /** What the opening of a replica needs of consensus. */
@@ -89,6 +91,7 @@ export function openServices(foundation: Foundation): Services {
   const ports = { ...foundation, partitions };
   const administration = new LeaderAdministration(ports);
   serveAdministration(ports);
+  const { commit, pid } = foundation.program ?? { commit: COMMIT, pid: process.pid };
   const meta = new MetaService({
     ...foundation,
     administration,
@@ -110,10 +113,10 @@ export function openServices(foundation: Foundation): Services {
       clientAddress: config.advertise.client,
       peerAddress: config.advertise.peer,
       version: VERSION,
-      commit: COMMIT,
+      commit,
       machine: config.machine,
       zone: config.zone,
-      pid: process.pid,
+      pid,
     },
     close: (shard) => partitions.close(shard),
     remove: (shard) => partitions.remove(shard),

@@ -84,6 +84,8 @@ export interface Machine extends PartitionPorts {
   readonly credentialReport?: Security['credentialReport'];
   /** A simulation lets the node register with the feature level of an earlier release. */
   readonly olderLevel?: number | undefined;
+  /** A simulation registers fixed values, because their length would change a seed's run. */
+  readonly program?: { readonly commit: string; readonly pid: number };
   /** Without it, the caller of a relayed stream has all rights. */
   readonly admitRelayed?: AdmitRelayed;
   /** A test node makes its own clock. */

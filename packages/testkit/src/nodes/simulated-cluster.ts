@@ -196,6 +196,7 @@ export class SimulatedCluster {
       indexTableCommandsMax: 1 + (process.id % 2),
       compression: process.id % 3 === 0 ? undefined : COMPRESS_EVERYTHING,
       olderLevel: this.olderLevel,
+      program: { commit: '', pid: 10_000 },
       watchTerm: (ports) => this.terms.watch(ports),
       links: this.#links(node, process, storage),
       random: () => random.next(),
