@@ -215,12 +215,13 @@ export class FramedPeerCalls implements PeerCalls {
       count(1);
     };
     const boot = this.#bootOf(from);
+    const hasCallerRestarted = (): boolean => this.#bootOf(from) !== boot;
     count(1);
     try {
       const parts = await handler(from, body, deadline, beginWait);
-      if (this.#bootOf(from) === boot) this.#transport.send(from, 'bulk', [replyHead(id, true), ...parts]);
+      if (!hasCallerRestarted()) this.#transport.send(from, 'bulk', [replyHead(id, true), ...parts]);
     } catch (error) {
-      if (this.#bootOf(from) === boot) this.#refuse(from, id, error);
+      if (!hasCallerRestarted()) this.#refuse(from, id, error);
     } finally {
       count(-1);
     }

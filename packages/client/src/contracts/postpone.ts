@@ -19,7 +19,7 @@ export interface PostponeOptions {
   /**
    * With steps and `messagesPerTask`: all messages of the task wait for the delay, and can then
    * come in one task, with newer ones. A message that keeps failures still comes alone. Below
-   * feature level 10, a new leader delivers them one by one until you postpone again.
+   * feature level 10, the task's messages come one by one if the leader changes during the delay.
    *
    * A node of a release before feature level 10 keeps the delay, but might then deliver one by one.
    * The consumer emits one process warning with the code SERIATIM_TASK_NOT_WHOLE.
