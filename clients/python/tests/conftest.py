@@ -115,6 +115,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         self.greeting = {}  # The metadata of the last GetCapabilities.
         self.feature_level, self.first_of_id = 8, {}
         self.verdicts = []  # The responses to the next shared runs.
+        self.partition_counts = []  # For the next DescribeTopic calls.
         # For the next Fetch and AwaitReplies calls: lists of responses, and codes that refuse.
         self.scripts, self.asked, self.reply_check = queue.Queue(), queue.Queue(), None
         self.server = grpc.server(ThreadPoolExecutor(16), options=[("grpc.max_receive_message_length", -1)])
@@ -148,7 +149,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         return api.ListTopicsResponse(topics=[self.topic])
 
     def DescribeTopic(self, request, context):
-        return api.DescribeTopicResponse(topic={"name": request.name, "partitions": 1})
+        partitions = self.partition_counts.pop(0) if self.partition_counts else 1
+        return api.DescribeTopicResponse(topic={"name": request.name, "partitions": partitions})
 
     def CreateTopic(self, request, context):
         self.before.pop(0)(context)

@@ -50,7 +50,7 @@ def topic_source(feed: Feed[Any], read: Read, fetch: type["Fetch"]) -> Iterator[
             its_read = Read(read.topic, "", read.follows, since_ms=read.since_ms) if known else read
             for partition in range(known, found.topic.partitions):
                 feed.add(fetch(feed, its_read, partition).batches())
-            known = found.topic.partitions
+            known = max(known, found.topic.partitions)  # A node that lags can report fewer.
         yield []
         if not read.follows or feed.closed.wait(PARTITIONS_CHECK_SECONDS):
             return
