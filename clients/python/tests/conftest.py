@@ -206,8 +206,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
                 refuse(context, step)
             if step is None:  # The stream stays open.
                 ended = threading.Event()
-                context.add_callback(ended.set)
-                ended.wait(WAIT)
+                if context.add_callback(ended.set):  # False: the call has already ended.
+                    ended.wait(WAIT)
                 return
             yield step
 

@@ -58,7 +58,7 @@ def test_a_follower_from_the_end_keeps_its_place_without_a_message(node, client)
 def test_follows_each_partition_once_if_a_node_that_lags_reports_fewer(node, client, monkeypatch, method):
     monkeypatch.setattr("seriatim._reading.fetch.PARTITIONS_CHECK_SECONDS", 0.01)
     node.partition_counts = [2, 1, 2, 3]
-    for _ in range(4):
+    for _ in range(3):
         node.scripts.put([api.FetchResponse(position="0:0"), None])
     with getattr(client.topic("t"), method)():
         assert sorted(node.asked.get(timeout=WAIT).partition for _ in range(3)) == [0, 1, 2]
