@@ -121,7 +121,8 @@ export class Appender {
     try {
       return await run();
     } finally {
-      this.#planner.changed(change);
+      // The planner reads the state, and is of no use after its term.
+      if (!this.#term.ended) this.#planner.changed(change);
     }
   }
 

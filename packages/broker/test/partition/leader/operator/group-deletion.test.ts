@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { keyOf } from '../../../../src/partition/leader/operator/group-standing.ts';
 import type { Setup } from '../../setup.ts';
 import { FakeConsumer } from '../dispatch/fake-consumer.ts';
@@ -168,5 +168,27 @@ describe('a deletion', () => {
     expect(dispatcher.kept.after(keyOf(dispatcher, 'a'), 1)).toBeDefined();
     const head = await dispatcher.kept.head(keyOf(dispatcher, 'a'), 1);
     expect([head.sequence, head.message.length]).toEqual([1, 0]);
+  });
+});
+
+describe('a deletion whose leader steps down', () => {
+  it.each([
+    ['for its commit', 'NOT_COMMITTED', () => {}],
+    ['for an append', 'NOT_LEADER', (setup: Setup) => produce(setup, 'a2')],
+  ])('does not read the state again after it has waited %s', async (_, code, before) => {
+    const setup = await subscribed();
+    await produce(setup, 'a1');
+    setup.shard.commit = () => {};
+    const earlier = Promise.allSettled([before(setup)]);
+    await turn(setup);
+    const refusal = beginDeletion(setup).catch((error) => error);
+    await turn(setup);
+    setup.shard.lose(setup.shard.log.length - 1);
+    const has = vi.spyOn(setup.partition.state.names, 'has');
+    delete setup.shard.commit;
+    await pass(setup, 100);
+    expect(await refusal).toMatchObject({ code });
+    expect(has).not.toHaveBeenCalled();
+    await earlier;
   });
 });
