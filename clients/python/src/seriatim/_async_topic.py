@@ -90,7 +90,7 @@ class AsyncTopic(Generic[V]):
         return cancelled
 
     def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
-        """Gives the stored messages of a group, or of all partitions, up to the present end."""
+        """Gives the stored messages of a group, or of all partitions, up to the present end. See `Topic.read`."""
         return self._blocking.read(group, **start)._for_asyncio()
 
     def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:

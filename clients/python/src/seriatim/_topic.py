@@ -155,6 +155,8 @@ class Topic(Generic[V]):
     def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
         """Gives the stored messages of a group, or of all partitions, up to the present end.
 
+        Without a group, only the messages of each partition keep their order.
+
         A message that can't be decoded raises INVALID_MESSAGE, and the reader can go on after it.
         """
         return Reader(self._feed(_read_of(self.name, group, start, follows=False), Fetch), self._decoded)
