@@ -155,7 +155,7 @@ class Topic(Generic[V]):
     def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
         """Gives the stored messages of a group, or of all partitions, up to the present end.
 
-        Without a group, only the messages of each partition keep their order.
+        Without a group, messages are in order within each partition, but not across partitions.
 
         A message that can't be decoded raises INVALID_MESSAGE, and the reader can go on after it.
         """

@@ -121,7 +121,7 @@ export class Appender {
     try {
       return await run();
     } finally {
-      // The planner reads the state, and is of no use after its term.
+      // `changed` reads the state, which a leader must not do after its term.
       if (!this.#term.ended) this.#planner.changed(change);
     }
   }

@@ -174,6 +174,8 @@ export class GroupOperator {
       settled += messages;
     };
     try {
+      // The parking can be applied after the term has ended.
+      requireServing(dispatcher);
       await forCaller(
         this.#options.later.discard(dispatcher.applied, key, action, operation.deadline, count),
       );

@@ -69,10 +69,10 @@ async function repairGroup(
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;
     // The next round finds out what became of a group that has continued meanwhile.
-    const hasContinued = withRetrying
-      ? isUntouched && !failsAsPlanned(dispatcher, key, planned)
+    const mayHaveContinued = withRetrying
+      ? isUntouched && (dispatcher.ended || !failsAsPlanned(dispatcher, key, planned))
       : error.code === 'GROUP_NOT_PARKED';
-    const goesOn = ERRORS[error.code].retryable || hasContinued;
+    const goesOn = ERRORS[error.code].retryable || mayHaveContinued;
     return { type: goesOn ? 'pending' : 'failed', reason: error.message };
   }
 }

@@ -1,5 +1,5 @@
 /** An operator's actions on a group while it moves. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { GroupAction, SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import { settle } from '../../setup.ts';
 import { MovingTopic } from './moving-topic.ts';
@@ -101,4 +101,30 @@ it('refuses a late discard of a stay that is being delivered', async () => {
   const refused = expect(late).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
   await topic.turn();
   await refused;
+});
+
+it('ends a discard whose parking is applied after the term, and does not read the state', async () => {
+  const topic = await MovingTopic.create(3);
+  topic.routes.set('a', { partition: 0, epoch: 1 });
+  await topic.send('a', [':1']);
+  const first = await topic.attach(0, 'first');
+  for (const message of first.open) first.nack(message, 30_000, 'bad');
+  await topic.pass(10);
+  await topic.move('a', 1);
+  await topic.send('a', [':2']);
+  const { partition, shard } = topic.at(0);
+  const commit = vi.spyOn(shard, 'commit').mockReturnValue();
+  const discarded = act(topic, 0, { ...DISCARD, headSequence: 1, withRetrying: true });
+  await topic.turn();
+  shard.lose();
+  commit.mockRestore();
+  shard.commit();
+  const nameOf = vi.spyOn(partition.state, 'nameOf');
+  await topic.turn();
+  await expect(discarded).rejects.toMatchObject({
+    code: 'NOT_LEADER',
+    outcome: 'unknown',
+    message: expect.stringContaining('the group was parked, and 0 later messages'),
+  });
+  expect(nameOf).not.toHaveBeenCalled();
 });

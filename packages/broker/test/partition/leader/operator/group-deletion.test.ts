@@ -173,9 +173,9 @@ describe('a deletion', () => {
 
 describe('a deletion whose leader steps down', () => {
   it.each([
-    ['for its commit', 'NOT_COMMITTED', () => {}],
-    ['for an append', 'NOT_LEADER', (setup: Setup) => produce(setup, 'a2')],
-  ])('does not read the state again after it has waited %s', async (_, code, before) => {
+    ['its commit', 'NOT_COMMITTED', () => {}],
+    ['an append', 'NOT_LEADER', (setup: Setup) => produce(setup, 'a2')],
+  ])('does not read the state again after it has waited for %s', async (_, code, before) => {
     const setup = await subscribed();
     await produce(setup, 'a1');
     setup.shard.commit = () => {};

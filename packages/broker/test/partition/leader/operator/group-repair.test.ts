@@ -133,3 +133,23 @@ test('a retry during an attempt does not excuse a failure of the next message', 
   await fail('timeout');
   expect(await step()).toBe('failed');
 });
+
+test('a repair of a retrying group stays pending after its term, and does not read the state', async () => {
+  const setup = await subscribed();
+  const { administration, state } = setup.partition;
+  const deadline = setup.clock.time + 60_000;
+  await produce(setup, 'b1 b2');
+  const worker = await consumer(setup, 'one');
+  for (const head of worker.open.slice(0, 1)) worker.nack(head, 30_000, 'poison');
+  await progress(setup);
+  const { groups } = await administration.planRetrying(ID, 'all', 10, deadline);
+  const commit = vi.spyOn(setup.shard, 'commit').mockReturnValue();
+  const results = administration.repair(ID, groups, { type: 'skip', who: '', why: '' }, deadline);
+  await turn(setup);
+  setup.shard.lose(0);
+  commit.mockRestore();
+  setup.shard.commit();
+  const has = vi.spyOn(state.names, 'has');
+  expect(await results).toEqual([{ type: 'pending', reason: expect.stringContaining('leadership') }]);
+  expect(has).not.toHaveBeenCalled();
+});
