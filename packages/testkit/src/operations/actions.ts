@@ -121,9 +121,10 @@ export async function retain(
   retentionBytes = 0,
 ): Promise<void> {
   const { retentions } = scene.ledger;
-  const earlier = retentions.filter((one) => one.topic === topic);
+  // A call that has not returned yet can take effect after this one.
+  const earlier = retentions.filter((one) => one.topic === topic && Number.isFinite(one.call.until));
   const call = { from: scene.now, until: Number.POSITIVE_INFINITY };
-  retentions.push({ ...call, topic, retentionMs, retentionBytes });
+  retentions.push({ ...call, call, topic, retentionMs, retentionBytes });
   await scene.within(call, scene.clients.admin.topics.alter(topic, { retentionMs, retentionBytes }));
   for (const one of earlier) one.until = Math.min(one.until, call.until);
 }

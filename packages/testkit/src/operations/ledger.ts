@@ -48,6 +48,8 @@ export type Change =
 /** The retention settings of a topic, and when they may have been in force. */
 export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | 'retentionBytes'> {
   readonly topic: string;
+  /** When the call that sets them can take effect. */
+  readonly call: Period;
 }
 
 interface Log {
