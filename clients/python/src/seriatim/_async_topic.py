@@ -90,7 +90,10 @@ class AsyncTopic(Generic[V]):
         return cancelled
 
     def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
-        """Gives the stored messages of a group, or of all partitions, up to the present end. See `Topic.read`."""
+        """Gives the stored messages of a group, or of all partitions, up to the present end.
+
+        Without a group, only the messages of each partition keep their order.
+        """
         return self._blocking.read(group, **start)._for_asyncio()
 
     def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
