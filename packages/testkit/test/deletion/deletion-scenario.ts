@@ -6,6 +6,7 @@ import { type BackupSource, createBackup, verifyBackup } from '@seriatim/broker/
 import { Cluster, type Consumer, type OrderedProducer, SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { Attempts } from '@seriatim/protocol/attempts';
 import { expect } from 'vitest';
 import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
@@ -87,10 +88,10 @@ class DeletionScenario {
   }
 
   #connect(nodes: readonly NodeId[]): Cluster {
-    return new Cluster({
-      ...clientPorts(this.#simulation.world, nodes, this.#random.fork('client')),
-      quiet: true,
-    });
+    const ports = clientPorts(this.#simulation.world, nodes, this.#random.fork('client'));
+    // As in the SDK's own transport. Without numbers, a lost deletion can follow its repeat (G14).
+    ports.transport.attempts = new Attempts('deletions');
+    return new Cluster({ ...ports, quiet: true });
   }
 
   #pass(milliseconds: number): Promise<void> {
