@@ -1,8 +1,9 @@
 import asyncio
+import threading
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from conftest import lose, refuse
+from conftest import WAIT, lose, refuse
 
 from seriatim import FOREVER, AsyncClient, SeriatimError
 from seriatim.admin import (
@@ -103,3 +104,30 @@ def test_includes_retrying_groups_only_on_request(client, monkeypatch):
         list(subscription.waiting_groups(**options))
         subscription.replace("g", b"v", **options)
     assert asked == [False, False, True, True]
+
+
+@pytest.mark.parametrize("waits_for_the_task", [True, False])
+def test_a_repeat_names_the_attempt_of_a_cancelled_call(node, waits_for_the_task):
+    headers, arrived, repeated = [], threading.Event(), threading.Event()
+
+    def note(context):
+        headers.append(dict(context.invocation_metadata())["seriatim-attempt"].split())
+
+    node.before += [lambda context: (note(context), arrived.set(), repeated.wait(WAIT))]
+    node.before += [lambda context: (note(context), repeated.set())]
+
+    async def main():
+        async with AsyncClient(node.address) as client:
+            first = asyncio.create_task(client.admin.delete_topic("t"))
+            assert await asyncio.to_thread(arrived.wait, WAIT)
+            if not waits_for_the_task:
+                # The cancelled task can't run until the node has the repeat.
+                asyncio.get_running_loop().call_soon(repeated.wait, WAIT)
+            first.cancel()
+            if waits_for_the_task:
+                await asyncio.wait([first])
+            await client.admin.delete_topic("t")
+
+    asyncio.run(main())
+    [_, number], [_, _, *named] = headers
+    assert named == [number]

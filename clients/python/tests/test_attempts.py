@@ -1,7 +1,10 @@
+import contextvars
 import os
 
 import pytest
 
+from seriatim import SeriatimError
+from seriatim._awaiting import abandoned
 from seriatim._transport.attempts import Attempts
 
 
@@ -22,3 +25,19 @@ def test_the_child_of_a_fork_has_another_token(monkeypatch: pytest.MonkeyPatch) 
     parent = words_of(attempts)[0]
     monkeypatch.setattr(os, "getpid", lambda: 0)
     assert words_of(attempts)[0] != parent
+
+
+def test_a_call_that_still_waits_is_not_named() -> None:
+    attempts, context = Attempts(), contextvars.copy_context()
+    context.run(abandoned.set, lambda: False)
+    first = attempts.numbered("request")
+    context.run(first.__enter__)
+    assert words_of(attempts)[1:] == ["2"]
+
+
+def test_a_cancelled_call_begins_no_attempt() -> None:
+    context = contextvars.copy_context()
+    context.run(abandoned.set, lambda: True)
+    with pytest.raises(SeriatimError) as caught:
+        context.run(words_of, Attempts())
+    assert caught.value.outcome == "not-applied"

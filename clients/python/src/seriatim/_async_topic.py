@@ -92,7 +92,7 @@ class AsyncTopic(Generic[V]):
     def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
         """Gives the stored messages of a group, or of all partitions, up to the present end.
 
-        Without a group, only the messages of each partition keep their order.
+        Without a group, only the messages of each partition keep their order. See `Topic.read`.
         """
         return self._blocking.read(group, **start)._for_asyncio()
 

@@ -19,8 +19,8 @@ Arguments = ParamSpec("Arguments")
 CALL_SECONDS = 30
 WAITING_CALLS_MAX = 100_000
 
-abandoned: contextvars.ContextVar[threading.Event | None] = contextvars.ContextVar("abandoned", default=None)
-"""The event is set when the awaiting task is cancelled. A call then makes no further attempt."""
+abandoned: contextvars.ContextVar[Callable[[], bool]] = contextvars.ContextVar("abandoned", default=lambda: False)
+"""Gives true once the awaiting task is cancelled. A call then makes no further attempt."""
 
 queued_seconds = contextvars.ContextVar("queued_seconds", default=0.0)
 """The part of a call's timeout that it has spent waiting for a thread."""
@@ -41,17 +41,19 @@ async def in_thread(pool: ThreadPool, function: Callable[[], Out], timeout: Dura
     require(pool.waiting() < WAITING_CALLS_MAX, "too many calls are waiting", "BUFFER_FULL")
     require(seconds_of(timeout) > 0, "`timeout` must be above 0")
     future: Future[Out] = running_future()
-    given_up, claim, queued_at = threading.Event(), threading.Lock(), time.monotonic()
+    claim, queued_at = threading.Lock(), time.monotonic()
+    # `Task.cancel` cancels this at once. The program can repeat the call before the task runs on.
+    awaited = asyncio.wrap_future(future)
 
     def expire() -> None:
         if claim.acquire(blocking=False):
             future.set_exception(SeriatimError("DEADLINE", "the call was still waiting behind earlier calls"))
 
     def run() -> None:
-        if given_up.is_set() or not claim.acquire(blocking=False):
+        if awaited.cancelled() or not claim.acquire(blocking=False):
             return
         queued_seconds.set(time.monotonic() - queued_at)
-        abandoned.set(given_up)
+        abandoned.set(awaited.cancelled)
         try:
             future.set_result(function())
         except BaseException as error:
@@ -60,10 +62,10 @@ async def in_thread(pool: ThreadPool, function: Callable[[], Out], timeout: Dura
     pool.submit(functools.partial(contextvars.copy_context().run, run))
     limit = asyncio.get_running_loop().call_later(seconds_of(timeout), expire)
     try:
-        return await asyncio.wrap_future(future)
+        return await awaited
     finally:
         limit.cancel()
-        given_up.set()
+        awaited.cancel()
 
 
 async def items_of(pool: ThreadPool, pages: Iterator[list[Out]]) -> AsyncIterator[Out]:

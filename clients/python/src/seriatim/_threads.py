@@ -1,6 +1,7 @@
 """The package's threads. All are daemons, so a hung handler does not keep the program alive."""
 
 import contextlib
+import contextvars
 import math
 import os
 import threading
@@ -142,6 +143,7 @@ if hasattr(os, "register_at_fork"):
 
 
 def start_thread(function: Callable[..., object], *args: object) -> threading.Thread:
-    thread = threading.Thread(target=function, args=args, name="seriatim", daemon=True)
+    # From Python 3.14, a thread can inherit the context, and so the cancellation of one call.
+    thread = threading.Thread(target=contextvars.Context().run, args=(function, *args), name="seriatim", daemon=True)
     thread.start()
     return thread

@@ -97,7 +97,7 @@ class Link:
     ) -> Out:
         """Calls `attempt(node, seconds)` until it succeeds, fails for good, or the time is over."""
         require(timeout > 0, "`timeout` must be above 0")
-        deadline, given_up = time.monotonic() + timeout - queued_seconds.get(), abandoned.get()
+        deadline, is_abandoned = time.monotonic() + timeout - queued_seconds.get(), abandoned.get()
         unknown, timeouts, failures = False, 0, 0
         while True:
             try:
@@ -112,7 +112,7 @@ class Link:
                 timeouts += error.code == "DEADLINE"
                 failures += 1
                 time.sleep(pause)
-                if given_up and given_up.is_set():
+                if is_abandoned():
                     raise
 
     def capabilities(self, node: Connection, timeout: float) -> api.GetCapabilitiesResponse:
