@@ -1,9 +1,10 @@
 /** Attempts that arrive after their repeat, where no ping can show that their client has left. */
 import { GROUP_RESOLUTION_SKIP, type MethodName, RefusalError } from '@seriatim/protocol';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CALL_TABLE } from '../../../../broker/src/api/call-table.ts';
 import { causeOf } from '../../../../broker/src/contracts/causes.ts';
 import { FENCED_MESSAGE, FENCES_MAX } from '../../../../broker/src/meta/fence-table.ts';
+import { GroupSleep } from '../../../../broker/src/partition/leader/sleep/group-sleep.ts';
 import { CALL_KINDS } from '../../../../broker/src/peer/call.ts';
 import { FIRST, LateScene, REPEAT } from './late-scene.ts';
 
@@ -295,6 +296,25 @@ describe('for a client that numbers no attempts', () => {
       }),
   );
 });
+
+test.each([
+  ['with numbers', FIRST, REPEAT],
+  ['without numbers', undefined, undefined],
+])('a deletion %s does not overtake one that waits for its group to wake', (_, attempt, repeat) =>
+  LateScene.run(async (scene) => {
+    const { whileAwake } = GroupSleep.prototype;
+    const slow = vi.spyOn(GroupSleep.prototype, 'whileAwake').mockImplementationOnce(function (...given) {
+      return scene.sleep(3_000).then(() => whileAwake.apply(this, given));
+    });
+    onTestFinished(() => slow.mockRestore());
+    const first = scene.call('DeleteGroup', GROUP, attempt);
+    await scene.sleep(500);
+    expect(slow).toHaveBeenCalledOnce();
+    expect(await scene.call('DeleteGroup', GROUP, repeat)).toMatchObject({ lastSequence: 1 });
+    await scene.send('new');
+    expect(await first).toMatchObject({ lastSequence: 1 });
+  }),
+);
 
 test('a repeat does not overtake an attempt that waits inside the leader', () =>
   LateScene.run(async (scene) => {

@@ -293,7 +293,9 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   deleteStay(stay: StayToDelete, deadline: number): Promise<DeletedStay | null> {
-    return this.#byAwake([stay.group], deadline, () => this.#deletion.delete(stay, deadline));
+    return this.#deletion.withoutOvertaking(stay.group, () =>
+      this.#byAwake([stay.group], deadline, () => this.#deletion.delete(stay, deadline)),
+    );
   }
 
   hasReasons(group: string, deadline: number): Promise<boolean> {

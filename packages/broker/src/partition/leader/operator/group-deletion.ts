@@ -34,6 +34,8 @@ export interface GroupDeletionOptions extends Pick<LeaderContext, 'clock' | 'sta
 export class GroupDeletion {
   readonly #options: GroupDeletionOptions;
   readonly #running = new Set<StayToDelete>();
+  /** The groups of the deletions that run, or that wait for their group to wake. */
+  readonly #claimed = new Set<string>();
 
   constructor(options: GroupDeletionOptions) {
     this.#options = options;
@@ -43,6 +45,20 @@ export class GroupDeletion {
   requireIdle(name: string): void {
     if ([...this.#running].some(({ group }) => group === name))
       throw new RefusalError('NOT_READY', 'the group is being deleted; try again');
+  }
+
+  /**
+   * Runs a deletion, unless one of the same group is under way. A caller that numbers no attempts
+   * may have lost that one. If its repeat overtook it, it would delete the group's new messages.
+   */
+  async withoutOvertaking<T>(name: string, run: () => Promise<T>): Promise<T> {
+    if (this.#claimed.has(name)) throw moves();
+    this.#claimed.add(name);
+    try {
+      return await run();
+    } finally {
+      this.#claimed.delete(name);
+    }
   }
 
   /** See PartitionDeletion.deleteStay. The stays of the group must be awake. */
