@@ -1,4 +1,5 @@
 import asyncio
+import inspect
 import threading
 from datetime import UTC, datetime, timedelta
 
@@ -6,6 +7,8 @@ import pytest
 from conftest import WAIT, lose, refuse
 
 from seriatim import FOREVER, AsyncClient, SeriatimError
+from seriatim._awaiting import in_thread
+from seriatim._threads import ThreadPool
 from seriatim.admin import (
     AlterTopicResponse,
     CreateTopicResponse,
@@ -131,3 +134,18 @@ def test_a_repeat_names_the_attempt_of_a_cancelled_call(node, waits_for_the_task
     asyncio.run(main())
     [_, number], [_, _, *named] = headers
     assert named == [number]
+
+
+def test_a_call_can_be_dropped_after_its_loop_has_closed():
+    loop, pool, release = asyncio.new_event_loop(), ThreadPool(1), threading.Event()
+    call = in_thread(pool, lambda: release.wait(WAIT))
+
+    async def begin():
+        call.send(None)
+
+    loop.run_until_complete(begin())
+    loop.close()
+    call.close()
+    assert inspect.getcoroutinestate(call) == inspect.CORO_CLOSED
+    release.set()
+    pool.close()

@@ -1,6 +1,7 @@
 """Lets asyncio wait for the blocking parts of the package."""
 
 import asyncio
+import contextlib
 import contextvars
 import functools
 import inspect
@@ -65,7 +66,8 @@ async def in_thread(pool: ThreadPool, function: Callable[[], Out], timeout: Dura
         return await awaited
     finally:
         limit.cancel()
-        awaited.cancel()
+        with contextlib.suppress(RuntimeError):  # A pending task can outlive its loop.
+            awaited.cancel()
 
 
 async def items_of(pool: ThreadPool, pages: Iterator[list[Out]]) -> AsyncIterator[Out]:

@@ -89,7 +89,7 @@ class DeletionScenario {
 
   #connect(nodes: readonly NodeId[]): Cluster {
     const ports = clientPorts(this.#simulation.world, nodes, this.#random.fork('client'));
-    // As in the SDK's own transport. Only then can no lost deletion take effect after its repeat (G14).
+    // The checks rely on G14, which needs numbered attempts. The SDK's own transport has them.
     ports.transport.attempts = new Attempts('deletions');
     return new Cluster({ ...ports, quiet: true });
   }

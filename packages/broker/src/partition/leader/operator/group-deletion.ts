@@ -48,8 +48,8 @@ export class GroupDeletion {
   }
 
   /**
-   * Runs a deletion, unless one of the same group is under way. A caller that numbers no attempts
-   * may have lost that one. If its repeat overtook it, it would delete the group's new messages.
+   * Runs a deletion, unless the group has one under way. A lost deletion that ended after its repeat
+   * would delete new messages. `run` may end at its deadline, because nothing is proposed after that.
    */
   async withoutOvertaking<T>(name: string, run: () => Promise<T>): Promise<T> {
     if (this.#claimed.has(name)) throw moves();
