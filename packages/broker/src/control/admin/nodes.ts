@@ -7,13 +7,20 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
-import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../../meta/model.ts';
+import {
+  FEATURE_LEVEL,
+  heldReplicas,
+  NODE_ID_MAX,
+  NODES_LEVEL,
+  type Operation,
+  placedPartitions,
+} from '../../meta/model.ts';
 import { sendingAdvice } from '../../meta/sending-topic.ts';
 import { addressSchema } from '../../net/address.ts';
 import type { ControlContext } from '../context.ts';
 import { fillingNodes, majorityCheck } from '../leader/filling.ts';
 import { countReplicas } from '../leader/plan.ts';
-import { type MoveProgress, progressOfNodes } from './move-progress.ts';
+import { progressOfNodes } from './move-progress.ts';
 import { recoverCluster } from './recovery.ts';
 
 /** A listing waits this long for other nodes. Then it shows what this node knows. */
@@ -37,7 +44,10 @@ export class MetaNodeAdmin {
       () => false,
     );
     if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
-    const progressOf = progressOfNodes(state, await this.#runningMoves(), clock.wallTime());
+    const copied = await this.#copiedByMove();
+    // Nothing waits from here on, so the whole answer describes one state.
+    const running = state.replicaMoves().map((move) => ({ move, copied: copied.get(move.id) ?? 0 }));
+    const progressOf = progressOfNodes(state, running, clock.wallTime());
     const partitions = state.placedTopics().flatMap(placedPartitions);
     const held = countReplicas(partitions.map((one) => ({ replicas: heldReplicas(one) })));
     const voters = wantedMembers(state, META_SHARD)?.voters ?? [];
@@ -145,18 +155,17 @@ export class MetaNodeAdmin {
     );
   }
 
-  /** Asks the leaders how far the running moves are. */
-  #runningMoves(): Promise<MoveProgress[]> {
+  /** Asks the leaders how far the running moves are, from 0 to 1. */
+  async #copiedByMove(): Promise<ReadonlyMap<Operation['id'], number>> {
     const { ask, clock, leaders, state } = this.#context;
-    return Promise.all(
-      state.replicaMoves().map(async (move) => {
-        const leader = leaders.leader(move.shard)?.node;
-        if (leader === undefined) return { move, copied: 0 };
-        const question = { type: 'survey', shards: [move.shard] } as const;
-        const answer = await ask(leader, question, clock.now() + LIST_MILLISECONDS).catch(() => null);
-        return { move, copied: answer?.replicas?.[0]?.copied ?? 0 };
-      }),
-    );
+    const answers = state.replicaMoves().map(async ({ id, shard }) => {
+      const leader = leaders.leader(shard)?.node;
+      if (leader === undefined) return [id, 0] as const;
+      const question = { type: 'survey', shards: [shard] } as const;
+      const answer = await ask(leader, question, clock.now() + LIST_MILLISECONDS).catch(() => null);
+      return [id, answer?.replicas?.[0]?.copied ?? 0] as const;
+    });
+    return new Map(await Promise.all(answers));
   }
 }
 

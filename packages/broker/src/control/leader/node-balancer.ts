@@ -3,7 +3,7 @@ import type { MetaCommand } from '../../meta/execute.ts';
 import { hasMembers, isSameSet, type Membership, wantedMembers } from '../../meta/membership.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ControlContext } from '../context.ts';
-import { fillingNodes } from './filling.ts';
+import { fillingNodes, majorityCheck } from './filling.ts';
 import {
   chooseVoters,
   nextChange,
@@ -77,9 +77,11 @@ export class NodeBalancer {
     if (state.membership === null) return true;
     const nodes = this.#nodes((id) => (this.#isUp(id) ? 'up' : 'down'));
     const voters = this.#voters();
+    // A partition that can elect a leader will have one, and then its replicas can move.
+    const facts = { ...this.#facts(nodes), isLed: majorityCheck(this.#context) };
     return (
       state.replicaMoves().length === 0 &&
-      nextChange(this.#facts(nodes)) === undefined &&
+      nextChange(facts) === undefined &&
       this.#hasWantedMembers() &&
       isSameSet(voters, chooseVoters(nodes, voters, state.placedTopics()))
     );
