@@ -45,7 +45,7 @@ export class MetaNodeAdmin {
     );
     if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
     const copied = await this.#copiedByMove();
-    // Nothing waits from here on, so the whole answer describes one state.
+    // No `await` may follow: the answer must describe one state.
     const running = state.replicaMoves().map((move) => ({ move, copied: copied.get(move.id) ?? 0 }));
     const progressOf = progressOfNodes(state, running, clock.wallTime());
     const partitions = state.placedTopics().flatMap(placedPartitions);

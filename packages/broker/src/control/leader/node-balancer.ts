@@ -18,6 +18,8 @@ const UP_MILLISECONDS = 2_000;
 /** A moving partition gives up a replica whose node has been down for this long. */
 const DOWN_MILLISECONDS = 60_000;
 const CALL_MILLISECONDS = 5_000;
+/** An election that takes longer might never end: running nodes can have unusable replicas. */
+const ELECTION_MILLISECONDS_MAX = 15_000;
 /**
  * A plan walks all topics. If it finds nothing and nothing moves, the next one waits this long for
  * each topic. So planning takes the same part of the time in a cluster of any size. A change of a
@@ -36,20 +38,28 @@ interface IdlePlan {
 export class NodeBalancer {
   readonly #context: ControlContext;
   readonly #seen = new Map<NodeId, { readonly isUp: boolean; readonly since: number }>();
+  /** Counts only on the meta leader: an answer can arrive after the term, and nothing renews it. */
   readonly #full = new Set<NodeId>();
+  /** When {@link isSettled} first found each partition without a leader. */
+  readonly #leaderlessSince = new Map<ShardId, number>();
   /** The last plan, while it has found nothing to do and what it has read still holds. */
   #idle: IdlePlan | null = null;
   #rest = { key: '', until: 0 };
 
   constructor(context: ControlContext) {
     this.#context = context;
-    context.state.watchPlacement(() => {
+    context.state.watchPlacement((shard) => {
       this.#idle = null;
+      this.#leaderlessSince.delete(shard);
     });
-    context.leaders.onChange(() => {
+    context.leaders.onChange((shard) => {
       if (this.#idle?.dependsOnLeaders) this.#idle = null;
+      if (context.leaders.leader(shard) !== undefined) this.#leaderlessSince.delete(shard);
     });
-    context.state.onLeadershipChange(() => this.#seen.clear());
+    context.state.onLeadershipChange(() => {
+      this.#seen.clear();
+      this.#full.clear();
+    });
   }
 
   /** True if something has changed that no plan has seen. */
@@ -77,14 +87,26 @@ export class NodeBalancer {
     if (state.membership === null) return true;
     const nodes = this.#nodes((id) => (this.#isUp(id) ? 'up' : 'down'));
     const voters = this.#voters();
-    // A partition that can elect a leader will have one, and then its replicas can move.
-    const facts = { ...this.#facts(nodes), isLed: majorityCheck(this.#context) };
+    const hasMajority = majorityCheck(this.#context);
+    const willBeLed = (shard: ShardId): boolean => this.#watchElection(shard, hasMajority(shard));
     return (
       state.replicaMoves().length === 0 &&
-      nextChange(facts) === undefined &&
+      nextChange({ ...this.#facts(nodes), isLed: willBeLed }) === undefined &&
       this.#hasWantedMembers() &&
       isSameSet(voters, chooseVoters(nodes, voters, state.placedTopics()))
     );
+  }
+
+  /** Times a partition's election. Returns true if it has a leader, or can still be expected to. */
+  #watchElection(shard: ShardId, hasMajority: boolean): boolean {
+    const { clock, leaders } = this.#context;
+    if (!hasMajority || leaders.leader(shard) !== undefined) {
+      this.#leaderlessSince.delete(shard);
+      return hasMajority;
+    }
+    const since = this.#leaderlessSince.get(shard) ?? clock.now();
+    this.#leaderlessSince.set(shard, since);
+    return clock.now() - since <= ELECTION_MILLISECONDS_MAX;
   }
 
   /** Asks the targets of moves, and the nodes that were full, whether they have room. */
@@ -163,7 +185,7 @@ export class NodeBalancer {
   }
 
   #nodes(healthOf: (node: NodeId) => PlannedNode['health']): readonly PlannedNode[] {
-    const { state } = this.#context;
+    const { leaders, node, state } = this.#context;
     return (state.membership?.members ?? []).map((member) => {
       const { machine, zone } = state.node(member.id) ?? {};
       return {
@@ -172,7 +194,7 @@ export class NodeBalancer {
         zone,
         isActive: member.state === 'active',
         health: healthOf(member.id),
-        isFull: this.#full.has(member.id),
+        isFull: this.#full.has(member.id) && leaders.leader(META_SHARD)?.node === node,
       };
     });
   }
