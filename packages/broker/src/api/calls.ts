@@ -43,14 +43,17 @@ export const PAGE_MILLISECONDS = 30_000;
 /** How a transport takes part in a unary call. */
 export type AnswerControls = CallControls & ActionControls;
 
-/** How calls are answered by `deadline`, monotonic milliseconds. */
+/** Answers a call by `deadline`, monotonic milliseconds. */
+type Answer<Request, Response> = (
+  request: Request,
+  deadline: number,
+  caller: Caller,
+  controls?: AnswerControls,
+) => Promise<Response>;
+
+/** The function that answers each call. */
 export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
-  readonly [Call in Name]: (
-    request: SmallCalls[Call][0],
-    deadline: number,
-    caller: Caller,
-    controls?: AnswerControls,
-  ) => Promise<SmallCalls[Call][1]>;
+  readonly [Call in Name]: Answer<SmallCalls[Call][0], SmallCalls[Call][1]>;
 };
 
 /** Yields the responses of a stream; each should have about `responseBytesMax()` bytes at most. */
@@ -85,6 +88,8 @@ export function callsOf(
     answers: {
       ...backup,
       ...handlers,
+      CreateTopic: renewingForNewShards(context, overviews, handlers.CreateTopic),
+      AlterTopic: renewingForNewShards(context, overviews, handlers.AlterTopic),
       DeleteGroup: async (request, deadline, ...rest) => {
         const response = await handlers.DeleteGroup(request, deadline, ...rest);
         await overviews.renew(deadline);
@@ -105,6 +110,20 @@ export function callsOf(
       ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, pageDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),
     },
+  };
+}
+
+/** A shared report from before the call would show no leader for the partitions that it adds. */
+function renewingForNewShards<Request, Response>(
+  { state }: ApiContext,
+  overviews: OverviewService,
+  answer: Answer<Request, Response>,
+): Answer<Request, Response> {
+  return async (request, deadline, ...rest) => {
+    const { nextShard } = state;
+    const response = await answer(request, deadline, ...rest);
+    if (state.nextShard > nextShard) await overviews.renew(deadline);
+    return response;
   };
 }
 
