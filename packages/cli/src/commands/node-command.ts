@@ -12,6 +12,7 @@ import { isExpected, stuckDrains } from './stuck-drains.ts';
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 500;
+const NOT_A_MEMBER = 'not a member';
 
 interface NodeOptions extends CommonOptions {
   readonly wait?: boolean;
@@ -54,8 +55,7 @@ export async function listNodes(terminal: Terminal, options: NodeOptions): Promi
     const advice = stuckDrains(list).map((one) => one.advice);
     await writeSummary(terminal, [...workOf(list), ...advice, upgradeOf(list)].join('\n'));
   };
-  if (options.wait)
-    await show(await withAdmin(options, (admin) => whenDone(terminal, admin, () => true, options)));
+  if (options.wait) await show(await withAdmin(options, (admin) => whenDone(terminal, admin, options)));
   else
     await reading(terminal, options, async (admin, call, outage) =>
       show(await admin.nodes.list(call), outage),
@@ -96,7 +96,7 @@ export function changeNodes(
       (id) => admin.nodes.remove(id, call),
       'leaves as soon as other nodes have its replicas.',
     );
-    if (options.wait) await whenDone(terminal, admin, (id) => Object.values(change).includes(id), options);
+    if (options.wait) await whenDone(terminal, admin, options, change);
     await say(
       terminal,
       options,
@@ -149,18 +149,22 @@ export function recoverCluster(
   });
 }
 
+/** Waits for the nodes of the change, or without one for all nodes. */
 async function whenDone(
   terminal: Terminal,
   admin: ClusterAdmin,
-  isAwaited: (id: number) => boolean,
   options: CommonOptions,
+  change?: Change,
 ): Promise<ListNodesResponse> {
   const progress = new Progress(terminal);
+  const isAwaited = (id: number): boolean => change === undefined || Object.values(change).includes(id);
   const isDone = ({ id, state, alive }: NodeDetails): boolean =>
     !isAwaited(id) || state === 'drained' || (state === 'active' && alive);
   try {
     for (;;) {
       const list = await admin.nodes.list(callOf(options));
+      // A list that is not settled may be older than the change.
+      if (list.settled && change !== undefined) failIfCancelled(change, list.nodes);
       if (list.settled && list.nodes.every(isDone)) return list;
       progress.show(() => workOf(list).join(' '));
       await pause(LOOK_MILLISECONDS);
@@ -168,6 +172,20 @@ async function whenDone(
   } finally {
     progress.end();
   }
+}
+
+function failIfCancelled({ add, drain, keep, remove }: Change, nodes: readonly NodeDetails[]): void {
+  const requireState = (id: number | undefined, states: readonly string[]): void => {
+    const state = nodes.find((node) => node.id === id)?.state ?? NOT_A_MEMBER;
+    if (id === undefined || states.includes(state)) return;
+    throw new Error(
+      `another command has cancelled the change: node ${id} is ${state}. See: npx seriatim node list`,
+    );
+  };
+  requireState(add, ['joining', 'active']);
+  requireState(keep, ['joining', 'active']);
+  requireState(drain, ['draining', 'drained', 'leaving', NOT_A_MEMBER]);
+  requireState(remove, ['leaving', NOT_A_MEMBER]);
 }
 
 /** What goes on, and what it waits for, a sentence each. */

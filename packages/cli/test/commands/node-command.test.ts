@@ -1,5 +1,6 @@
 import type { NodeDetails } from '@seriatim/protocol';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { RequestSender } from '../../../client/src/connection/request-sender.ts';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
 import { giveAnswers } from './given-answers.ts';
@@ -24,9 +25,18 @@ const NODE: NodeDetails = {
 };
 const LEAVING = { ...NODE, id: 2, state: 'leaving', movesLeft: 8 };
 
-/** Runs a command in a cluster in which no replica can move. */
-async function settled(nodes: readonly NodeDetails[], line: string) {
-  giveAnswers({ ListNodes: { nodes, featureLevel: 0, settled: true } });
+/** Runs a command in a cluster in which no replica can move. A lagging node may answer first. */
+async function settled(nodes: readonly NodeDetails[], line: string, lagging?: readonly NodeDetails[]) {
+  const earlier = lagging === undefined ? [] : [{ nodes: lagging, featureLevel: 0, settled: false }];
+  giveAnswers({
+    get ListNodes() {
+      return earlier.pop() ?? { nodes, featureLevel: 0, settled: true };
+    },
+    AddNode: {},
+    DrainNode: {},
+  });
+  const remove = vi.spyOn(RequestSender.prototype, 'remove').mockResolvedValue(undefined);
+  onTestFinished(() => remove.mockRestore());
   const { server, endpoint } = await serveSubscriptions();
   onTestFinished(() => server.forceShutdown());
   const output = new Sink();
@@ -66,4 +76,42 @@ it.each([
     code: 2,
     text: `error: the cluster has no node 2${hint}\n`,
   });
+});
+
+it.each([
+  { line: 'add 2 --peer new:7202', state: undefined, now: 'not a member' },
+  { line: 'add 2 --peer new:7202', state: 'drained', now: 'drained' },
+  { line: 'add 2 --peer new:7202', state: 'leaving', now: 'leaving' },
+  { line: 'remove 2', state: 'draining', now: 'draining' },
+  { line: 'drain 2', state: 'active', now: 'active' },
+  { line: 'drain 2 --cancel', state: 'drained', now: 'drained' },
+  { line: 'remove 2', state: 'active', now: 'active' },
+  { line: 'remove 2', state: 'drained', now: 'drained' },
+  { line: 'replace 2 1 --peer new:7201', state: 'active', now: 'active' },
+])('$line --wait fails if another command has left node 2 $now', async ({ line, state, now }) => {
+  const nodes = state === undefined ? [NODE] : [NODE, { ...NODE, id: 2, state }];
+  const { code, text } = await settled(nodes, `node ${line} --wait`);
+  expect(text).toContain(
+    `error: another command has cancelled the change: node 2 is ${now}. See: npx seriatim node list\n`,
+  );
+  expect(code).toBe(1);
+});
+
+it.each([
+  { line: 'add 2 --peer new:7202', state: 'active' },
+  { line: 'drain 2', state: 'drained' },
+  { line: 'drain 2', state: undefined },
+  { line: 'drain 2 --cancel', state: 'active' },
+  { line: 'remove 2', state: undefined },
+])('$line --wait completes if the state of node 2 is $state', async ({ line, state }) => {
+  const nodes = state === undefined ? [NODE] : [NODE, { ...NODE, id: 2, state }];
+  expect(await settled(nodes, `node ${line} --wait`)).toEqual({
+    code: 0,
+    text: expect.stringContaining('Done.'),
+  });
+});
+
+it('does not take the list of a lagging node for a cancellation', async () => {
+  const { code } = await settled([NODE, { ...NODE, id: 2 }], 'node add 2 --peer new:7202 --wait', [NODE]);
+  expect(code).toBe(0);
 });
