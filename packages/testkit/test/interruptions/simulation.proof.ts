@@ -30,6 +30,13 @@ test('interrupted walks break no rule, at the newest level and at an earlier one
     expect(counts[name], name).toBeGreaterThan(0);
 });
 
+// In this seed, each round merges one sleep command, and the commands never become fewer.
+test('a moved group ends although merges wake it again and again', {
+  timeout: SEED_MILLISECONDS,
+}, async () => {
+  expect(await play(545_431_115, 1)).toMatchObject({ seeds: 1, failed: 0 });
+});
+
 for (const seed of seeds(0, 100).filter((_, at) => at % SEEDS_PER_PROCESS === 0)) {
   test(`the seeds from ${seed} on break no rule`, {
     timeout: SEEDS_PER_PROCESS * SEED_MILLISECONDS,

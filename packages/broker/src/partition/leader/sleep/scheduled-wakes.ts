@@ -156,9 +156,12 @@ export class ScheduledWakes {
     }
   }
 
-  /** The woken groups go to sleep together, in few commands. */
+  /**
+   * The woken groups go to sleep together, in few commands. They get a review now, because the new
+   * sleep puts the next one off.
+   */
   async #mergeSmall(): Promise<void> {
-    const { diskHasRoom, state } = this.#options;
+    const { diskHasRoom, review, sleep, state } = this.#options;
     const { commands, sums } = state.sleep.lasting;
     if (sums.records >= commands.size * COMMAND_RECORDS_MIN || !diskHasRoom()) return;
     const small = [...commands.values()].filter(
@@ -166,7 +169,7 @@ export class ScheduledWakes {
     );
     if (small.length <= SIZES.mergedSleepCommands) return;
     const smallest = small.sort((a, b) => a.records - b.records).slice(0, SIZES.mergedSleepCommands);
-    for (const { index } of smallest) await this.#wake(index, () => true);
+    for (const { index } of smallest) await succeeds(sleep.wakeIn(index, () => true, review));
   }
 
   /** A later round repeats a wake that is refused. */
