@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { GroupExpiry } from '../../../src/partition/leader/expiry/group-expiry.ts';
 import { GroupSleep } from '../../../src/partition/leader/sleep/group-sleep.ts';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
 import { commit, set, tick } from '../leader/append/timing.ts';
@@ -34,6 +35,17 @@ it('many small sleep commands merge once, and keep their timers', async () => {
   const { proposed } = setup.shard;
   await pass(setup, 2 * UPKEEP);
   expect(setup.shard.proposed).toBe(proposed);
+});
+
+it('a merge reviews its groups, but reviews that wait for another partition do not hold it up', async () => {
+  const setup = await withCommands(300, SMALL);
+  const review = vi
+    .spyOn(GroupExpiry.prototype, 'endAmong')
+    .mockImplementation(() => new Promise((resolve) => setup.clock.after(2_000, resolve)));
+  onTestFinished(() => review.mockRestore());
+  await pass(setup, 2 * UPKEEP);
+  expect(review).toHaveBeenCalled();
+  expect(setup.partition.state.sleep.lasting.commands.size).toBeLessThan(100);
 });
 
 it('sleep commands with few large records do not merge, since that would never end', async () => {

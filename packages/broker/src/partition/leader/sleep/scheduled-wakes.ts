@@ -26,6 +26,8 @@ const BACKLOG_PAUSE_MILLISECONDS = 50;
 const COMMAND_RECORDS_MIN = 64;
 /** A command with this many bytes to copy is not small. Merging full commands would never end. */
 const SMALL_COMMAND_BYTES = 32 * 1024;
+/** A merge begins no review after this time. Each can wait for a partition that does not answer. */
+const MERGE_REVIEW_MILLISECONDS = 2_000;
 
 export interface ScheduledWakesOptions
   extends Pick<
@@ -161,7 +163,7 @@ export class ScheduledWakes {
    * sleep puts the next one off.
    */
   async #mergeSmall(): Promise<void> {
-    const { diskHasRoom, review, sleep, state } = this.#options;
+    const { clock, diskHasRoom, review, sleep, state } = this.#options;
     const { commands, sums } = state.sleep.lasting;
     if (sums.records >= commands.size * COMMAND_RECORDS_MIN || !diskHasRoom()) return;
     const small = [...commands.values()].filter(
@@ -169,7 +171,11 @@ export class ScheduledWakes {
     );
     if (small.length <= SIZES.mergedSleepCommands) return;
     const smallest = small.sort((a, b) => a.records - b.records).slice(0, SIZES.mergedSleepCommands);
-    for (const { index } of smallest) await succeeds(sleep.wakeIn(index, () => true, review));
+    const reviewsEnd = clock.now() + MERGE_REVIEW_MILLISECONDS;
+    const reviewInTime = async (groups: readonly GroupNumber[]): Promise<void> => {
+      if (clock.now() < reviewsEnd) await review(groups);
+    };
+    for (const { index } of smallest) await succeeds(sleep.wakeIn(index, () => true, reviewInTime));
   }
 
   /** A later round repeats a wake that is refused. */
