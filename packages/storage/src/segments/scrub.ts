@@ -82,10 +82,12 @@ export class Scrub {
    */
   async #pace(bytes: number): Promise<void> {
     const { clock, config } = this.#options;
-    await new Promise<void>((resolve) => {
-      this.#wake = resolve;
-      this.#cancelTimer = clock.after((bytes * 1_000) / config.scrubBytesPerSecondMax, resolve);
-    });
+    if (!this.#closed) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+        this.#cancelTimer = clock.after((bytes * 1_000) / config.scrubBytesPerSecondMax, resolve);
+      });
+    }
     if (this.#closed) throw new Error('the scrub ends with the node');
   }
 }

@@ -57,6 +57,28 @@ describe('the scrub', () => {
     await scrub.close();
   });
 
+  test('closes without waiting for the clock, if a read is under way', async () => {
+    const clock = new ManualClock(REAL_TURNS);
+    const run = async (pace: (bytes: number) => Promise<void>) => {
+      await turn();
+      await pace(scrubBytesPerSecondMax);
+    };
+    const onFault = (error: Error) => expect.unreachable(error.message);
+    const scrub = new Scrub({
+      clock,
+      random: () => 0,
+      config: defaultStorageConfig,
+      items: () => [{ run }],
+      onFault,
+    });
+    scrub.start();
+    clock.jump(scrubIntervalMilliseconds);
+    const closed = scrub.close();
+    await turn();
+    expect(clock.timers).toBe(0);
+    await closed;
+  });
+
   test.each([
     ['a flipped bit', (path: string) => flip(path, 10)],
     ['a deleted file', (path: string) => rmSync(path)],
