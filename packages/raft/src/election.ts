@@ -79,6 +79,8 @@ export function handleVoteRequest(core: Core, message: VoteRequest): void {
     const granted = message.term > core.term && upToDate;
     if (granted) {
       giveWay(core, message);
+    } else if (!upToDate && core.role === 'preCandidate') {
+      repeatPreVoteSoon(core);
     }
     answer(core, message, granted, granted ? message.term : core.term);
     return;
@@ -194,6 +196,15 @@ function giveWay(core: Core, message: VoteRequest): void {
   if (core.electionTimeout < 2 * electionTimeoutTicks) {
     core.electionTimeout = electionTimeoutTicks + drawElectionTimeout(core.config, false);
   }
+}
+
+/**
+ * The sender has an older log and no longer trusts the leader. It may have ignored this replica's
+ * pre-vote earlier, so this replica asks again. The delay of one heartbeat gives the sender time to
+ * win with other votes.
+ */
+function repeatPreVoteSoon(core: Core): void {
+  core.electionTimeout = Math.min(core.electionTimeout, core.electionElapsed + core.config.heartbeatTicks);
 }
 
 function beginCampaign(core: Core, transfer: boolean): void {

@@ -80,6 +80,74 @@ describe('a leader whose node refuses connections', () => {
   });
 });
 
+describe('a pre-vote that came while the voters still trusted their leader', () => {
+  /** The leader 1 falls silent. Only `ahead` have its last entry. The rest ignore their pre-votes. */
+  function askedTooEarly(voters: number, ahead: number[], down: number[] = []): Network {
+    const network = new Network(voters, { random: () => 0 });
+    network.elect(1);
+    network.tick(2);
+    network.cut([1, ...ahead]);
+    network.propose(1, 'a');
+    network.cut([1, ...down]);
+    network.tick(config.electionTimeoutTicks, ahead);
+    expect(network.get(Math.max(...ahead)).raft.status().role).toBe('preCandidate');
+    return network;
+  }
+
+  test.each([
+    { voters: 3, ahead: [2], behind: [3], down: [], winner: 2 },
+    { voters: 3, ahead: [3], behind: [2], down: [], winner: 3 },
+    // With equal logs, 2 gives way to the higher id.
+    { voters: 5, ahead: [2, 3], behind: [4], down: [5], winner: 3 },
+    { voters: 5, ahead: [2], behind: [3, 4], down: [5], winner: 2 },
+  ])('is repeated soon when the replicas $behind campaign with older logs ($voters voters)', (given) => {
+    const network = askedTooEarly(given.voters, given.ahead, given.down);
+    network.tick(config.electionTimeoutTicks, given.behind);
+    network.tick(config.heartbeatTicks, [...given.ahead, ...given.behind]);
+    expect(network.leader()?.id).toBe(given.winner);
+  });
+
+  /** Ticks only replica 2, and 3 asks it before each tick. Returns the ticks at which 2 asks 3. */
+  function ticksWithRequests(network: Network, ticks: number): number[] {
+    const replica = network.get(2);
+    network.cut([2]);
+    return Array.from({ length: ticks }, (_, at) => at + 1).filter(() => {
+      const term = replica.raft.status().term + 1;
+      exchange(network, replica, voteRequest({ from: 3, to: 2, term }, [1, 1], { preVote: true }));
+      network.sent = [];
+      network.tick(1, [2]);
+      return network.sent.some(({ type }) => type === 'voteRequest');
+    });
+  }
+
+  test('is repeated one heartbeat after the first refusal, and no sooner without one', () => {
+    const network = askedTooEarly(3, [2]);
+    const { heartbeatTicks, electionTimeoutTicks } = config;
+    expect(heartbeatTicks).toBeGreaterThan(1);
+    expect(ticksWithRequests(network, heartbeatTicks)).toEqual([heartbeatTicks]);
+    network.sent = [];
+    network.tick(electionTimeoutTicks - 1, [2]);
+    expect(network.sent).toEqual([]);
+  });
+
+  test('does not shorten the wait of a candidate', () => {
+    const network = askedTooEarly(3, [2]);
+    const grant = { type: 'voteResponse', from: 3, to: 2, term: 2, preVote: true, granted: true };
+    exchange(network, network.get(2), grant as never);
+    expect(network.get(2).raft.status().role).toBe('candidate');
+    expect(ticksWithRequests(network, config.electionTimeoutTicks)).toEqual([config.electionTimeoutTicks]);
+  });
+
+  test('is not repeated if the replica with the older log wins', () => {
+    const network = askedTooEarly(5, [2]);
+    network.tick(config.electionTimeoutTicks, [3, 4, 5]);
+    network.sent = [];
+    network.tick(config.electionTimeoutTicks, [2, 3, 4, 5]);
+    expect(network.leader()?.raft.status().term).toBe(2);
+    expect(network.sent.filter(({ type }) => type === 'voteRequest')).toEqual([]);
+  });
+});
+
 describe('time', () => {
   test('a replica that comes back from a cut does not disturb the leader', () => {
     const network = new Network(3, { random: seededRandom(2) });
