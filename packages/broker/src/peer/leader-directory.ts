@@ -13,8 +13,10 @@ import type { LeaderDirectory } from '../contracts/cluster.ts';
 /** Kind of a frame that tells which shards the sender leads. */
 export const FRAME_LEADERS: number = FRAME_BROKER + 2;
 
-/** Milliseconds between two full lists. */
+/** Milliseconds of a round, which is the time between two full lists. */
 const ANNOUNCE_MILLISECONDS = 1_000;
+/** The claims of a node that is not up end after this many rounds without an announcement. */
+const SILENT_ROUNDS_MAX = 3;
 const HEAD_BYTES = 2;
 const ROW_BYTES = 12;
 /**
@@ -51,6 +53,12 @@ export class SharedLeaderDirectory implements LeaderDirectory {
   #ownList: Uint8Array | null = null;
   /** Each peer's last full list, until `#heard` changes. The same list again tells nothing. */
   readonly #heardLists = new Map<NodeId, Uint8Array>();
+  readonly #up = new Set<NodeId>();
+  /**
+   * Rounds since the last announcement of each node that is not up. A frame can arrive after its
+   * sender went down. The transport might never report that node again, so its claims must expire.
+   */
+  readonly #silentRounds = new Map<NodeId, number>();
   #cancel: (() => void) | null = null;
 
   /** `peers`: the other nodes, asked before each announcement. */
@@ -63,8 +71,14 @@ export class SharedLeaderDirectory implements LeaderDirectory {
       if (frame[0] === FRAME_LEADERS) this.#onAnnouncement(from, frame);
     });
     transport.onPeerState((peer, state) => {
-      if (state === 'up') this.#announceAll([peer]);
-      else this.#forget(peer);
+      this.#silentRounds.delete(peer);
+      if (state === 'up') {
+        this.#up.add(peer);
+        this.#announceAll([peer]);
+      } else {
+        this.#up.delete(peer);
+        this.#forget(peer);
+      }
     });
   }
 
@@ -73,6 +87,7 @@ export class SharedLeaderDirectory implements LeaderDirectory {
     this.#cancel = this.#clock.after(ANNOUNCE_MILLISECONDS, () => {
       this.start();
       this.#announceAll(this.#peers());
+      this.#forgetSilentNodes();
     });
   }
 
@@ -95,7 +110,7 @@ export class SharedLeaderDirectory implements LeaderDirectory {
     return heard !== undefined && heard.term === leadership.term ? heard : undefined;
   }
 
-  /** True if this node leads the shard, or a connected node says that it does. */
+  /** True if this node leads the shard, or its leader is up or has announced itself lately. */
   isConnected(shard: ShardId): boolean {
     return this.#heard.has(shard) || this.#own.get(shard)?.leadership.leads === true;
   }
@@ -152,6 +167,7 @@ export class SharedLeaderDirectory implements LeaderDirectory {
   #onAnnouncement(from: NodeId, frame: Uint8Array): void {
     const kind = frame[1];
     if ((kind !== ALL && kind !== CHANGE) || (frame.length - HEAD_BYTES) % ROW_BYTES !== 0) return;
+    if (!this.#up.has(from)) this.#silentRounds.set(from, 0);
     const last = this.#heardLists.get(from);
     if (last !== undefined && Buffer.compare(last, frame) === 0) return;
     const led = new Map<ShardId, number>();
@@ -173,6 +189,17 @@ export class SharedLeaderDirectory implements LeaderDirectory {
       this.#tell(shard);
     }
     if (kind === ALL) this.#heardLists.set(from, new Uint8Array(frame));
+  }
+
+  #forgetSilentNodes(): void {
+    for (const [node, rounds] of this.#silentRounds) {
+      if (rounds + 1 < SILENT_ROUNDS_MAX) {
+        this.#silentRounds.set(node, rounds + 1);
+      } else {
+        this.#silentRounds.delete(node);
+        this.#forget(node);
+      }
+    }
   }
 
   #forget(node: NodeId): void {

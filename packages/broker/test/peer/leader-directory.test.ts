@@ -93,3 +93,47 @@ it('an unchanged list brings back the leaders that a node has forgotten', () => 
   clock.advance(1_000);
   expect(two.leader(1 as ShardId)).toBeUndefined();
 });
+
+describe('an announcement of a node that is not up', () => {
+  const SHARD = 1 as ShardId;
+
+  it.each<{ before: PeerState[] }>([{ before: [] }, { before: ['up', 'down'] }])(
+    'expires in the third silent round, after the states $before',
+    ({ before }) => {
+      const { clock, two, lead, states } = pair();
+      two.start();
+      for (const state of before) states.get(2 as NodeId)?.(1 as NodeId, state);
+      lead(1, true);
+      clock.advance(2_000);
+      expect(two.leader(SHARD)).toEqual({ node: 1, term: 1 });
+      const changed: ShardId[] = [];
+      two.onChange((shard) => changed.push(shard));
+      clock.advance(1_000);
+      expect(changed).toEqual([SHARD]);
+      expect(two.leader(SHARD)).toBeUndefined();
+      expect(two.isConnected(SHARD)).toBe(false);
+    },
+  );
+
+  it('stays for as long as the node repeats it', () => {
+    const { clock, one, two, lead } = pair();
+    two.start();
+    one.start();
+    lead(1, true);
+    const changed: ShardId[] = [];
+    two.onChange((shard) => changed.push(shard));
+    clock.advance(10_000);
+    expect(changed).toEqual([]);
+    expect(two.isConnected(SHARD)).toBe(true);
+  });
+
+  it('stays once the node is up, as do its later ones', () => {
+    const { clock, two, lead, states } = pair();
+    two.start();
+    lead(1, true);
+    states.get(2 as NodeId)?.(1 as NodeId, 'up');
+    lead(2, true);
+    clock.advance(10_000);
+    expect([1, 2].map((shard) => two.isConnected(shard as ShardId))).toEqual([true, true]);
+  });
+});
