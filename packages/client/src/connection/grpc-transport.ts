@@ -48,6 +48,7 @@ import { describeNodes } from './node-discovery.ts';
 import { ProduceStream } from './produce-stream.ts';
 import { type ReplyStream, ReplyStreams } from './reply-streams.ts';
 import { ResponseStream } from './response-stream.ts';
+import { SilenceCheck } from './silence-check.ts';
 import { StreamOpenings } from './stream-openings.ts';
 import { supplierTrouble, watchAcceptance } from './token-supplier.ts';
 
@@ -67,7 +68,22 @@ const READ_OPENING_MILLISECONDS = 250;
 export function grpcTransport(options: SuppliedSecurity): BrokerTransport {
   const credentials = credentialsOf(options);
   const attempts = new Attempts(randomBytes(12).toString('base64url'));
-  return { connect: (address, cluster) => new GrpcConnection(address, credentials, attempts, cluster) };
+  const silenceCheck: SilenceCheck = new SilenceCheck((address) => new GrpcConnection(address, shared));
+  const shared: Shared = { credentials, attempts, silenceCheck };
+  return {
+    connect: (address, cluster) => {
+      const connection = new GrpcConnection(address, shared, cluster);
+      silenceCheck.add(connection, address);
+      return connection;
+    },
+  };
+}
+
+/** What all connections of a client have in common. */
+interface Shared {
+  readonly credentials: Credentials;
+  readonly attempts: Attempts;
+  readonly silenceCheck: SilenceCheck;
 }
 
 /** Where one long-lived stream runs. */
@@ -82,6 +98,7 @@ class GrpcConnection implements BrokerConnection {
   readonly #address: string;
   readonly #attempts: Attempts;
   readonly #credentials: Credentials;
+  readonly #silenceCheck: SilenceCheck;
   #channel: NodeChannel;
   /** Replaced channels that still have calls, such as the stream of a consumer. */
   readonly #agedChannels = new Set<NodeChannel>();
@@ -104,26 +121,29 @@ class GrpcConnection implements BrokerConnection {
   /** Why the last connection failed, if DNS or TLS said so. It also explains a later timeout. */
   #reason = '';
 
-  constructor(
-    address: string,
-    credentials: Credentials,
-    attempts: Attempts,
-    cluster: ExpectedCluster | undefined,
-  ) {
+  constructor(address: string, shared: Shared, cluster?: ExpectedCluster) {
+    const { credentials, attempts, silenceCheck } = shared;
     this.#address = address;
     this.#attempts = attempts;
     this.#cluster = cluster;
     this.#credentials = credentials;
+    this.#silenceCheck = silenceCheck;
     this.#metadata = credentials.metadata.clone();
     this.#callOptions = credentials.call;
-    this.#channel = new NodeChannel(address, credentials);
+    this.#channel = this.#newChannel();
     this.#pool = new ConnectionPool<GrpcConnection>({
       address,
       first: this,
-      connect: () => new GrpcConnection(address, credentials, attempts, cluster),
+      connect: () => new GrpcConnection(address, shared, cluster),
       callsMax: () => this.#channel.callsMax,
     });
     this.#produceStream = this.#newProduceStream();
+  }
+
+  #newChannel(): NodeChannel {
+    return new NodeChannel(this.#address, this.#credentials, () =>
+      this.#silenceCheck.isFrozen(this.#address),
+    );
   }
 
   #newProduceStream(): ProduceStream {
@@ -208,6 +228,7 @@ class GrpcConnection implements BrokerConnection {
   }
 
   close(): void {
+    this.#silenceCheck.remove(this);
     this.#produceStream.close();
     this.#replyStreams.retire();
     this.#channel.close();
@@ -223,7 +244,7 @@ class GrpcConnection implements BrokerConnection {
   #replaceAgedChannel(): void {
     const aged = this.#channel;
     if (aged.closed || !aged.isAged) return;
-    this.#channel = new NodeChannel(this.#address, this.#credentials);
+    this.#channel = this.#newChannel();
     this.#confirmed = null;
     this.#produceStream.finish();
     this.#produceStream = this.#newProduceStream();

@@ -24,8 +24,9 @@ const DIAL_LOOKS = { first: 20, max: 80 };
 const LEAVE_MILLISECONDS = 1_000;
 
 /**
- * If the channel closes a silent socket and connects again within this time, the node was alive.
- * The channel then doubles its patience: the factor by which it multiplies the limit for silence.
+ * If the channel closes a silent socket and connects again within this time, the link may have
+ * paused. The channel then doubles its patience: the factor for the limit for silence. A short
+ * pause of the node looks the same, so the patience ends when a check finds the node frozen.
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
@@ -71,6 +72,7 @@ export class NodeChannel {
   socketCount = 0;
   readonly #address: string;
   readonly #credentials: Credentials;
+  readonly #isFrozen: () => Promise<boolean>;
   /** All open sockets. A host name can have several, and gRPC does not say which one it uses. */
   #sockets: SocketWatch[] = [];
   /** One for each address of the host name. */
@@ -89,7 +91,9 @@ export class NodeChannel {
   #closed = false;
   #onIdle: (() => void) | null = null;
 
-  constructor(address: string, credentials: Credentials) {
+  /** `isFrozen` tells whether the node is silent while others answer. It must not reject. */
+  constructor(address: string, credentials: Credentials, isFrozen: () => Promise<boolean>) {
+    this.#isFrozen = isFrozen;
     this.#address = address;
     this.#credentials = credentials;
     this.#client = this.#dial();
@@ -233,12 +237,19 @@ export class NodeChannel {
       if (since < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
     }
     for (const watch of this.#sockets) {
-      if (watch.look(this.#patience)) continue;
-      reset(watch.socket);
-      this.#givenUp = this.socketCount;
-      this.#gaveUpAt = now;
+      if (!watch.look(this.#patience)) {
+        reset(watch.socket);
+        this.#givenUp = this.socketCount;
+        this.#gaveUpAt = now;
+      } else if (watch.asksForCheck()) void this.#check(watch);
     }
     this.#watch();
+  }
+
+  async #check(watch: SocketWatch): Promise<void> {
+    if (!(await this.#isFrozen())) return;
+    this.#patience = 1;
+    watch.forgetPauses();
   }
 
   #lookAtDial(): void {

@@ -5,6 +5,8 @@ import type { Socket } from 'node:net';
  * limit would close the connections to nodes that are only busy, and so end all their streams.
  */
 const SILENT_LOOKS_MAX = 12;
+/** After this many silent calls of `look`, the answer to a ping is overdue. */
+const OVERDUE_LOOKS = 6;
 /** During a write, the limit is at least this factor times the last pause of that write. */
 const PAUSES_MAX = 4;
 
@@ -30,6 +32,8 @@ export class SocketWatch {
   #silentLooks = 0;
   /** The last pause between two parts of one write, counted in calls of {@link look}. */
   #pauseLooks = 0;
+  #limit = SILENT_LOOKS_MAX;
+  #hasAskedForCheck = false;
 
   constructor(socket: Socket) {
     this.socket = socket;
@@ -47,11 +51,25 @@ export class SocketWatch {
     const wrote = this.#queued > 0 && flushed > flushedBefore;
     this.#silentLooks++;
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
-    if (wrote || read > this.#read) this.#silentLooks = 0;
+    if (wrote || read > this.#read) {
+      this.#silentLooks = 0;
+      this.#hasAskedForCheck = false;
+    }
     [this.#read, this.#written, this.#queued] = [read, written, queued];
-    return (
-      this.#silentLooks <
-      Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0)
-    );
+    this.#limit = Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
+    return this.#silentLooks < this.#limit;
+  }
+
+  /** True once in each silence, if an answer is overdue and the limit is above its first value. */
+  asksForCheck(): boolean {
+    const isDue = this.#silentLooks >= OVERDUE_LOOKS && this.#limit > SILENT_LOOKS_MAX;
+    if (!isDue || this.#hasAskedForCheck) return false;
+    this.#hasAskedForCheck = true;
+    return true;
+  }
+
+  /** Earlier pauses of a write no longer raise the limit. */
+  forgetPauses(): void {
+    this.#pauseLooks = 0;
   }
 }

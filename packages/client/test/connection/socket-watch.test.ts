@@ -14,7 +14,7 @@ function setUp() {
     }
     return null;
   };
-  return { socket, handle: socket._handle, look };
+  return { socket, handle: socket._handle, watch, look };
 }
 
 it('gives a socket up after 12 silent looks, although the system takes its pings', () => {
@@ -37,6 +37,28 @@ it('keeps a socket whose write moves with growing pauses, until it stops', () =>
     expect(look(1, () => handle.writeQueueSize--)).toBeNull();
   }
   expect(look(100)).toBe(80);
+});
+
+it('asks for a check once in each silence, and only if its limit is raised', () => {
+  const { socket, watch } = setUp();
+  const asksAt = (patience: number): number[] => {
+    socket.bytesRead++;
+    watch.look(patience);
+    const numbers = Array.from({ length: 11 }, (_, index) => index + 1);
+    return numbers.filter(() => watch.look(patience) && watch.asksForCheck());
+  };
+  expect([1, 2, 2].map(asksAt)).toEqual([[], [6], [6]]);
+});
+
+it('asks for a check if the pauses of a write have raised its limit, and can forget them', () => {
+  const { handle, watch, look } = setUp();
+  Object.assign(handle, { bytesWritten: 9_000, writeQueueSize: 1_000 });
+  look(10);
+  look(1, () => handle.writeQueueSize--);
+  expect(look(16)).toBeNull();
+  expect(watch.asksForCheck()).toBe(true);
+  watch.forgetPauses();
+  expect(look(100)).toBe(1);
 });
 
 it('sees the progress of a write on a real socket', async () => {

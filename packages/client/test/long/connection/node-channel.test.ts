@@ -35,16 +35,21 @@ async function fakeNode() {
   return { broker, port };
 }
 
-function open(address: string): BrokerConnection {
-  const connection = grpcTransport({}).connect(address);
+function open(address: string, transport = grpcTransport({})): BrokerConnection {
+  const connection = transport.connect(address);
   ends.push(() => connection.close());
   return connection;
 }
 
-/** Forwards to `port`. `freeze` stops all bytes, and closes nothing. */
+/**
+ * Forwards to `port`. `freeze` stops all bytes of the open sockets, and closes nothing. `freezeAll`
+ * also stops those of later sockets.
+ */
 function forwarder(port: number) {
   const sockets: Socket[] = [];
+  let forwards = true;
   const server = createServer((near) => {
+    if (!forwards) return;
     const far = connect(port, '127.0.0.1').on('error', () => {});
     near
       .on('close', () => far.destroy())
@@ -55,7 +60,11 @@ function forwarder(port: number) {
   const freeze = (): void => {
     for (const socket of sockets) socket.unpipe();
   };
-  return { server, freeze };
+  const freezeAll = (): void => {
+    forwards = false;
+    freeze();
+  };
+  return { server, freeze, freezeAll };
 }
 
 const outcomeOf = (connection: BrokerConnection, timeout = 60_000): Promise<unknown> =>
@@ -219,6 +228,48 @@ describe('a connection', () => {
     expect(asked).toEqual([]);
     await outcomeOf(open('node.test:7101'));
     await expect.poll(() => asked).toContain('node.test:7101');
+  });
+});
+
+describe('a connection that false alarms have made patient', () => {
+  async function afterFalseAlarms() {
+    const { port } = await fakeNode();
+    const [own, other] = [forwarder(port), forwarder(port)];
+    const transport = grpcTransport({});
+    const connection = open(`127.0.0.1:${await listen(own.server)}`, transport);
+    const toOther = open(`127.0.0.1:${await listen(other.server)}`, transport);
+    for (let alarm = 0; alarm < 3; alarm++) {
+      await expect.poll(() => outcomeOf(connection)).toBe('ok');
+      own.freeze();
+      expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
+    }
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    return { own, other, connection, toOther };
+  }
+
+  it('gives a frozen node up if another node answers', async () => {
+    const { own, connection } = await afterFalseAlarms();
+    own.freezeAll();
+    expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
+  });
+
+  it('waits if no node answers, or if its node answers on a new socket', async () => {
+    const [cutOff, stalled] = await Promise.all([afterFalseAlarms(), afterFalseAlarms()]);
+    cutOff.own.freezeAll();
+    cutOff.other.freezeAll();
+    stalled.own.freeze();
+    const outcomes = [cutOff, stalled].map(({ connection }) => outcomeOf(connection, 3_000));
+    expect(await Promise.all(outcomes)).toEqual(['DEADLINE unknown', 'DEADLINE unknown']);
+  });
+
+  it('does not ask an address whose connection is closed', async () => {
+    const { own, other, connection, toOther } = await afterFalseAlarms();
+    toOther.close();
+    const onConnection = vi.fn();
+    other.server.on('connection', onConnection);
+    own.freezeAll();
+    expect(await outcomeOf(connection, 2_000)).toBe('DEADLINE unknown');
+    expect(onConnection).not.toHaveBeenCalled();
   });
 });
 
