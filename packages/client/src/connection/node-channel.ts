@@ -26,7 +26,7 @@ const LEAVE_MILLISECONDS = 1_000;
 /**
  * If the channel closes a silent socket and connects again within this time, the link may have
  * paused. The channel then doubles its patience: the factor for the limit for silence. A short
- * pause of the node looks the same, so the patience ends when a check finds the node frozen.
+ * pause of the node looks the same, so the patience ends if the node turns out to be frozen.
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
@@ -241,13 +241,14 @@ export class NodeChannel {
         reset(watch.socket);
         this.#givenUp = this.socketCount;
         this.#gaveUpAt = now;
-      } else if (watch.asksForCheck()) void this.#check(watch);
+      } else if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
     }
     this.#watch();
   }
 
-  async #check(watch: SocketWatch): Promise<void> {
-    if (!(await this.#isFrozen())) return;
+  async #endPatienceIfFrozen(watch: SocketWatch): Promise<void> {
+    // A socket that has moved bytes in the meantime is slow, and its node is not frozen.
+    if (!(await this.#isFrozen()) || !watch.needsRaisedLimit) return;
     this.#patience = 1;
     watch.forgetPauses();
   }

@@ -1,20 +1,32 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RefusalError } from '@seriatim/protocol';
 import { UnreachableError } from '../contracts/error.ts';
 import type { BrokerConnection } from '../contracts/ports.ts';
+import { LOOK_MILLISECONDS } from './node-channel.ts';
 import { describeNodes } from './node-discovery.ts';
 
-/** The suspected node gets twice the time of the others, so that a slow link does not decide. */
-const ANSWER_MILLISECONDS = { suspect: 1_000, other: 500 };
+/** The suspect gets twice the time of the first other answer, plus this many looks. */
+const PAUSE_LOOKS = 8;
+const LOOKS_MAX = 50;
+const OTHERS_MAX = 2;
+/** After a check without a verdict, the next one waits for a multiple of its time. */
+const REST = { factor: 10, millisecondsMax: 3_000 };
+/** A probe outlives its check: with TLS, a node distrusts an address that hangs up early. */
+const PROBE_MILLISECONDS = 10_000;
 
-/**
- * Tells a frozen node from a link that pauses, by asking the node and the client's other addresses.
- * Each question has a new connection, because an open one might wait behind its own data.
- */
+/** One question on a new connection. An open connection might wait behind its own data. */
+interface Probe {
+  hasAnswer: boolean;
+}
+
+/** Tells a frozen node from a link that pauses. It compares the node's answer with those of others. */
 export class SilenceCheck {
   readonly #connect: (address: string) => BrokerConnection;
-  /** The address of each open connection. */
+  /** The address of each connection that the client has open. */
   readonly #addresses = new Map<BrokerConnection, string>();
-  /** The connections to one address share a check. */
-  readonly #running = new Map<string, Promise<boolean>>();
+  /** A check stays here during its rest. The connections to one address share it. */
+  readonly #checks = new Map<string, Promise<boolean>>();
+  readonly #probing = new Set<BrokerConnection>();
 
   constructor(connect: (address: string) => BrokerConnection) {
     this.#connect = connect;
@@ -24,42 +36,70 @@ export class SilenceCheck {
     this.#addresses.set(connection, address);
   }
 
+  /** The probes end with the client's last connection. */
   remove(connection: BrokerConnection): void {
-    this.#addresses.delete(connection);
+    if (!this.#addresses.delete(connection) || this.#addresses.size > 0) return;
+    for (const probing of this.#probing) probing.close();
+    this.#probing.clear();
   }
 
   /** True if another address answers, and this one does not. Never rejects. */
   isFrozen(address: string): Promise<boolean> {
-    let check = this.#running.get(address);
-    if (check === undefined) {
-      check = this.#check(address).finally(() => this.#running.delete(address));
-      this.#running.set(address, check);
-    }
+    const known = this.#checks.get(address);
+    if (known !== undefined) return known;
+    const began = performance.now();
+    const check = this.#compare(address);
+    this.#checks.set(address, check);
+    void check.then(async (isFrozen) => {
+      if (!isFrozen) await pause(Math.min(REST.factor * (performance.now() - began), REST.millisecondsMax));
+      this.#checks.delete(address);
+    });
     return check;
   }
 
-  async #check(suspect: string): Promise<boolean> {
-    const others = new Set(this.#addresses.values());
-    others.delete(suspect);
-    if (others.size === 0) return false;
-    const [suspectAnswers, ...answers] = await Promise.all([
-      this.#answers(suspect, ANSWER_MILLISECONDS.suspect),
-      ...[...others].map((other) => this.#answers(other, ANSWER_MILLISECONDS.other)),
-    ]);
-    return !suspectAnswers && answers.includes(true);
+  async #compare(address: string): Promise<boolean> {
+    const others = this.#othersThan(address).map((other) => this.#probe(other));
+    if (others.length === 0) return false;
+    const suspect = this.#probe(address);
+    let verdictAt = Number.POSITIVE_INFINITY;
+    for (let looks = 1; looks <= LOOKS_MAX; looks++) {
+      await pause(LOOK_MILLISECONDS);
+      if (suspect.hasAnswer) return false;
+      if (others.some(({ hasAnswer }) => hasAnswer)) verdictAt = Math.min(verdictAt, 2 * looks + PAUSE_LOOKS);
+      if (looks >= verdictAt) return true;
+    }
+    return false;
   }
 
-  /** A refusal is an answer too. */
-  async #answers(address: string, milliseconds: number): Promise<boolean> {
-    let connection: BrokerConnection | undefined;
-    try {
-      connection = this.#connect(address);
-      await describeNodes(connection, milliseconds);
-      return true;
-    } catch (error) {
-      return !(error instanceof UnreachableError);
-    } finally {
-      connection?.close();
+  /** Prefers connected addresses, because the client may be unable to reach the others. */
+  #othersThan(suspect: string): string[] {
+    const all = [...this.#addresses].filter(([, address]) => address !== suspect);
+    const connected = all.filter(([connection]) => connection.ready());
+    return [...new Set([...connected, ...all].map(([, address]) => address))].slice(0, OTHERS_MAX);
+  }
+
+  #probe(address: string): Probe {
+    const probe = { hasAnswer: false };
+    // A connection that can't be made gives no answer.
+    this.#ask(address, probe).catch(() => {});
+    return probe;
+  }
+
+  async #ask(address: string, probe: Probe): Promise<void> {
+    const connection = this.#connect(address);
+    this.#probing.add(connection);
+    const end = performance.now() + PROBE_MILLISECONDS;
+    while (this.#probing.has(connection) && performance.now() < end) {
+      probe.hasAnswer = await describeNodes(connection, end - performance.now()).then(() => true, isAnswer);
+      if (probe.hasAnswer) break;
+      await pause(LOOK_MILLISECONDS);
     }
+    if (this.#probing.delete(connection)) connection.close();
   }
 }
+
+/** A node's refusal is an answer too. */
+const isAnswer = (error: unknown): boolean =>
+  error instanceof RefusalError && !(error instanceof UnreachableError);
+
+const pause = (milliseconds: number): Promise<void> => sleep(milliseconds, undefined, { ref: false });

@@ -33,7 +33,6 @@ export class SocketWatch {
   /** The last pause between two parts of one write, counted in calls of {@link look}. */
   #pauseLooks = 0;
   #limit = SILENT_LOOKS_MAX;
-  #hasAskedForCheck = false;
 
   constructor(socket: Socket) {
     this.socket = socket;
@@ -51,21 +50,20 @@ export class SocketWatch {
     const wrote = this.#queued > 0 && flushed > flushedBefore;
     this.#silentLooks++;
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
-    if (wrote || read > this.#read) {
-      this.#silentLooks = 0;
-      this.#hasAskedForCheck = false;
-    }
+    if (wrote || read > this.#read) this.#silentLooks = 0;
     [this.#read, this.#written, this.#queued] = [read, written, queued];
     this.#limit = Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
     return this.#silentLooks < this.#limit;
   }
 
-  /** True once in each silence, if an answer is overdue and the limit is above its first value. */
-  asksForCheck(): boolean {
-    const isDue = this.#silentLooks >= OVERDUE_LOOKS && this.#limit > SILENT_LOOKS_MAX;
-    if (!isDue || this.#hasAskedForCheck) return false;
-    this.#hasAskedForCheck = true;
-    return true;
+  /** True if an answer is overdue, and the limit is above {@link SILENT_LOOKS_MAX}. */
+  get isInDoubt(): boolean {
+    return this.#silentLooks >= OVERDUE_LOOKS && this.#limit > SILENT_LOOKS_MAX;
+  }
+
+  /** True if only a raised limit keeps the socket open. */
+  get needsRaisedLimit(): boolean {
+    return this.#silentLooks >= SILENT_LOOKS_MAX;
   }
 
   /** Earlier pauses of a write no longer raise the limit. */

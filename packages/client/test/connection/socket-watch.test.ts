@@ -39,24 +39,29 @@ it('keeps a socket whose write moves with growing pauses, until it stops', () =>
   expect(look(100)).toBe(80);
 });
 
-it('asks for a check once in each silence, and only if its limit is raised', () => {
+it('is in doubt after 6 silent looks, and only if its limit is raised', () => {
   const { socket, watch } = setUp();
-  const asksAt = (patience: number): number[] => {
+  const after = (looks: number, patience: number): boolean[] => {
     socket.bytesRead++;
-    watch.look(patience);
-    const numbers = Array.from({ length: 11 }, (_, index) => index + 1);
-    return numbers.filter(() => watch.look(patience) && watch.asksForCheck());
+    for (let look = 0; look <= looks; look++) watch.look(patience);
+    return [watch.isInDoubt, watch.needsRaisedLimit];
   };
-  expect([1, 2, 2].map(asksAt)).toEqual([[], [6], [6]]);
+  expect([after(11, 1), after(5, 2), after(6, 2), after(12, 2), after(0, 2)]).toEqual([
+    [false, false],
+    [false, false],
+    [true, false],
+    [true, true],
+    [false, false],
+  ]);
 });
 
-it('asks for a check if the pauses of a write have raised its limit, and can forget them', () => {
+it('is in doubt if the pauses of a write have raised its limit, and can forget them', () => {
   const { handle, watch, look } = setUp();
   Object.assign(handle, { bytesWritten: 9_000, writeQueueSize: 1_000 });
   look(10);
   look(1, () => handle.writeQueueSize--);
   expect(look(16)).toBeNull();
-  expect(watch.asksForCheck()).toBe(true);
+  expect(watch.isInDoubt).toBe(true);
   watch.forgetPauses();
   expect(look(100)).toBe(1);
 });
