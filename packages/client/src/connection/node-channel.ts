@@ -33,6 +33,9 @@ const PATIENCE_MAX = 8;
 /** The patience returns to 1 when no socket was silent for this long. */
 const PATIENT_MILLISECONDS = 120_000;
 
+/** An upload that fills its link can make the node look frozen. After so many cuts, it may go on. */
+const UPLOAD_CUTS_MAX = 3;
+
 /** A node allows this many calls on one connection at a time. A proxy may allow fewer. */
 const CALLS_MAX = 1_024;
 /**
@@ -83,6 +86,8 @@ export class NodeChannel {
   #givenUp: number | null = null;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
+  #uploadCuts = 0;
+  #isChecking = false;
   #client: Client;
   #attempts = new ConnectAttempts();
   #dialledAt = Number.NEGATIVE_INFINITY;
@@ -227,7 +232,7 @@ export class NodeChannel {
   #lookAtSockets(): void {
     const now = performance.now();
     const since = now - this.#gaveUpAt;
-    if (since > PATIENT_MILLISECONDS) this.#patience = 1;
+    if (since > PATIENT_MILLISECONDS) [this.#patience, this.#uploadCuts] = [1, 0];
     if (
       this.#givenUp !== null &&
       this.socketCount > this.#givenUp &&
@@ -247,8 +252,13 @@ export class NodeChannel {
   }
 
   async #endPatienceIfFrozen(watch: SocketWatch): Promise<void> {
-    // A socket that has moved bytes in the meantime is slow, and its node is not frozen.
-    if (!(await this.#isFrozen()) || !watch.needsRaisedLimit) return;
+    if (this.#isChecking || (watch.isUploading && this.#uploadCuts >= UPLOAD_CUTS_MAX)) return;
+    this.#isChecking = true;
+    const isFrozen = await this.#isFrozen();
+    this.#isChecking = false;
+    // In the meantime, the socket may have moved bytes, or closed.
+    if (!isFrozen || !watch.needsRaisedLimit || !this.#sockets.includes(watch)) return;
+    if (watch.isUploading) this.#uploadCuts++;
     this.#patience = 1;
     watch.forgetPauses();
   }

@@ -7,10 +7,12 @@ import { describeNodes } from './node-discovery.ts';
 
 /** The suspect gets twice the time of the first other answer, plus this many looks. */
 const PAUSE_LOOKS = 8;
+/** If nobody has answered by then, the client's own link is down. */
 const LOOKS_MAX = 50;
+/** Two, because one of the others may be down too. */
 const OTHERS_MAX = 2;
-/** After a check without a verdict, the next one waits for a multiple of its time. */
-const REST = { factor: 10, millisecondsMax: 3_000 };
+/** The pause after a check that found nothing. It spares a slow link. */
+const REST_MILLISECONDS = 1_000;
 /** A probe outlives its check: with TLS, a node distrusts an address that hangs up early. */
 const PROBE_MILLISECONDS = 10_000;
 
@@ -47,11 +49,10 @@ export class SilenceCheck {
   isFrozen(address: string): Promise<boolean> {
     const known = this.#checks.get(address);
     if (known !== undefined) return known;
-    const began = performance.now();
     const check = this.#compare(address);
     this.#checks.set(address, check);
     void check.then(async (isFrozen) => {
-      if (!isFrozen) await pause(Math.min(REST.factor * (performance.now() - began), REST.millisecondsMax));
+      if (!isFrozen) await pause(REST_MILLISECONDS);
       this.#checks.delete(address);
     });
     return check;

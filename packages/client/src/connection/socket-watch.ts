@@ -7,6 +7,8 @@ import type { Socket } from 'node:net';
 const SILENT_LOOKS_MAX = 12;
 /** After this many silent calls of `look`, the answer to a ping is overdue. */
 const OVERDUE_LOOKS = 6;
+/** So many bytes without an answer can fill a slow link. */
+const UPLOAD_BYTES = 32 * 1024;
 /** During a write, the limit is at least this factor times the last pause of that write. */
 const PAUSES_MAX = 4;
 
@@ -33,6 +35,7 @@ export class SocketWatch {
   /** The last pause between two parts of one write, counted in calls of {@link look}. */
   #pauseLooks = 0;
   #limit = SILENT_LOOKS_MAX;
+  #writtenBeforeRead = 0;
 
   constructor(socket: Socket) {
     this.socket = socket;
@@ -50,6 +53,7 @@ export class SocketWatch {
     const wrote = this.#queued > 0 && flushed > flushedBefore;
     this.#silentLooks++;
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
+    if (read > this.#read) this.#writtenBeforeRead = this.#written;
     if (wrote || read > this.#read) this.#silentLooks = 0;
     [this.#read, this.#written, this.#queued] = [read, written, queued];
     this.#limit = Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
@@ -64,6 +68,10 @@ export class SocketWatch {
   /** True if only a raised limit keeps the socket open. */
   get needsRaisedLimit(): boolean {
     return this.#silentLooks >= SILENT_LOOKS_MAX;
+  }
+
+  get isUploading(): boolean {
+    return this.#written - this.#writtenBeforeRead >= UPLOAD_BYTES;
   }
 
   /** Earlier pauses of a write no longer raise the limit. */

@@ -43,7 +43,7 @@ function open(address: string, transport = grpcTransport({})): BrokerConnection 
 
 /**
  * Forwards to `port`. `freeze` stops all bytes of the open sockets, and closes nothing. `freezeAll`
- * also stops those of later sockets.
+ * also stops those of later sockets, until `thaw`.
  */
 function forwarder(port: number) {
   const sockets: Socket[] = [];
@@ -64,7 +64,10 @@ function forwarder(port: number) {
     forwards = false;
     freeze();
   };
-  return { server, freeze, freezeAll };
+  const thaw = (): void => {
+    forwards = true;
+  };
+  return { server, freeze, freezeAll, thaw };
 }
 
 const outcomeOf = (connection: BrokerConnection, timeout = 60_000): Promise<unknown> =>
@@ -238,13 +241,16 @@ describe('a connection that false alarms have made patient', () => {
     const transport = grpcTransport({});
     const connection = open(`127.0.0.1:${await listen(own.server)}`, transport);
     const toOther = open(`127.0.0.1:${await listen(other.server)}`, transport);
-    for (let alarm = 0; alarm < 3; alarm++) {
+    const raiseFalseAlarms = async (count: number): Promise<void> => {
+      for (let alarm = 0; alarm < count; alarm++) {
+        await expect.poll(() => outcomeOf(connection)).toBe('ok');
+        own.freeze();
+        expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
+      }
       await expect.poll(() => outcomeOf(connection)).toBe('ok');
-      own.freeze();
-      expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
-    }
-    await expect.poll(() => outcomeOf(connection)).toBe('ok');
-    return { own, other, connection, toOther };
+    };
+    await raiseFalseAlarms(3);
+    return { own, other, connection, toOther, raiseFalseAlarms };
   }
 
   it('gives a frozen node up if another node answers', async () => {
@@ -252,6 +258,19 @@ describe('a connection that false alarms have made patient', () => {
     own.freezeAll();
     expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
   });
+
+  it('cuts an upload only three times, because the upload itself may be the cause', async () => {
+    const { own, connection, raiseFalseAlarms } = await afterFalseAlarms();
+    const outcomes: unknown[] = [];
+    for (const timeout of [60_000, 60_000, 60_000, 3_000]) {
+      if (outcomes.length > 0) await raiseFalseAlarms(2);
+      own.freezeAll();
+      const upload = connection.call('GetRoute', { topic: 'x'.repeat(60_000), group: 'g' }, timeout);
+      outcomes.push(await upload.catch(({ code }) => code));
+      own.thaw();
+    }
+    expect(outcomes).toEqual(['PEER_UNREACHABLE', 'PEER_UNREACHABLE', 'PEER_UNREACHABLE', 'DEADLINE']);
+  }, 120_000);
 
   it('waits if no node answers, or if its node answers on a new socket', async () => {
     const [cutOff, stalled] = await Promise.all([afterFalseAlarms(), afterFalseAlarms()]);

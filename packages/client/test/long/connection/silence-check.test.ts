@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RefusalError } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
-import { SilenceCheck } from '../../src/connection/silence-check.ts';
-import { UnreachableError } from '../../src/contracts/error.ts';
-import type { BrokerConnection } from '../../src/contracts/ports.ts';
+import { SilenceCheck } from '../../../src/connection/silence-check.ts';
+import { UnreachableError } from '../../../src/contracts/error.ts';
+import type { BrokerConnection } from '../../../src/contracts/ports.ts';
 
 const answer = async () => ({});
 const silent = () => new Promise(() => {});
