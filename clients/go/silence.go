@@ -25,8 +25,10 @@ const (
 	probeLife = 20 * time.Second
 
 	verdictLife = 2 * time.Second
-	// No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly.
+	// After seriesMax verdicts, each within this time of the last, checks stop for this time.
+	// So wrong verdicts can't stop a transfer again and again.
 	verdictInterval = 30 * time.Second
+	seriesMax       = 3
 )
 
 // silenceMax is how long a stream waits for a sign of life if no other endpoint can be compared.
@@ -66,6 +68,8 @@ type silenceCheck struct {
 	answers     map[string]uint64
 	nextCheck   map[string]time.Time
 	silentUntil map[string]time.Time
+	series      int
+	seriesUntil time.Time
 	restUntil   time.Time
 }
 
@@ -139,8 +143,16 @@ func (s *silenceCheck) check(endpoint string) {
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.nextCheck[endpoint] = now.Add(min(checkIntervalFactor*now.Sub(began), checkIntervalMax))
-	if silent && s.answers[endpoint] == answers {
-		s.silentUntil[endpoint], s.restUntil = now.Add(verdictLife), now.Add(verdictInterval)
+	if !silent || s.answers[endpoint] != answers {
+		return
+	}
+	if now.After(s.seriesUntil) {
+		s.series = 0
+	}
+	s.series++
+	s.silentUntil[endpoint], s.seriesUntil = now.Add(verdictLife), now.Add(verdictInterval)
+	if s.series >= seriesMax {
+		s.restUntil = s.seriesUntil
 	}
 }
 

@@ -57,10 +57,14 @@ func TestOnlyANodeThatAloneGivesNoAnswerIsSilent(t *testing.T) {
 	equal(t, silence.compare(frozen, frozenEndpoint(t)), false)
 }
 
-func TestNoCheckFollowsSoonAfterAVerdict(t *testing.T) {
+func TestChecksRestOnlyAfterThreeVerdictsInARow(t *testing.T) {
 	n := startNode(t)
 	frozen := frozenEndpoint(t)
 	silence := n.client(frozen).silence
+	for range 2 {
+		silence.check(frozen)
+		equal(t, silence.restUntil, time.Time{})
+	}
 	silence.check(frozen)
 	equal(t, silence.isSilent(n.address), false)
 	equal(t, silence.nextCheck[n.address], time.Time{})

@@ -69,9 +69,20 @@ def test_a_probe_shows_the_token_and_takes_a_refusal_as_an_answer(node, frozen):
     assert node.greeting["authorization"] == "Bearer secret"
 
 
-def test_an_answer_ends_a_verdict_and_no_check_follows_soon(node, frozen, monkeypatch):
+def test_a_check_follows_two_verdicts(node, frozen, monkeypatch):
     check, checked = Client([frozen, node.address])._link.silence, threading.Event()
-    check.check(frozen)
+    monkeypatch.setattr(check, "compare", lambda *_: True)
+    for _ in range(2):
+        check.check(frozen)
+    monkeypatch.setattr(check, "check", lambda _: checked.set())
+    assert not check.is_silent(node.address)
+    assert checked.wait(WAIT)
+
+
+def test_an_answer_ends_a_verdict_and_no_check_follows_three_soon(node, frozen, monkeypatch):
+    check, checked = Client([frozen, node.address])._link.silence, threading.Event()
+    for _ in range(3):
+        check.check(frozen)
     assert check.is_silent(frozen)
     check.heard(frozen)
     monkeypatch.setattr(check, "check", lambda _: checked.set())

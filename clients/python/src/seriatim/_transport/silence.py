@@ -24,8 +24,10 @@ LOOK_SECONDS, LOOKS_MAX = 0.1, 30
 PAUSE_LOOKS = 10  # A node may pause for this long.
 # After a slow check, the endpoint's next one waits longer. That spares a slow link.
 CHECK_INTERVAL_FACTOR, CHECK_INTERVAL_SECONDS_MAX = 10, 3
-# No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly.
+# After SERIES_MAX verdicts, each within this time of the last, checks stop for this time.
+# So wrong verdicts can't stop a transfer again and again.
 VERDICT_INTERVAL_SECONDS = 30
+SERIES_MAX = 3
 VERDICT_LIFE_SECONDS = 2
 # A probe outlives its check: with TLS, a node distrusts an address that hangs up early.
 PROBE_LIFE_SECONDS = 20
@@ -50,6 +52,8 @@ class SilenceCheck:
         self._answers = dict.fromkeys(endpoints, 0)
         self._next_check = dict.fromkeys(endpoints, -math.inf)
         self._silent_until = dict.fromkeys(endpoints, -math.inf)
+        self._series = 0
+        self._series_until = -math.inf
         self._rest_until = -math.inf
 
     def watch(self, endpoint: str, call: Callable[[], Out], wait_seconds: float = 0) -> Out:
@@ -104,7 +108,10 @@ class SilenceCheck:
             self._next_check[endpoint] = now + min(CHECK_INTERVAL_FACTOR * (now - began), CHECK_INTERVAL_SECONDS_MAX)
             if silent and self._answers[endpoint] == answers:
                 self._silent_until[endpoint] = now + VERDICT_LIFE_SECONDS
-                self._rest_until = now + VERDICT_INTERVAL_SECONDS
+                self._series = self._series + 1 if now < self._series_until else 1
+                self._series_until = now + VERDICT_INTERVAL_SECONDS
+                if self._series >= SERIES_MAX:
+                    self._rest_until = self._series_until
 
     def compare(self, suspect: str, other: str) -> bool:
         """True if the suspect has not answered in twice the other's time, plus a pause."""

@@ -33,8 +33,13 @@ final class SilenceCheck {
   private static final long CHECK_INTERVAL_MS_MAX = 3_000;
   private static final long VERDICT_LIFE_MS = 2_000;
 
-  /** No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly. */
+  /**
+   * After SERIES_MAX verdicts, each within this time of the last, checks stop for this time. So
+   * wrong verdicts can't stop a transfer again and again.
+   */
   private static final long VERDICT_INTERVAL_MS = 30_000;
+
+  private static final int SERIES_MAX = 3;
 
   private final List<String> endpoints;
 
@@ -44,6 +49,8 @@ final class SilenceCheck {
   private final Map<String, Long> nextCheckMs = new HashMap<>();
   private final Map<String, Long> silentUntilMs = new HashMap<>();
   private final Map<String, Long> answers = new HashMap<>();
+  private int series;
+  private long seriesUntilMs;
   private long restUntilMs;
 
   SilenceCheck(List<String> endpoints, Function<String, Future<?>> probe) {
@@ -138,6 +145,10 @@ final class SilenceCheck {
       return;
     }
     silentUntilMs.put(endpoint, now + VERDICT_LIFE_MS);
-    restUntilMs = now + VERDICT_INTERVAL_MS;
+    series = now < seriesUntilMs ? series + 1 : 1;
+    seriesUntilMs = now + VERDICT_INTERVAL_MS;
+    if (series >= SERIES_MAX) {
+      restUntilMs = seriesUntilMs;
+    }
   }
 }

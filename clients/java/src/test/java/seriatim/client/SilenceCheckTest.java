@@ -13,6 +13,8 @@ import java.net.ServerSocket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,6 +101,31 @@ class SilenceCheckTest {
     }
     connections.silence.heard(endpoint(frozen));
     assertFalse(connections.silence.isSilent(endpoint(frozen)));
+  }
+
+  @Test
+  @Timeout(value = 25, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void restsOnlyAfterThreeVerdictsInARow() throws InterruptedException {
+    var probes = new AtomicInteger();
+    var silence = new AtomicReference<SilenceCheck>();
+    silence.set(
+        new SilenceCheck(
+            List.of("a", "b", "c", "d"),
+            endpoint -> {
+              // Each check probes its suspect first, and then the other endpoint.
+              if (probes.incrementAndGet() % 2 == 0) {
+                silence.get().heard(endpoint);
+              }
+              return new CompletableFuture<>();
+            }));
+    for (String endpoint : List.of("a", "b", "c")) {
+      while (!silence.get().isSilent(endpoint)) {
+        Thread.sleep(10);
+      }
+    }
+    assertFalse(silence.get().isSilent("d"));
+    Thread.sleep(SilenceCheck.LOOK_MS);
+    assertEquals(6, probes.get());
   }
 
   private GetCapabilitiesResponse attempt() {
