@@ -30,7 +30,7 @@ const LEAVE_MILLISECONDS = 1_000;
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
-/** The patience returns to 1 when no socket was silent for this long. */
+/** The patience returns to 1 when no socket was given up, and no upload needed it, for this long. */
 const PATIENT_MILLISECONDS = 120_000;
 
 /** An upload that fills its link can make the node look frozen. After so many cuts, it may go on. */
@@ -85,6 +85,7 @@ export class NodeChannel {
   /** {@link socketCount} when a silent socket was closed; null after the next connection. */
   #givenUp: number | null = null;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
+  #uploadStalledAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #uploadCuts = 0;
   #isChecking = false;
@@ -232,7 +233,8 @@ export class NodeChannel {
   #lookAtSockets(): void {
     const now = performance.now();
     const since = now - this.#gaveUpAt;
-    if (since > PATIENT_MILLISECONDS) [this.#patience, this.#uploadCuts] = [1, 0];
+    const quiet = Math.min(since, now - this.#uploadStalledAt);
+    if (quiet > PATIENT_MILLISECONDS) [this.#patience, this.#uploadCuts] = [1, 0];
     if (
       this.#givenUp !== null &&
       this.socketCount > this.#givenUp &&
@@ -246,9 +248,21 @@ export class NodeChannel {
         reset(watch.socket);
         this.#givenUp = this.socketCount;
         this.#gaveUpAt = now;
-      } else if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
+        continue;
+      }
+      if (this.#patience > 1) this.#confirmArrival(watch);
+      if (watch.isUploading && watch.needsRaisedLimit) this.#uploadStalledAt = now;
+      if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
     }
     this.#watch();
+  }
+
+  #confirmArrival(watch: SocketWatch): void {
+    for (const { transport } of this.#subchannels) {
+      if (!transport || transport.session.destroyed) continue;
+      if (transport.session.socket.localPort === watch.socket.localPort)
+        watch.confirmArrival(transport.session);
+    }
   }
 
   async #endPatienceIfFrozen(watch: SocketWatch): Promise<void> {

@@ -1,3 +1,4 @@
+import type { Http2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 
 /**
@@ -7,8 +8,10 @@ import type { Socket } from 'node:net';
 const SILENT_LOOKS_MAX = 12;
 /** After this many silent calls of `look`, the answer to a ping is overdue. */
 const OVERDUE_LOOKS = 6;
-/** So many bytes without an answer can fill a slow link. */
+/** So many bytes that have not arrived yet can fill a slow link. */
 const UPLOAD_BYTES = 32 * 1024;
+/** Fewer bytes than this are not worth a ping. */
+const CONFIRM_BYTES = 4 * 1024;
 /** During a write, the limit is at least this factor times the last pause of that write. */
 const PAUSES_MAX = 4;
 
@@ -35,7 +38,9 @@ export class SocketWatch {
   /** The last pause between two parts of one write, counted in calls of {@link look}. */
   #pauseLooks = 0;
   #limit = SILENT_LOOKS_MAX;
-  #writtenBeforeRead = 0;
+  /** How many of the written bytes are known to have arrived. */
+  #arrived = 0;
+  #isConfirming = false;
 
   constructor(socket: Socket) {
     this.socket = socket;
@@ -53,7 +58,6 @@ export class SocketWatch {
     const wrote = this.#queued > 0 && flushed > flushedBefore;
     this.#silentLooks++;
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
-    if (read > this.#read) this.#writtenBeforeRead = this.#written;
     if (wrote || read > this.#read) this.#silentLooks = 0;
     [this.#read, this.#written, this.#queued] = [read, written, queued];
     this.#limit = Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
@@ -70,8 +74,23 @@ export class SocketWatch {
     return this.#silentLooks >= SILENT_LOOKS_MAX;
   }
 
+  /** True if many written bytes have no confirmation from {@link confirmArrival}. */
   get isUploading(): boolean {
-    return this.#written - this.#writtenBeforeRead >= UPLOAD_BYTES;
+    return this.#written - this.#arrived >= UPLOAD_BYTES;
+  }
+
+  /**
+   * Sends a ping behind the written bytes. Only its answer shows that they have arrived: any other
+   * frame may have left the node before them.
+   */
+  confirmArrival(session: Pick<Http2Session, 'ping'>): void {
+    const written = this.#written;
+    if (this.#isConfirming || written - this.#arrived < CONFIRM_BYTES) return;
+    this.#isConfirming = true;
+    session.ping((error) => {
+      this.#isConfirming = false;
+      if (error === null) this.#arrived = written;
+    });
   }
 
   /** Earlier pauses of a write no longer raise the limit. */

@@ -66,6 +66,27 @@ it('is in doubt if the pauses of a write have raised its limit, and can forget t
   expect(look(100)).toBe(1);
 });
 
+it('counts bytes as an upload until a ping behind them has its answer', () => {
+  const { socket, handle, watch } = setUp();
+  const pings: ((error: Error | null) => void)[] = [];
+  const session = { ping: (onAnswer: (typeof pings)[0]) => pings.push(onAnswer) };
+  const write = (bytes: number): boolean => {
+    handle.bytesWritten += bytes;
+    socket.bytesRead++;
+    watch.look();
+    watch.confirmArrival(session as never);
+    return watch.isUploading;
+  };
+  expect([write(100), pings.length]).toEqual([false, 0]);
+  expect([write(5_000), write(40_000), write(0), pings.length]).toEqual([false, true, true, 1]);
+  pings[0]?.(null);
+  expect(write(0)).toBe(true);
+  pings[1]?.(new Error('cancelled'));
+  expect(write(0)).toBe(true);
+  pings[2]?.(null);
+  expect([write(0), pings.length]).toEqual([false, 3]);
+});
+
 it('sees the progress of a write on a real socket', async () => {
   const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { constants, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { grpcTransport } from '../../../src/connection/grpc-transport.ts';
 import type { BrokerConnection } from '../../../src/contracts/ports.ts';
@@ -41,9 +42,13 @@ function open(address: string, transport = grpcTransport({})): BrokerConnection 
   return connection;
 }
 
+/** An HTTP/2 frame that adds one byte to the window of the connection. */
+const WINDOW_UPDATE = Buffer.from('00000408000000000000000001', 'hex');
+
 /**
  * Forwards to `port`. `freeze` stops all bytes of the open sockets, and closes nothing. `freezeAll`
- * also stops those of later sockets, until `thaw`.
+ * also stops those of later sockets, until `thaw`. `sendLateFrame` writes to the client, as if a
+ * frame had still been on its way.
  */
 function forwarder(port: number) {
   const sockets: Socket[] = [];
@@ -67,7 +72,11 @@ function forwarder(port: number) {
   const thaw = (): void => {
     forwards = true;
   };
-  return { server, freeze, freezeAll, thaw };
+  const sendLateFrame = (): void => {
+    const nears = sockets.filter((_, index) => index % 2 === 0);
+    for (const near of nears) near.write(WINDOW_UPDATE);
+  };
+  return { server, freeze, freezeAll, thaw, sendLateFrame };
 }
 
 const outcomeOf = (connection: BrokerConnection, timeout = 60_000): Promise<unknown> =>
@@ -259,17 +268,43 @@ describe('a connection that false alarms have made patient', () => {
     expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
   });
 
-  it('cuts an upload only three times, because the upload itself may be the cause', async () => {
-    const { own, connection, raiseFalseAlarms } = await afterFalseAlarms();
-    const outcomes: unknown[] = [];
-    for (const timeout of [60_000, 60_000, 60_000, 3_000]) {
-      if (outcomes.length > 0) await raiseFalseAlarms(2);
+  const upload = (connection: BrokerConnection, timeout: number): Promise<unknown> =>
+    connection.call('GetRoute', { topic: 'x'.repeat(60_000), group: 'g' }, timeout).catch(({ code }) => code);
+
+  async function afterThreeCutUploads() {
+    const patient = await afterFalseAlarms();
+    const { own, connection, raiseFalseAlarms } = patient;
+    const stalledUpload = async (timeout: number): Promise<unknown> => {
       own.freezeAll();
-      const upload = connection.call('GetRoute', { topic: 'x'.repeat(60_000), group: 'g' }, timeout);
-      outcomes.push(await upload.catch(({ code }) => code));
-      own.thaw();
+      const outcome = upload(connection, timeout);
+      await sleep(300);
+      own.sendLateFrame();
+      return outcome.finally(own.thaw);
+    };
+    for (let cut = 0; cut < 3; cut++) {
+      expect(await stalledUpload(60_000)).toBe('PEER_UNREACHABLE');
+      await raiseFalseAlarms(2);
     }
-    expect(outcomes).toEqual(['PEER_UNREACHABLE', 'PEER_UNREACHABLE', 'PEER_UNREACHABLE', 'DEADLINE']);
+    return { ...patient, stalledUpload };
+  }
+
+  it('cuts an upload only three times, because the upload itself may be the cause', async () => {
+    const { stalledUpload } = await afterThreeCutUploads();
+    const outcome = stalledUpload(4_000);
+    // The two minutes since the last cut end while the upload waits.
+    await sleep(2_500);
+    const now = performance.now.bind(performance);
+    vi.spyOn(performance, 'now').mockImplementation(() => now() + 118_000);
+    expect(await outcome).toBe('DEADLINE');
+  }, 120_000);
+
+  it('does not count an upload that has arrived', async () => {
+    const { own, connection, raiseFalseAlarms } = await afterThreeCutUploads();
+    await raiseFalseAlarms(1);
+    expect(await upload(connection, 60_000)).toBe('UNKNOWN_TOPIC');
+    await sleep(500);
+    own.freezeAll();
+    expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
   }, 120_000);
 
   it('waits if no node answers, or if its node answers on a new socket', async () => {
