@@ -30,7 +30,7 @@ const LEAVE_MILLISECONDS = 1_000;
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
-/** The patience returns to 1 when no socket was given up, and no upload needed it, for this long. */
+/** The patience and the count of cuts start again this long after the last silent socket. */
 const PATIENT_MILLISECONDS = 120_000;
 
 /** An upload that fills its link can make the node look frozen. After so many cuts, it may go on. */
@@ -85,7 +85,6 @@ export class NodeChannel {
   /** {@link socketCount} when a silent socket was closed; null after the next connection. */
   #givenUp: number | null = null;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
-  #uploadStalledAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #uploadCuts = 0;
   #isChecking = false;
@@ -227,14 +226,15 @@ export class NodeChannel {
 
   readonly #look = (): void => {
     if (this.#calls.size > 0) this.#lookAtSockets();
+    if (this.#patience > 1) this.#confirmUploads();
     this.#lookAtDial();
   };
 
   #lookAtSockets(): void {
     const now = performance.now();
     const since = now - this.#gaveUpAt;
-    const quiet = Math.min(since, now - this.#uploadStalledAt);
-    if (quiet > PATIENT_MILLISECONDS) [this.#patience, this.#uploadCuts] = [1, 0];
+    const uploadStalls = this.#sockets.some((watch) => watch.isUploading && watch.needsRaisedLimit);
+    if (since > PATIENT_MILLISECONDS && !uploadStalls) [this.#patience, this.#uploadCuts] = [1, 0];
     if (
       this.#givenUp !== null &&
       this.socketCount > this.#givenUp &&
@@ -248,20 +248,18 @@ export class NodeChannel {
         reset(watch.socket);
         this.#givenUp = this.socketCount;
         this.#gaveUpAt = now;
-        continue;
-      }
-      if (this.#patience > 1) this.#confirmArrival(watch);
-      if (watch.isUploading && watch.needsRaisedLimit) this.#uploadStalledAt = now;
-      if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
+      } else if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
     }
     this.#watch();
   }
 
-  #confirmArrival(watch: SocketWatch): void {
+  /** Also without calls: an upload that has ended must not count when the node freezes later. */
+  #confirmUploads(): void {
     for (const { transport } of this.#subchannels) {
       if (!transport || transport.session.destroyed) continue;
-      if (transport.session.socket.localPort === watch.socket.localPort)
-        watch.confirmArrival(transport.session);
+      const { session } = transport;
+      const watch = this.#sockets.find(({ socket }) => socket.localPort === session.socket.localPort);
+      watch?.confirmArrival(session, () => this.#watch());
     }
   }
 

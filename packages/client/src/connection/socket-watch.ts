@@ -10,7 +10,7 @@ const SILENT_LOOKS_MAX = 12;
 const OVERDUE_LOOKS = 6;
 /** So many bytes that have not arrived yet can fill a slow link. */
 const UPLOAD_BYTES = 32 * 1024;
-/** Fewer bytes than this are not worth a ping. */
+/** Fewer bytes get no ping. Otherwise the bytes of each ping would cause the next one. */
 const CONFIRM_BYTES = 4 * 1024;
 /** During a write, the limit is at least this factor times the last pause of that write. */
 const PAUSES_MAX = 4;
@@ -51,8 +51,7 @@ export class SocketWatch {
    * `patience` is a factor for {@link SILENT_LOOKS_MAX}.
    */
   look(patience = 1): boolean {
-    const handle: Handle | null = Reflect.get(this.socket, '_handle');
-    const { bytesWritten: written = 0, writeQueueSize: queued = 0 } = handle ?? {};
+    const { bytesWritten: written = 0, writeQueueSize: queued = 0 } = this.#handle ?? {};
     const read = this.socket.bytesRead;
     const [flushed, flushedBefore] = [written - queued, this.#written - this.#queued];
     const wrote = this.#queued > 0 && flushed > flushedBefore;
@@ -62,6 +61,10 @@ export class SocketWatch {
     [this.#read, this.#written, this.#queued] = [read, written, queued];
     this.#limit = Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
     return this.#silentLooks < this.#limit;
+  }
+
+  get #handle(): Handle | null {
+    return Reflect.get(this.socket, '_handle');
   }
 
   /** True if an answer is overdue, and the limit is above {@link SILENT_LOOKS_MAX}. */
@@ -83,13 +86,15 @@ export class SocketWatch {
    * Sends a ping behind the written bytes. Only its answer shows that they have arrived: any other
    * frame may have left the node before them.
    */
-  confirmArrival(session: Pick<Http2Session, 'ping'>): void {
-    const written = this.#written;
+  confirmArrival(session: Pick<Http2Session, 'ping'>, onArrival: () => void): void {
+    const written = this.#handle?.bytesWritten ?? 0;
     if (this.#isConfirming || written - this.#arrived < CONFIRM_BYTES) return;
     this.#isConfirming = true;
     session.ping((error) => {
       this.#isConfirming = false;
-      if (error === null) this.#arrived = written;
+      if (error !== null) return;
+      this.#arrived = written;
+      onArrival();
     });
   }
 

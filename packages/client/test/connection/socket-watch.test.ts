@@ -74,7 +74,7 @@ it('counts bytes as an upload until a ping behind them has its answer', () => {
     handle.bytesWritten += bytes;
     socket.bytesRead++;
     watch.look();
-    watch.confirmArrival(session as never);
+    watch.confirmArrival(session as never, () => {});
     return watch.isUploading;
   };
   expect([write(100), pings.length]).toEqual([false, 0]);
