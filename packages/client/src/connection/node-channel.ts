@@ -87,6 +87,8 @@ export class NodeChannel {
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #uploadCuts = 0;
+  /** How many bytes were on their way at the last cut of an upload. */
+  #cutBytes = 0;
   #isChecking = false;
   #client: Client;
   #attempts = new ConnectAttempts();
@@ -253,13 +255,18 @@ export class NodeChannel {
     this.#watch();
   }
 
-  /** Also without calls: an upload that has ended must not count when the node freezes later. */
+  /** Runs also without calls, so that a finished upload does not count at a later freeze. */
   #confirmUploads(): void {
     for (const { transport } of this.#subchannels) {
       if (!transport || transport.session.destroyed) continue;
       const { session } = transport;
       const watch = this.#sockets.find(({ socket }) => socket.localPort === session.socket.localPort);
-      watch?.confirmArrival(session, () => this.#watch());
+      watch?.confirmArrival(session, () => {
+        // The link can take such an upload. So the node was frozen at the cuts.
+        if (watch.hasCarried(this.#cutBytes)) this.#uploadCuts = 0;
+        // Bytes that were written behind the ping need another one.
+        this.#watch();
+      });
     }
   }
 
@@ -270,7 +277,10 @@ export class NodeChannel {
     this.#isChecking = false;
     // In the meantime, the socket may have moved bytes, or closed.
     if (!isFrozen || !watch.needsRaisedLimit || !this.#sockets.includes(watch)) return;
-    if (watch.isUploading) this.#uploadCuts++;
+    if (watch.isUploading) {
+      this.#uploadCuts++;
+      this.#cutBytes = watch.unconfirmedBytes;
+    }
     this.#patience = 1;
     watch.forgetPauses();
   }

@@ -41,6 +41,7 @@ export class SocketWatch {
   /** How many of the written bytes are known to have arrived. */
   #arrived = 0;
   #isConfirming = false;
+  #hasStalled = false;
 
   constructor(socket: Socket) {
     this.socket = socket;
@@ -58,6 +59,7 @@ export class SocketWatch {
     this.#silentLooks++;
     if (wrote && queued > 0 && written === this.#written) this.#pauseLooks = this.#silentLooks;
     if (wrote || read > this.#read) this.#silentLooks = 0;
+    if (this.needsRaisedLimit) this.#hasStalled = true;
     [this.#read, this.#written, this.#queued] = [read, written, queued];
     this.#limit = Math.max(SILENT_LOOKS_MAX * patience, queued > 0 ? PAUSES_MAX * this.#pauseLooks : 0);
     return this.#silentLooks < this.#limit;
@@ -77,9 +79,18 @@ export class SocketWatch {
     return this.#silentLooks >= SILENT_LOOKS_MAX;
   }
 
-  /** True if many written bytes have no confirmation from {@link confirmArrival}. */
+  /** Written bytes that may not have arrived. Without {@link confirmArrival}, that is all of them. */
+  get unconfirmedBytes(): number {
+    return (this.#handle?.bytesWritten ?? 0) - this.#arrived;
+  }
+
   get isUploading(): boolean {
-    return this.#written - this.#arrived >= UPLOAD_BYTES;
+    return this.unconfirmedBytes >= UPLOAD_BYTES;
+  }
+
+  /** True if so many bytes have arrived without a stall, and no upload goes on. */
+  hasCarried(bytes: number): boolean {
+    return !this.#hasStalled && this.#arrived >= bytes && !this.isUploading;
   }
 
   /**

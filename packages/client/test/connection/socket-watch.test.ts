@@ -87,6 +87,20 @@ it('counts bytes as an upload until a ping behind them has its answer', () => {
   expect([write(0), pings.length]).toEqual([false, 3]);
 });
 
+it('has carried bytes if they have arrived, few are on their way, and it never stalled', () => {
+  const { handle, watch } = setUp();
+  const session = { ping: (onAnswer: (error: null) => void) => onAnswer(null) };
+  handle.bytesWritten = 50_000;
+  expect(watch.hasCarried(50_000)).toBe(false);
+  watch.confirmArrival(session as never, () => {});
+  expect([watch.hasCarried(50_000), watch.hasCarried(50_001)]).toEqual([true, false]);
+  handle.bytesWritten = 100_000;
+  expect(watch.hasCarried(50_000)).toBe(false);
+  for (let look = 0; look < 12; look++) watch.look(2);
+  watch.confirmArrival(session as never, () => {});
+  expect(watch.hasCarried(50_000)).toBe(false);
+});
+
 it('sees the progress of a write on a real socket', async () => {
   const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');

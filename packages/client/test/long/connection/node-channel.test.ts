@@ -268,9 +268,10 @@ describe('a connection that false alarms have made patient', () => {
     expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
   });
 
-  const upload = (connection: BrokerConnection, timeout: number): Promise<unknown> =>
-    connection.call('GetRoute', { topic: 'x'.repeat(60_000), group: 'g' }, timeout).catch(({ code }) => code);
+  const upload = (connection: BrokerConnection, timeout: number, bytes = 60_000): Promise<unknown> =>
+    connection.call('GetRoute', { topic: 'x'.repeat(bytes), group: 'g' }, timeout).catch(({ code }) => code);
 
+  /** Ends with a limit of 4.8 s. One more false alarm raises it to 9.6 s. */
   async function afterThreeCutUploads() {
     const patient = await afterFalseAlarms();
     const { own, connection, raiseFalseAlarms } = patient;
@@ -289,22 +290,28 @@ describe('a connection that false alarms have made patient', () => {
   }
 
   it('cuts an upload only three times, because the upload itself may be the cause', async () => {
-    const { stalledUpload } = await afterThreeCutUploads();
-    const outcome = stalledUpload(4_000);
+    const { stalledUpload, raiseFalseAlarms } = await afterThreeCutUploads();
+    await raiseFalseAlarms(1);
+    const outcome = stalledUpload(5_500);
+    await sleep(4_000);
     // The two minutes since the last cut end while the upload waits.
-    await sleep(2_500);
     const now = performance.now.bind(performance);
-    vi.spyOn(performance, 'now').mockImplementation(() => now() + 118_000);
+    vi.spyOn(performance, 'now').mockImplementation(() => now() + 120_000);
     expect(await outcome).toBe('DEADLINE');
   }, 120_000);
 
-  it('does not count an upload that has arrived', async () => {
-    const { own, connection, raiseFalseAlarms } = await afterThreeCutUploads();
-    await raiseFalseAlarms(1);
-    expect(await upload(connection, 60_000)).toBe('UNKNOWN_TOPIC');
-    await sleep(500);
-    own.freezeAll();
-    expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
+  it('gives a frozen node up again after the link has carried an upload', async () => {
+    const [smaller, larger] = await Promise.all([afterThreeCutUploads(), afterThreeCutUploads()]);
+    const afterUpload = async (bytes: number, { own, connection, raiseFalseAlarms }: typeof smaller) => {
+      // The limit is now above the deadlines below.
+      await raiseFalseAlarms(1);
+      expect(await upload(connection, 60_000, bytes)).toBe('UNKNOWN_TOPIC');
+      await sleep(1_500);
+      own.freezeAll();
+    };
+    await Promise.all([afterUpload(40_000, smaller), afterUpload(100_000, larger)]);
+    const outcomes = [outcomeOf(smaller.connection, 8_000), upload(larger.connection, 8_000)];
+    expect(await Promise.all(outcomes)).toEqual(['PEER_UNREACHABLE unknown', 'PEER_UNREACHABLE']);
   }, 120_000);
 
   it('waits if no node answers, or if its node answers on a new socket', async () => {
