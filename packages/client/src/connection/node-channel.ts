@@ -87,7 +87,7 @@ export class NodeChannel {
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   #patience = 1;
   #uploadCuts = 0;
-  /** How many bytes were on their way at the last cut of an upload. */
+  /** How many bytes had no confirmation at the last cut of an upload. */
   #cutBytes = 0;
   #isChecking = false;
   #client: Client;
@@ -262,7 +262,7 @@ export class NodeChannel {
       const { session } = transport;
       const watch = this.#sockets.find(({ socket }) => socket.localPort === session.socket.localPort);
       watch?.confirmArrival(session, () => {
-        // The link can take such an upload. So the node was frozen at the cuts.
+        // If the link can take such an upload, the cuts probably had another cause.
         if (watch.hasCarried(this.#cutBytes)) this.#uploadCuts = 0;
         // Bytes that were written behind the ping need another one.
         this.#watch();

@@ -1,5 +1,6 @@
 import type { Http2Session } from 'node:http2';
 import type { Socket } from 'node:net';
+import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
 
 /**
  * A socket counts as dead after this many calls of `look` in which no byte was transferred. A lower
@@ -88,9 +89,11 @@ export class SocketWatch {
     return this.unconfirmedBytes >= UPLOAD_BYTES;
   }
 
-  /** True if so many bytes have arrived without a stall, and no upload goes on. */
+  /** True if the socket never stalled, and has delivered a whole upload of this size, or of any. */
   hasCarried(bytes: number): boolean {
-    return !this.#hasStalled && this.#arrived >= bytes && !this.isUploading;
+    if (this.#hasStalled) return false;
+    // A steady producer on a long path is always uploading.
+    return this.#arrived >= GRPC_MESSAGE_BYTES_MAX || (this.#arrived >= bytes && !this.isUploading);
   }
 
   /**

@@ -101,6 +101,17 @@ it('has carried bytes if they have arrived, few are on their way, and it never s
   expect(watch.hasCarried(50_000)).toBe(false);
 });
 
+it('has carried any upload after 8 MiB, also if further bytes are on their way', () => {
+  const { handle, watch } = setUp();
+  const carried = [7, 8].map((mebibytes) => {
+    handle.bytesWritten = mebibytes * 2 ** 20;
+    watch.confirmArrival({ ping: (onAnswer: (error: null) => void) => onAnswer(null) } as never, () => {});
+    handle.bytesWritten += 50_000;
+    return watch.hasCarried(2 ** 30);
+  });
+  expect(carried).toEqual([false, true]);
+});
+
 it('sees the progress of a write on a real socket', async () => {
   const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');

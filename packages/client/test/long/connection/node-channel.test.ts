@@ -268,10 +268,10 @@ describe('a connection that false alarms have made patient', () => {
     expect(await outcomeOf(connection, 8_000)).toBe('PEER_UNREACHABLE unknown');
   });
 
-  const upload = (connection: BrokerConnection, timeout: number, bytes = 60_000): Promise<unknown> =>
+  const upload = (connection: BrokerConnection, timeout: number, bytes = 50_000): Promise<unknown> =>
     connection.call('GetRoute', { topic: 'x'.repeat(bytes), group: 'g' }, timeout).catch(({ code }) => code);
 
-  /** Ends with a limit of 4.8 s. One more false alarm raises it to 9.6 s. */
+  /** Ends with a limit of 9.6 s, which is above the deadlines of the calls that follow. */
   async function afterThreeCutUploads() {
     const patient = await afterFalseAlarms();
     const { own, connection, raiseFalseAlarms } = patient;
@@ -284,14 +284,13 @@ describe('a connection that false alarms have made patient', () => {
     };
     for (let cut = 0; cut < 3; cut++) {
       expect(await stalledUpload(60_000)).toBe('PEER_UNREACHABLE');
-      await raiseFalseAlarms(2);
+      await raiseFalseAlarms(cut < 2 ? 2 : 3);
     }
     return { ...patient, stalledUpload };
   }
 
   it('cuts an upload only three times, because the upload itself may be the cause', async () => {
-    const { stalledUpload, raiseFalseAlarms } = await afterThreeCutUploads();
-    await raiseFalseAlarms(1);
+    const { stalledUpload } = await afterThreeCutUploads();
     const outcome = stalledUpload(5_500);
     await sleep(4_000);
     // The two minutes since the last cut end while the upload waits.
@@ -300,18 +299,24 @@ describe('a connection that false alarms have made patient', () => {
     expect(await outcome).toBe('DEADLINE');
   }, 120_000);
 
-  it('gives a frozen node up again after the link has carried an upload', async () => {
-    const [smaller, larger] = await Promise.all([afterThreeCutUploads(), afterThreeCutUploads()]);
-    const afterUpload = async (bytes: number, { own, connection, raiseFalseAlarms }: typeof smaller) => {
-      // The limit is now above the deadlines below.
-      await raiseFalseAlarms(1);
-      expect(await upload(connection, 60_000, bytes)).toBe('UNKNOWN_TOPIC');
+  it('cuts an upload again after the link has carried one of that size', async () => {
+    const outcomeAfterUpload = async (arrivedBytes: number, bytes: number): Promise<unknown> => {
+      const { own, connection } = await afterThreeCutUploads();
+      expect(await upload(connection, 60_000, arrivedBytes)).toBe('UNKNOWN_TOPIC');
       await sleep(1_500);
       own.freezeAll();
+      return upload(connection, 8_000, bytes);
     };
-    await Promise.all([afterUpload(40_000, smaller), afterUpload(100_000, larger)]);
-    const outcomes = [outcomeOf(smaller.connection, 8_000), upload(larger.connection, 8_000)];
-    expect(await Promise.all(outcomes)).toEqual(['PEER_UNREACHABLE unknown', 'PEER_UNREACHABLE']);
+    const [larger, smaller, noUpload] = await Promise.all([
+      outcomeAfterUpload(60_000, 50_000),
+      outcomeAfterUpload(40_000, 50_000),
+      outcomeAfterUpload(40_000, 10),
+    ]);
+    expect({ larger, smaller, noUpload }).toEqual({
+      larger: 'PEER_UNREACHABLE',
+      smaller: 'DEADLINE',
+      noUpload: 'PEER_UNREACHABLE',
+    });
   }, 120_000);
 
   it('waits if no node answers, or if its node answers on a new socket', async () => {
