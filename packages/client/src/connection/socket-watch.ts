@@ -89,10 +89,13 @@ export class SocketWatch {
     return this.unconfirmedBytes >= UPLOAD_BYTES;
   }
 
-  /** True if the socket never stalled, and has delivered a whole upload of this size, or of any. */
+  /**
+   * True if the socket never stalled, and has delivered `bytes` with no upload in flight, or more
+   * than any request can have.
+   */
   hasCarried(bytes: number): boolean {
     if (this.#hasStalled) return false;
-    // A steady producer on a long path is always uploading.
+    // With a long round trip, a steady producer always has an upload in flight.
     return this.#arrived >= GRPC_MESSAGE_BYTES_MAX || (this.#arrived >= bytes && !this.isUploading);
   }
 

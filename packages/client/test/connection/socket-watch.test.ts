@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { SocketWatch } from '../../src/connection/socket-watch.ts';
 
@@ -101,15 +102,17 @@ it('has carried bytes if they have arrived, few are on their way, and it never s
   expect(watch.hasCarried(50_000)).toBe(false);
 });
 
-it('has carried any upload after 8 MiB, also if further bytes are on their way', () => {
-  const { handle, watch } = setUp();
-  const carried = [7, 8].map((mebibytes) => {
-    handle.bytesWritten = mebibytes * 2 ** 20;
+it('has carried enough after the largest request, also with an upload in flight', () => {
+  const carried = (bytes: number, silentLooks: number): boolean => {
+    const { handle, watch } = setUp();
+    for (let look = 0; look < silentLooks; look++) watch.look(2);
+    handle.bytesWritten = bytes;
     watch.confirmArrival({ ping: (onAnswer: (error: null) => void) => onAnswer(null) } as never, () => {});
     handle.bytesWritten += 50_000;
-    return watch.hasCarried(2 ** 30);
-  });
-  expect(carried).toEqual([false, true]);
+    return watch.hasCarried(Number.POSITIVE_INFINITY);
+  };
+  const largest = GRPC_MESSAGE_BYTES_MAX;
+  expect([carried(largest - 1, 0), carried(largest, 0), carried(largest, 12)]).toEqual([false, true, false]);
 });
 
 it('sees the progress of a write on a real socket', async () => {

@@ -271,7 +271,7 @@ describe('a connection that false alarms have made patient', () => {
   const upload = (connection: BrokerConnection, timeout: number, bytes = 50_000): Promise<unknown> =>
     connection.call('GetRoute', { topic: 'x'.repeat(bytes), group: 'g' }, timeout).catch(({ code }) => code);
 
-  /** Ends with a limit of 9.6 s, which is above the deadlines of the calls that follow. */
+  /** The last false alarms raise the limit to 9.6 s. So only a cut ends a call before that. */
   async function afterThreeCutUploads() {
     const patient = await afterFalseAlarms();
     const { own, connection, raiseFalseAlarms } = patient;
@@ -300,12 +300,12 @@ describe('a connection that false alarms have made patient', () => {
   }, 120_000);
 
   it('cuts an upload again after the link has carried one of that size', async () => {
-    const outcomeAfterUpload = async (arrivedBytes: number, bytes: number): Promise<unknown> => {
+    const outcomeAfterUpload = async (arrivedBytes: number, stalledBytes: number): Promise<unknown> => {
       const { own, connection } = await afterThreeCutUploads();
       expect(await upload(connection, 60_000, arrivedBytes)).toBe('UNKNOWN_TOPIC');
       await sleep(1_500);
       own.freezeAll();
-      return upload(connection, 8_000, bytes);
+      return upload(connection, 8_000, stalledBytes);
     };
     const [larger, smaller, noUpload] = await Promise.all([
       outcomeAfterUpload(60_000, 50_000),
