@@ -6,7 +6,7 @@ import { appendAsLeader, newLeading } from './leading.ts';
 import { ZERO_INDEX } from './position.ts';
 import { voteResult } from './quorum.ts';
 import { beginRound } from './read-index.ts';
-import { becomeFollower } from './roles.ts';
+import { becomeFollower, planRefusedCampaign } from './roles.ts';
 import { transferToBest } from './transfer.ts';
 import type { Term, TimeoutNow, VoteRequest, VoteResponse } from './types.ts';
 import { NO_REPLICA } from './types.ts';
@@ -98,6 +98,19 @@ export function handleVoteRequest(core: Core, message: VoteRequest): void {
     core.electionTimeout = drawElectionTimeout(core.config, false);
   }
   answer(core, message, true, core.term);
+}
+
+/**
+ * Call it after {@link handleVoteRequest}. The request of a transfer's target can arrive after its
+ * node has begun to refuse connections. It ends the old leader's term, so somebody must campaign.
+ * Other requests plan nothing: two slow replicas could then interrupt each other's campaigns.
+ */
+export function replaceRefusedTarget(core: Core, message: VoteRequest): void {
+  const backsAnother = core.leader !== NO_REPLICA || (core.vote !== NO_REPLICA && core.vote !== message.from);
+  if (message.transfer && core.refused.has(message.from) && !backsAnother) {
+    const { min, max } = core.config.refusedCampaignTicks;
+    planRefusedCampaign(core, min, max);
+  }
 }
 
 /** Counts a vote for the current campaign. Late votes are ignored. */

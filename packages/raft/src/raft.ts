@@ -7,6 +7,7 @@ import {
   handleVoteRequest,
   handleVoteResponse,
   ignoresCampaign,
+  replaceRefusedTarget,
   reviewCondition,
   tickElection,
 } from './election.ts';
@@ -319,6 +320,7 @@ function dispatch(core: Core, message: Message): void {
   switch (message.type) {
     case 'voteRequest':
       handleVoteRequest(core, message);
+      replaceRefusedTarget(core, message);
       return;
     case 'voteResponse':
       handleVoteResponse(core, message);

@@ -358,3 +358,21 @@ test.each(['before', 'after'])('a shard goes on soon if a transfer target dies %
   network.tick(20, [1, 3]);
   expect(network.leader()?.raft.propose(bytes('x')).type).toBe('accepted');
 });
+
+test.each([
+  { target: 'gets the votes', last: [1, 1] },
+  { target: 'has an older log', last: [0, 0] },
+])('a shard goes on soon if a transfer target is known dead before it asks, and $target', ({ last }) => {
+  const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
+  network.elect(1);
+  network.cut([2]);
+  for (const to of [1, 3]) {
+    network.get(to).raft.nodeRefused(replicaId(2), true);
+    const request = voteRequest({ from: 2, to, term: 2 }, last as [number, number], { transfer: true });
+    exchange(network, network.get(to), request);
+  }
+  network.settle();
+  expect(network.get(1).raft.status().role).toBe('follower');
+  network.tick(20, [1, 3]);
+  expect(network.leader()?.raft.propose(bytes('x')).type).toBe('accepted');
+});
