@@ -115,7 +115,7 @@ export class Core {
   electionTimeout: number;
   /** The leader's node refused connections, and the leader has not been heard since. */
   leaderGone = false;
-  /** Ticks until a campaign because the leader's node refuses connections; 0: none is planned. */
+  /** Ticks until a campaign because a member's node refuses connections; 0: none is planned. */
   refusedCampaignIn = 0;
   /**
    * True while this replica tries to replace a leader whose node refuses connections. A pre-vote

@@ -56,10 +56,13 @@ export function beginPreVote(core: Core): void {
 
 /**
  * True when this replica ignores a campaign: it heard a leader within the last election timeout,
- * and that leader is not known to be gone.
+ * and that leader is not known to be gone. A leader that campaigns itself has stepped down.
  */
 export function ignoresCampaign(core: Core, message: VoteRequest): boolean {
   if (message.transfer || core.leader === NO_REPLICA) {
+    return false;
+  }
+  if (message.from === core.leader) {
     return false;
   }
   if (core.role === 'leader') {
@@ -101,13 +104,21 @@ export function handleVoteRequest(core: Core, message: VoteRequest): void {
 }
 
 /**
- * Call it after {@link handleVoteRequest}. The request of a transfer's target can arrive after its
- * node has begun to refuse connections. It ends the old leader's term, so somebody must campaign.
- * Other requests plan nothing: two slow replicas could then interrupt each other's campaigns.
+ * Plans a campaign if an answered request shows that a dead node has left the shard without a
+ * leader. That happens when the target of a transfer dies during its campaign. Either its request
+ * arrives after its node began to refuse connections, or a voter that got the request now asks with
+ * an older log. Other requests plan nothing, because two slow replicas could then interrupt each
+ * other's campaigns.
  */
-export function replaceRefusedTarget(core: Core, message: VoteRequest): void {
-  const backsAnother = core.leader !== NO_REPLICA || (core.vote !== NO_REPLICA && core.vote !== message.from);
-  if (message.transfer && core.refused.has(message.from) && !backsAnother) {
+export function planCampaignAfterRequest(core: Core, message: VoteRequest): void {
+  const { refused, vote } = core;
+  const backsNobody = core.leader === NO_REPLICA && (vote === NO_REPLICA || refused.has(vote));
+  if (!backsNobody || refused.size === 0 || core.refusedCampaignIn > 0) {
+    return;
+  }
+  const isFromDeadTarget = message.transfer && refused.has(message.from);
+  const isFromOlderLog = message.preVote && !core.log.isUpToDate(message.lastIndex, message.lastTerm);
+  if (isFromDeadTarget || isFromOlderLog) {
     const { min, max } = core.config.refusedCampaignTicks;
     planRefusedCampaign(core, min, max);
   }

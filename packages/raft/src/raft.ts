@@ -7,7 +7,7 @@ import {
   handleVoteRequest,
   handleVoteResponse,
   ignoresCampaign,
-  replaceRefusedTarget,
+  planCampaignAfterRequest,
   reviewCondition,
   tickElection,
 } from './election.ts';
@@ -320,7 +320,7 @@ function dispatch(core: Core, message: Message): void {
   switch (message.type) {
     case 'voteRequest':
       handleVoteRequest(core, message);
-      replaceRefusedTarget(core, message);
+      planCampaignAfterRequest(core, message);
       return;
     case 'voteResponse':
       handleVoteResponse(core, message);

@@ -47,8 +47,8 @@ export function heardLeader(core: Core, leader: ReplicaId): void {
 }
 
 /**
- * Plans a campaign because the leader's node refuses connections. It begins after `min` to `max`
- * ticks, unless the leader is heard before.
+ * Plans a campaign because the node of the leader or of a candidate refuses connections. It begins
+ * after `min` to `max` ticks, unless a leader is heard before.
  */
 export function planRefusedCampaign(core: Core, min: number, max: number): void {
   if (core.role === 'follower' && core.mayCampaign) {

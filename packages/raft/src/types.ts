@@ -281,8 +281,8 @@ export interface RaftConfig {
   /** Ticks between heartbeats, well below T. */
   readonly heartbeatTicks: number;
   /**
-   * A follower waits `min` to `max` ticks after its leader's node refused connections, then starts
-   * a pre-vote.
+   * A follower waits `min` to `max` ticks after the node of its leader or candidate refused
+   * connections, then starts a pre-vote.
    */
   readonly refusedCampaignTicks: { readonly min: number; readonly max: number };
   /** Most data bytes in one AppendRequest (at least one entry always goes). */

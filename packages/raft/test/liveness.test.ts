@@ -359,20 +359,49 @@ test.each(['before', 'after'])('a shard goes on soon if a transfer target dies %
   expect(network.leader()?.raft.propose(bytes('x')).type).toBe('accepted');
 });
 
-test.each([
-  { target: 'gets the votes', last: [1, 1] },
-  { target: 'has an older log', last: [0, 0] },
-])('a shard goes on soon if a transfer target is known dead before it asks, and $target', ({ last }) => {
-  const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
-  network.elect(1);
-  network.cut([2]);
-  for (const to of [1, 3]) {
-    network.get(to).raft.nodeRefused(replicaId(2), true);
-    const request = voteRequest({ from: 2, to, term: 2 }, last as [number, number], { transfer: true });
-    exchange(network, network.get(to), request);
-  }
-  network.settle();
-  expect(network.get(1).raft.status().role).toBe('follower');
-  network.tick(20, [1, 3]);
-  expect(network.leader()?.raft.propose(bytes('x')).type).toBe('accepted');
+describe('a transfer target that dies during its campaign', () => {
+  const cases = [[1], [3], [1, 3]].flatMap((asked) =>
+    [true, false].flatMap((knownDead) => [true, false].map((lags) => ({ asked, knownDead, lags }))),
+  );
+
+  /** 1 leads, and 2 is the target. If `lags`, 3 lacks the last entry. */
+  test.each(cases)('is soon replaced: %j', ({ asked, knownDead, lags }) => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const network = new Network(3, {
+        random: seededRandom(seed),
+        electionTimeoutTicks: 40,
+        refusedCampaignTicks: { min: 2, max: 6 },
+      });
+      network.elect(1);
+      if (lags) network.cut([3]);
+      network.propose(1, 'a');
+      network.cut([2]);
+      const refuse = (): void => {
+        for (const id of [1, 3]) network.get(id).raft.nodeRefused(replicaId(2), true);
+      };
+      if (knownDead) refuse();
+      for (const to of asked) {
+        const request = voteRequest({ from: 2, to, term: 2 }, [2, 1], { transfer: true });
+        expect(exchange(network, network.get(to), request)).toMatchObject([{ granted: true }]);
+      }
+      if (!knownDead) refuse();
+      network.tick(30, [1, 3]);
+      expect(network.leader()?.raft.status().term).toBeGreaterThan(2);
+    }
+  });
+
+  test.each([
+    { transfer: true, last: 0, role: 'preCandidate' },
+    { transfer: false, last: 1, role: 'follower' },
+  ])('makes a voter campaign only for a transfer: %j', ({ transfer, last, role }) => {
+    const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
+    network.elect(1);
+    network.cut([3]);
+    const voter = network.get(3);
+    voter.raft.nodeRefused(replicaId(2), true);
+    exchange(network, voter, voteRequest({ from: 1, to: 3, term: 2 }, [0, 0], { transfer: true }));
+    exchange(network, voter, voteRequest({ from: 2, to: 3, term: 3 }, [last, last], { transfer }));
+    network.tick(7, [3]);
+    expect(voter.raft.status().role).toBe(role);
+  });
 });
