@@ -56,7 +56,7 @@ export function beginPreVote(core: Core): void {
 
 /**
  * True when this replica ignores a campaign: it heard a leader within the last election timeout,
- * and that leader is not known to be gone. A leader that campaigns itself has stepped down.
+ * and that leader is not known to be gone. A request from the leader shows that it stepped down.
  */
 export function ignoresCampaign(core: Core, message: VoteRequest): boolean {
   if (message.transfer || core.leader === NO_REPLICA) {
@@ -104,24 +104,38 @@ export function handleVoteRequest(core: Core, message: VoteRequest): void {
 }
 
 /**
- * Plans a campaign if an answered request shows that a dead node has left the shard without a
- * leader. That happens when the target of a transfer dies during its campaign. Either its request
- * arrives after its node began to refuse connections, or a voter that got the request now asks with
- * an older log. Other requests plan nothing, because two slow replicas could then interrupt each
+ * Plans a campaign if an answered request suggests that the target of a transfer has died during
+ * its campaign. Other requests plan nothing, because two slow replicas could then interrupt each
  * other's campaigns.
  */
 export function planCampaignAfterRequest(core: Core, message: VoteRequest): void {
-  const { refused, vote } = core;
-  const backsNobody = core.leader === NO_REPLICA && (vote === NO_REPLICA || refused.has(vote));
-  if (!backsNobody || refused.size === 0 || core.refusedCampaignIn > 0) {
+  if (core.leader !== NO_REPLICA || core.refusedCampaignIn > 0) {
     return;
   }
-  const isFromDeadTarget = message.transfer && refused.has(message.from);
-  const isFromOlderLog = message.preVote && !core.log.isUpToDate(message.lastIndex, message.lastTerm);
-  if (isFromDeadTarget || isFromOlderLog) {
+  if (isFromDeadTarget(core, message) || isFromStrandedVoter(core, message)) {
     const { min, max } = core.config.refusedCampaignTicks;
     planRefusedCampaign(core, min, max);
   }
+}
+
+/** The target's request has arrived after its node began to refuse connections. */
+function isFromDeadTarget({ refused, vote }: Core, { transfer, from }: VoteRequest): boolean {
+  return transfer && refused.has(from) && (vote === NO_REPLICA || vote === from);
+}
+
+/**
+ * The target may have reached only the sender, whose log is too old to win. This replica then has
+ * the target's term without a vote.
+ */
+function isFromStrandedVoter(core: Core, message: VoteRequest): boolean {
+  const hasGivenWay = core.electionTimeout >= 2 * core.config.electionTimeoutTicks;
+  return (
+    message.preVote &&
+    !core.log.isUpToDate(message.lastIndex, message.lastTerm) &&
+    core.vote === NO_REPLICA &&
+    !hasGivenWay &&
+    core.configuration.voters.some((voter) => core.refused.has(voter))
+  );
 }
 
 /** Counts a vote for the current campaign. Late votes are ignored. */

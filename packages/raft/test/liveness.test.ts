@@ -390,17 +390,40 @@ describe('a transfer target that dies during its campaign', () => {
     }
   });
 
+  /** Requests to 3, which has no leader and no vote in term 2. Its log ends at index 1. */
+  const older = { last: [0, 0], term: 3, preVote: true };
+  const equal = { last: [1, 1], term: 3, preVote: true };
   test.each([
-    { transfer: true, last: 0, role: 'preCandidate' },
-    { transfer: false, last: 1, role: 'follower' },
-  ])('makes a voter campaign only for a transfer: %j', ({ transfer, last, role }) => {
-    const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
+    { when: 'a dead target asks', requests: [{ ...older, from: 2, preVote: false, transfer: true }] },
+    { when: 'an older log asks', requests: [{ ...older, from: 1 }] },
+    { when: 'nobody is dead', requests: [{ ...older, from: 1 }], dead: 9, role: 'follower' },
+    { when: 'it is no transfer', requests: [{ ...older, from: 2, preVote: false }], role: 'follower' },
+    {
+      when: 'it has given way',
+      requests: [
+        { ...equal, from: 4 },
+        { ...older, from: 1 },
+      ],
+      role: 'follower',
+    },
+    {
+      when: 'it has voted for a live candidate',
+      requests: [
+        { ...equal, from: 4, preVote: false },
+        { ...older, from: 1, term: 4 },
+      ],
+      role: 'follower',
+    },
+  ])('a voter campaigns early, or waits: $when', ({ requests, dead = 2, role = 'preCandidate' }) => {
+    const network = new Network(5, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
     network.elect(1);
     network.cut([3]);
     const voter = network.get(3);
-    voter.raft.nodeRefused(replicaId(2), true);
     exchange(network, voter, voteRequest({ from: 1, to: 3, term: 2 }, [0, 0], { transfer: true }));
-    exchange(network, voter, voteRequest({ from: 2, to: 3, term: 3 }, [last, last], { transfer }));
+    voter.raft.nodeRefused(replicaId(dead), true);
+    for (const { from, term, last, ...kind } of requests) {
+      exchange(network, voter, voteRequest({ from, to: 3, term }, last as [number, number], kind));
+    }
     network.tick(7, [3]);
     expect(voter.raft.status().role).toBe(role);
   });
