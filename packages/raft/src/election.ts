@@ -4,7 +4,7 @@ import { votersOf } from './configuration.ts';
 import { type Core, drawElectionTimeout } from './core.ts';
 import { appendAsLeader, newLeading } from './leading.ts';
 import { ZERO_INDEX } from './position.ts';
-import { voteResult } from './quorum.ts';
+import { quorumHolds, voteResult } from './quorum.ts';
 import { beginRound } from './read-index.ts';
 import { becomeFollower, planRefusedCampaign } from './roles.ts';
 import { transferToBest } from './transfer.ts';
@@ -124,8 +124,8 @@ function isFromDeadTarget({ refused, vote }: Core, { transfer, from }: VoteReque
 }
 
 /**
- * The target may have reached only the sender, whose log is too old to win. This replica then has
- * the target's term without a vote.
+ * The sender can't win without this replica's vote, and its log is too old for that vote. If the
+ * target reached only the sender, this replica has the target's term without a vote.
  */
 function isFromStrandedVoter(core: Core, message: VoteRequest): boolean {
   const hasGivenWay = core.electionTimeout >= 2 * core.config.electionTimeoutTicks;
@@ -134,7 +134,7 @@ function isFromStrandedVoter(core: Core, message: VoteRequest): boolean {
     !core.log.isUpToDate(message.lastIndex, message.lastTerm) &&
     core.vote === NO_REPLICA &&
     !hasGivenWay &&
-    core.configuration.voters.some((voter) => core.refused.has(voter))
+    !quorumHolds(core.configuration, (voter) => voter !== core.id && !core.refused.has(voter))
   );
 }
 

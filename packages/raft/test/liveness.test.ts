@@ -396,7 +396,7 @@ describe('a transfer target that dies during its campaign', () => {
   test.each([
     { when: 'a dead target asks', requests: [{ ...older, from: 2, preVote: false, transfer: true }] },
     { when: 'an older log asks', requests: [{ ...older, from: 1 }] },
-    { when: 'nobody is dead', requests: [{ ...older, from: 1 }], dead: 9, role: 'follower' },
+    { when: 'the others can elect it', requests: [{ ...older, from: 1 }], dead: [2, 9], role: 'follower' },
     { when: 'it is no transfer', requests: [{ ...older, from: 2, preVote: false }], role: 'follower' },
     {
       when: 'it has given way',
@@ -414,13 +414,13 @@ describe('a transfer target that dies during its campaign', () => {
       ],
       role: 'follower',
     },
-  ])('a voter campaigns early, or waits: $when', ({ requests, dead = 2, role = 'preCandidate' }) => {
+  ])('a voter campaigns early, or waits: $when', ({ requests, dead = [2, 5], role = 'preCandidate' }) => {
     const network = new Network(5, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
     network.elect(1);
     network.cut([3]);
     const voter = network.get(3);
     exchange(network, voter, voteRequest({ from: 1, to: 3, term: 2 }, [0, 0], { transfer: true }));
-    voter.raft.nodeRefused(replicaId(dead), true);
+    for (const id of dead) voter.raft.nodeRefused(replicaId(id), true);
     for (const { from, term, last, ...kind } of requests) {
       exchange(network, voter, voteRequest({ from, to: 3, term }, last as [number, number], kind));
     }
