@@ -8,7 +8,7 @@ import { TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import { UnreachableError } from '../contracts/error.ts';
 import { ConnectAttempts } from './connect-attempts.ts';
 import type { Credentials } from './credentials.ts';
-import { SocketWatch } from './socket-watch.ts';
+import { SILENT_LOOKS_MAX, SocketWatch } from './socket-watch.ts';
 
 /**
  * A channel checks its connection at this interval, and one check is called a look. The limits for
@@ -27,6 +27,7 @@ const LEAVE_MILLISECONDS = 1_000;
  * If the channel closes a silent socket and connects again within this time, the link may have
  * paused. The channel then doubles its patience: the factor for the limit for silence. A short
  * pause of the node looks the same, so the patience ends if the node turns out to be frozen.
+ * After a longer pause, the patience rises to cover it, unless only this node was silent.
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
@@ -85,6 +86,8 @@ export class NodeChannel {
   /** {@link socketCount} when a silent socket was closed; null after the next connection. */
   #givenUp: number | null = null;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
+  /** True if other nodes answered after the last silent socket was closed, and this one did not. */
+  #wasFrozen = false;
   #patience = 1;
   #uploadCuts = 0;
   /** How many bytes had no confirmation at the last cut of an upload. */
@@ -243,16 +246,29 @@ export class NodeChannel {
       this.state() === connectivityState.READY
     ) {
       this.#givenUp = null;
-      if (since < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
+      this.#raisePatience(since);
     }
     for (const watch of this.#sockets) {
       if (!watch.look(this.#patience)) {
         reset(watch.socket);
         this.#givenUp = this.socketCount;
         this.#gaveUpAt = now;
+        void this.#learnIfFrozen();
       } else if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
     }
     this.#watch();
+  }
+
+  async #learnIfFrozen(): Promise<void> {
+    this.#wasFrozen = false;
+    this.#wasFrozen = await this.#isFrozen();
+  }
+
+  /** The channel is connected again, `milliseconds` after it closed a silent socket. */
+  #raisePatience(milliseconds: number): void {
+    const needed = this.#patience + milliseconds / (SILENT_LOOKS_MAX * LOOK_MILLISECONDS);
+    if (milliseconds < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
+    else if (!this.#wasFrozen && needed <= PATIENCE_MAX) this.#patience = 2 ** Math.ceil(Math.log2(needed));
   }
 
   /** Runs also without calls, so that a finished upload does not count at a later freeze. */

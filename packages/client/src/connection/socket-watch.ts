@@ -6,7 +6,7 @@ import { GRPC_MESSAGE_BYTES_MAX } from '@seriatim/protocol';
  * A socket counts as dead after this many calls of `look` in which no byte was transferred. A lower
  * limit would close the connections to nodes that are only busy, and so end all their streams.
  */
-const SILENT_LOOKS_MAX = 12;
+export const SILENT_LOOKS_MAX = 12;
 /** After this many silent calls of `look`, the answer to a ping is overdue. */
 const OVERDUE_LOOKS = 6;
 /** So many bytes that have not arrived yet can fill a slow link. */

@@ -243,13 +243,47 @@ describe('a connection', () => {
   });
 });
 
+async function twoAddresses() {
+  const { port } = await fakeNode();
+  const [own, other] = [forwarder(port), forwarder(port)];
+  const transport = grpcTransport({});
+  const connection = open(`127.0.0.1:${await listen(own.server)}`, transport);
+  const toOther = open(`127.0.0.1:${await listen(other.server)}`, transport);
+  return { own, other, connection, toOther };
+}
+
+describe('a connection after a long pause', () => {
+  async function outcomeOfNextPause(pausing: 'link' | 'node', milliseconds: number): Promise<unknown> {
+    const { own, other, connection } = await twoAddresses();
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    own.freezeAll();
+    if (pausing === 'link') other.freezeAll();
+    const [outcome] = await Promise.all([outcomeOf(connection), sleep(milliseconds)]);
+    expect(outcome).toBe('PEER_UNREACHABLE unknown');
+    own.thaw();
+    other.thaw();
+    await expect.poll(() => outcomeOf(connection), { timeout: 20_000 }).toBe('ok');
+    own.freeze();
+    return outcomeOf(connection, 4_000);
+  }
+
+  it('waits through the next one only if the link paused, and the highest limit is enough', async () => {
+    const [link, node, outage] = await Promise.all([
+      outcomeOfNextPause('link', 4_000),
+      outcomeOfNextPause('node', 4_000),
+      outcomeOfNextPause('link', 11_000),
+    ]);
+    expect({ link, node, outage }).toEqual({
+      link: 'DEADLINE unknown',
+      node: 'PEER_UNREACHABLE unknown',
+      outage: 'PEER_UNREACHABLE unknown',
+    });
+  }, 60_000);
+});
+
 describe('a connection that false alarms have made patient', () => {
   async function afterFalseAlarms() {
-    const { port } = await fakeNode();
-    const [own, other] = [forwarder(port), forwarder(port)];
-    const transport = grpcTransport({});
-    const connection = open(`127.0.0.1:${await listen(own.server)}`, transport);
-    const toOther = open(`127.0.0.1:${await listen(other.server)}`, transport);
+    const { own, other, connection, toOther } = await twoAddresses();
     const raiseFalseAlarms = async (count: number): Promise<void> => {
       for (let alarm = 0; alarm < count; alarm++) {
         await expect.poll(() => outcomeOf(connection)).toBe('ok');
