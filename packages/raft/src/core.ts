@@ -236,3 +236,8 @@ export function drawElectionTimeout(config: RaftConfig, hurried: boolean): numbe
   }
   return config.electionTimeoutTicks + Math.floor(config.random() * config.electionTimeoutTicks);
 }
+
+/** True if the timeout was extended for a replica whose pre-vote this one granted. */
+export function hasGivenWay(core: Core): boolean {
+  return core.electionTimeout >= 2 * core.config.electionTimeoutTicks;
+}

@@ -1,14 +1,14 @@
 import { advanceCommit } from './commitment.ts';
 import { dropFailed } from './conditions.ts';
 import { votersOf } from './configuration.ts';
-import { type Core, drawElectionTimeout } from './core.ts';
+import { type Core, drawElectionTimeout, hasGivenWay } from './core.ts';
 import { appendAsLeader, newLeading } from './leading.ts';
 import { ZERO_INDEX } from './position.ts';
 import { quorumHolds, voteResult } from './quorum.ts';
 import { beginRound } from './read-index.ts';
 import { becomeFollower, planRefusedCampaign } from './roles.ts';
 import { transferToBest } from './transfer.ts';
-import type { Term, TimeoutNow, VoteRequest, VoteResponse } from './types.ts';
+import type { ReplicaId, Term, TimeoutNow, VoteRequest, VoteResponse } from './types.ts';
 import { NO_REPLICA } from './types.ts';
 
 const NO_DATA = new Uint8Array(0);
@@ -77,6 +77,15 @@ export function ignoresCampaign(core: Core, message: VoteRequest): boolean {
  * is answered only after it is durable.
  */
 export function handleVoteRequest(core: Core, message: VoteRequest): void {
+  // A vote draws a new timeout, so this must be read first.
+  const awaitsCampaign = hasGivenWay(core);
+  answerVoteRequest(core, message);
+  if (!awaitsCampaign) {
+    planCampaignAfterRequest(core, message);
+  }
+}
+
+function answerVoteRequest(core: Core, message: VoteRequest): void {
   const upToDate = core.log.isUpToDate(message.lastIndex, message.lastTerm);
   if (message.preVote) {
     const granted = message.term > core.term && upToDate;
@@ -108,7 +117,7 @@ export function handleVoteRequest(core: Core, message: VoteRequest): void {
  * its campaign. Other requests plan nothing, because two slow replicas could then interrupt each
  * other's campaigns.
  */
-export function planCampaignAfterRequest(core: Core, message: VoteRequest): void {
+function planCampaignAfterRequest(core: Core, message: VoteRequest): void {
   if (core.leader !== NO_REPLICA || core.refusedCampaignIn > 0) {
     return;
   }
@@ -128,13 +137,12 @@ function isFromDeadTarget({ refused, vote }: Core, { transfer, from }: VoteReque
  * target reached only the sender, this replica has the target's term without a vote.
  */
 function isFromStrandedVoter(core: Core, message: VoteRequest): boolean {
-  const hasGivenWay = core.electionTimeout >= 2 * core.config.electionTimeoutTicks;
+  const isOtherLiveVoter = (voter: ReplicaId): boolean => voter !== core.id && !core.refused.has(voter);
   return (
     message.preVote &&
     !core.log.isUpToDate(message.lastIndex, message.lastTerm) &&
     core.vote === NO_REPLICA &&
-    !hasGivenWay &&
-    !quorumHolds(core.configuration, (voter) => voter !== core.id && !core.refused.has(voter))
+    !quorumHolds(core.configuration, isOtherLiveVoter)
   );
 }
 
@@ -230,9 +238,8 @@ function giveWay(core: Core, message: VoteRequest): void {
     becomeFollower(core, core.term, NO_REPLICA);
   }
   core.refusedCampaignIn = 0;
-  const { electionTimeoutTicks } = core.config;
-  if (core.electionTimeout < 2 * electionTimeoutTicks) {
-    core.electionTimeout = electionTimeoutTicks + drawElectionTimeout(core.config, false);
+  if (!hasGivenWay(core)) {
+    core.electionTimeout = core.config.electionTimeoutTicks + drawElectionTimeout(core.config, false);
   }
 }
 

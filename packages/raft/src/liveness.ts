@@ -32,11 +32,14 @@ export function tickLeader(core: Core, leading: Leading): void {
 
 /** The node of `replica` refuses connections, or no longer does. */
 export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): void {
+  const isOwnCandidate = core.leader === NO_REPLICA && replica === core.vote;
   if (!refused) {
     core.refused.delete(replica);
     if (replica === core.leader) {
       core.refusedCampaignIn = 0;
       core.leaderGone = false;
+    } else if (isOwnCandidate) {
+      core.refusedCampaignIn = 0;
     }
     return;
   }
@@ -50,7 +53,7 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
     const { min, max } = core.config.refusedCampaignTicks;
     const first = Math.max(min, core.config.heartbeatTicks + 1 - core.electionElapsed);
     planRefusedCampaign(core, first, Math.max(first, max));
-  } else if (core.leader === NO_REPLICA && replica === core.vote) {
+  } else if (isOwnCandidate) {
     // The candidate died before it could lead, for example during a leadership transfer.
     const { min, max } = core.config.refusedCampaignTicks;
     planRefusedCampaign(core, min, max);

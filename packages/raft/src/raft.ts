@@ -7,7 +7,6 @@ import {
   handleVoteRequest,
   handleVoteResponse,
   ignoresCampaign,
-  planCampaignAfterRequest,
   reviewCondition,
   tickElection,
 } from './election.ts';
@@ -320,7 +319,6 @@ function dispatch(core: Core, message: Message): void {
   switch (message.type) {
     case 'voteRequest':
       handleVoteRequest(core, message);
-      planCampaignAfterRequest(core, message);
       return;
     case 'voteResponse':
       handleVoteResponse(core, message);

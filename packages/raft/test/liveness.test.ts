@@ -396,13 +396,21 @@ describe('a transfer target that dies during its campaign', () => {
   test.each([
     { when: 'a dead target asks', requests: [{ ...older, from: 2, preVote: false, transfer: true }] },
     { when: 'an older log asks', requests: [{ ...older, from: 1 }] },
-    { when: 'the others can elect it', requests: [{ ...older, from: 1 }], dead: [2, 9], role: 'follower' },
+    { when: 'the others can elect it', requests: [{ ...older, from: 1 }], dead: [2], role: 'follower' },
     { when: 'it is no transfer', requests: [{ ...older, from: 2, preVote: false }], role: 'follower' },
     {
       when: 'it has given way',
       requests: [
         { ...equal, from: 4 },
         { ...older, from: 1 },
+      ],
+      role: 'follower',
+    },
+    {
+      when: 'a dead target asks after it has given way',
+      requests: [
+        { ...equal, from: 4 },
+        { ...equal, from: 2, term: 2, preVote: false, transfer: true },
       ],
       role: 'follower',
     },
@@ -426,5 +434,17 @@ describe('a transfer target that dies during its campaign', () => {
     }
     network.tick(7, [3]);
     expect(voter.raft.status().role).toBe(role);
+  });
+
+  test('a voter drops its early campaign if the target accepts connections again', () => {
+    const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
+    network.elect(1);
+    network.cut([3]);
+    const voter = network.get(3);
+    voter.raft.nodeRefused(replicaId(2), true);
+    exchange(network, voter, voteRequest({ from: 2, to: 3, term: 2 }, [1, 1], { transfer: true }));
+    voter.raft.nodeRefused(replicaId(2), false);
+    network.tick(7, [3]);
+    expect(voter.raft.status().role).toBe('follower');
   });
 });
