@@ -57,6 +57,14 @@ function mayJoin(
   return first?.timersOnly === next.timersOnly && (!next.sets || (first.sets && isSameCall));
 }
 
+/** About the fewest bytes that the next run of a ready lane adds to a request. */
+export function leastBytes({ run, nextQueue, encodedGroup }: Lane): number {
+  if (run !== null) return run.bytes?.length ?? 0;
+  const { call, head } = nextQueue.first as Segment;
+  const messages = call.order.messages as EncodedMessages;
+  return isWhole(call.order) ? call.order.bytes : messages.size(head, encodedGroup);
+}
+
 /** Combines runs of many lanes into one request of about `requestBytesTarget` bytes. */
 export class RequestBuilder {
   readonly #config: ProducerConfig;

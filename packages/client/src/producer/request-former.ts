@@ -5,8 +5,9 @@ import type { Lane, LaneQueue, ProducerIdentity, TopicLanes } from './lane.ts';
 import type { LaneOpener } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
-import { type BuiltRequest, RequestBuilder } from './request-builder.ts';
+import { type BuiltRequest, leastBytes, RequestBuilder } from './request-builder.ts';
 import type { SendQueue } from './send-queue.ts';
+import { SendWindow, Uploads } from './send-window.ts';
 
 /** How often to check for a connected node while there is none. */
 const CONNECT_POLL_MILLISECONDS = 20;
@@ -20,11 +21,8 @@ const SPARE_WRITERS = 16;
 const LARGE_REQUEST = { bytes: 16 * 1024, messages: 32 };
 /** Longest wait for that answer. Another partition of the same request may have no quorum. */
 const GATHER_MILLISECONDS_MAX = 250;
-/** A producer may always have this many bytes in flight, and one more request. */
-const WINDOW_BYTES_MIN = 256 * 1024;
+/** The target size of a request while the producer's window or the link to a node is full. */
 const SMALL_BYTES_MAX = 4 * 1024;
-/** A request is quick if it takes less than this part of an attempt's timeout. */
-const QUICK_PART = 4;
 
 /**
  * Makes requests from the lanes that are ready, within the producer's limits. One request holds
@@ -39,10 +37,13 @@ export class RequestFormer {
   readonly #calls: Pick<SendQueue, 'waitMilliseconds'>;
   /** Number of requests in flight to each node. */
   readonly #requests = new WeakMap<NodeLink, number>();
+  readonly #uploads = new WeakMap<NodeLink, Uploads>();
   readonly #writers: MessageWriter[] = [];
   readonly #window: SendWindow;
   #identity: ProducerIdentity | null = null;
   #bytesInFlight = 0;
+  /** True if the last round found a full link. No answer starts a round when it is free again. */
+  #awaitsLink = false;
   #turn = 0;
   #queueTurns = 0;
   /** True if a lane needs a new identity. */
@@ -68,6 +69,7 @@ export class RequestFormer {
   *requests(identity: ProducerIdentity): Generator<BuiltRequest, void, void> {
     this.#identity = identity;
     this.identitySpoiled = false;
+    this.#awaitsLink = false;
     this.#lanes.deactivateQuietTopics();
     let firstServed: TopicLanes | null = null;
     for (const topic of this.#lanes.active) {
@@ -88,6 +90,7 @@ export class RequestFormer {
   done(request: BuiltRequest, answered: boolean, milliseconds: number): void {
     const { link, queues, bytes, writer } = request;
     this.#window.ended(this.#bytesInFlight, milliseconds, answered);
+    this.#uploadsTo(link).ended(request, milliseconds, answered);
     this.#bytesInFlight -= bytes.length;
     this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
     for (const queue of queues) {
@@ -99,15 +102,15 @@ export class RequestFormer {
   }
 
   /**
-   * Gives the time of the next round: when the first pause ends, or soon if no node is usable or no
-   * request is in flight. Infinity: the next answer starts the round.
+   * Gives the time of the next round: when the first pause ends, or soon if no node is usable, a link
+   * is full or no request is in flight. Infinity: the next answer starts the round.
    *
    * A pause that ended after the round `began` may have held lanes back in this round. It still
    * counts, so the next round starts at once.
    */
   nextAttemptAt(began: number): number {
     const soon = this.#cluster.clock.now() + CONNECT_POLL_MILLISECONDS;
-    let next = Number.POSITIVE_INFINITY;
+    let next = this.#awaitsLink ? soon : Number.POSITIVE_INFINITY;
     for (const { queues } of this.#lanes.active) {
       for (const queue of queues.values()) {
         if (queue.empty) continue;
@@ -133,17 +136,26 @@ export class RequestFormer {
     // A node that leads the whole topic stores a new group without a hop.
     const link = leader ?? this.#cluster.pick(this.#cluster.view.soleLeader(topic.name));
     const underWay = this.#requests.get(link) ?? 0;
-    const bytesMax = this.#window.requestBytesMax(this.#bytesInFlight, queue.inFlight === 0);
-    if (!link.usable || underWay >= requestsPerNodeMax || bytesMax === 0) return null;
+    if (!link.usable || underWay >= requestsPerNodeMax) return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
+    const isLinkFull = this.#checkLink(link);
+    const isWindowFull = this.#window.isFull(this.#bytesInFlight);
+    // An idle partition may always send a little, so that a stuck request does not stop all others.
+    // On a full link, it may also send a little behind its own upload.
+    const maySend = ({ inFlight }: LaneQueue): boolean =>
+      isLinkFull ? inFlight <= 1 : inFlight === 0 || !isWindowFull;
+    if (!maySend(queue)) return null;
+    const bytesMax = isLinkFull || isWindowFull ? SMALL_BYTES_MAX : Number.POSITIVE_INFINITY;
     const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
     const now = this.#cluster.clock.now();
     const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
     const together =
-      leader === undefined || Number.isFinite(bytesMax)
+      leader === undefined || (isWindowFull && !isLinkFull)
         ? [queue]
-        : queues.filter((one) => !one.empty && one.open && this.#leader(topic, one) === leader);
-    const used = this.#fill(together, builder);
+        : queues.filter(
+            (one) => !one.empty && one.open && maySend(one) && this.#leader(topic, one) === leader,
+          );
+    const used = this.#fill(together, builder, isLinkFull);
     if (builder.empty) {
       this.#writers.push(writer);
       return null;
@@ -151,12 +163,31 @@ export class RequestFormer {
     const request = builder.build(topic, link, used, this.#calls.waitMilliseconds, this.#lanes.guard);
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
+    this.#uploadsTo(link).began(request, now);
     const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;
     for (const one of used) {
       one.inFlight++;
       if (isLarge && one.empty) one.gathering = { request, until: now + GATHER_MILLISECONDS_MAX };
     }
     return request;
+  }
+
+  /** True if uploads fill the link. In that case, it finds out when they have arrived. */
+  #checkLink(link: NodeLink): boolean {
+    const uploads = this.#uploadsTo(link);
+    if (!uploads.fillLink) return false;
+    this.#awaitsLink = true;
+    void uploads.confirmArrival(this.#cluster.clock.now());
+    return true;
+  }
+
+  #uploadsTo(link: NodeLink): Uploads {
+    let uploads = this.#uploads.get(link);
+    if (uploads === undefined) {
+      uploads = new Uploads(link.connection, this.#config.attemptTimeoutMilliseconds);
+      this.#uploads.set(link, uploads);
+    }
+    return uploads;
   }
 
   /** Gives the partition's leader if it is known and usable. */
@@ -172,7 +203,7 @@ export class RequestFormer {
    * rest, because each partition in a request costs a log entry on all replicas. Returns the queues
    * that it used.
    */
-  #fill(queues: readonly LaneQueue[], builder: RequestBuilder): ReadonlySet<LaneQueue> {
+  #fill(queues: readonly LaneQueue[], builder: RequestBuilder, smallOnly: boolean): ReadonlySet<LaneQueue> {
     const { requestBytesTarget } = this.#config;
     const share = requestBytesTarget / queues.length;
     const light = queues.filter((queue) => !queue.hasBacklog);
@@ -181,7 +212,7 @@ export class RequestFormer {
     const taken = new Map<LaneQueue, number>();
     const take = (queue: LaneQueue, bytesMax: number): void => {
       const before = builder.bytes - (taken.get(queue) ?? 0);
-      if (this.#fillFrom(queue, builder, bytesMax)) taken.set(queue, builder.bytes - before);
+      if (this.#fillFrom(queue, builder, bytesMax, smallOnly)) taken.set(queue, builder.bytes - before);
     };
     for (const [index, queue] of light.entries()) take(queue, share * (index + 1));
     for (const queue of [...heavy, ...light]) take(queue, requestBytesTarget);
@@ -191,7 +222,7 @@ export class RequestFormer {
     return new Set(taken.keys());
   }
 
-  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number): boolean {
+  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number, smallOnly: boolean): boolean {
     const passedOver: Lane[] = [];
     let used = false;
     while (!builder.full && builder.bytes < bytesMax) {
@@ -200,6 +231,7 @@ export class RequestFormer {
       if (lane.run !== null) this.#lanes.endIfOutdated(lane.run);
       if (lane.partition !== queue.partition) this.#lanes.ready(lane);
       else if (!lane.ready || this.#expires(lane) || this.#opens(lane)) continue;
+      else if (smallOnly && leastBytes(lane) > SMALL_BYTES_MAX) passedOver.push(lane);
       else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
       else passedOver.push(lane);
     }
@@ -236,33 +268,5 @@ export class RequestFormer {
     }
     lane.begin(identity, 1);
     return true;
-  }
-}
-
-/**
- * How many bytes a producer may have in flight. Requests share the link. On a slow one, too
- * many would all reach their timeout and begin again, and none would ever arrive.
- */
-class SendWindow {
-  readonly #quickMilliseconds: number;
-  #bytes = WINDOW_BYTES_MIN;
-
-  constructor(attemptTimeoutMilliseconds: number) {
-    this.#quickMilliseconds = attemptTimeoutMilliseconds / QUICK_PART;
-  }
-
-  /**
-   * How large the next request may be; 0: it must wait. A partition that `isIdle` may always send a
-   * little, so that a stuck request does not stop all others.
-   */
-  requestBytesMax(bytesInFlight: number, isIdle: boolean): number {
-    if (bytesInFlight < this.#bytes) return Number.POSITIVE_INFINITY;
-    return isIdle ? SMALL_BYTES_MAX : 0;
-  }
-
-  /** A request has ended after `milliseconds`. `bytesInFlight` includes it. */
-  ended(bytesInFlight: number, milliseconds: number, answered: boolean): void {
-    if (milliseconds >= this.#quickMilliseconds) this.#bytes = Math.max(WINDOW_BYTES_MIN, this.#bytes / 2);
-    else if (answered) this.#bytes = Math.max(this.#bytes, 2 * bytesInFlight);
   }
 }

@@ -92,3 +92,57 @@ it('gives the space beside a stuck request to the idle partition, not to the stu
   const sent = producer.send('t', { group: idle[0] as string, value: 'x' });
   expect(await clock.until(sent, 100)).toMatchObject({ partition: 1, sequence: 2 });
 });
+
+/** One node. Its connection carries the bytes of all calls in order. */
+async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): boolean => false) {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1']);
+  broker.createTopic('t', 6);
+  const direct = new FakeTransport(broker, clock).connect('n:1');
+  let freeAt = 0;
+  const carry = async (bytes: number): Promise<void> => {
+    freeAt = Math.max(freeAt, clock.now()) + Math.ceil((1_000 * bytes) / bytesPerSecond);
+    await clock.sleep(freeAt - clock.now());
+  };
+  const connection: BrokerConnection = {
+    ...direct,
+    call: (...given) => carry(100).then(() => direct.call(...given)),
+    orderedProduce: async (request, timeout) => {
+      // A call of the same moment overtakes this one.
+      await clock.sleep(1);
+      await carry(request.length);
+      return isStuck(request) ? new Promise(() => {}) : direct.orderedProduce(request, timeout);
+    },
+  };
+  const transport = { connect: () => connection };
+  const producer = new OrderedProducer({ endpoints: ['n:1'], clock, transport });
+  const groups = Array.from({ length: 24 }, (_, index) => ({ group: `g${index}`, value: '' }));
+  const receipts = await clock.until(producer.send('t', groups));
+  const waitOf = async (group: string, bytes: number): Promise<number> => {
+    const start = clock.now();
+    await producer.send('t', { group, value: Buffer.alloc(bytes) });
+    return clock.now() - start;
+  };
+  const groupOf = (partition: number): string =>
+    `g${receipts.findIndex((receipt) => receipt.partition === partition)}`;
+  return { clock, waitOf, groupOf };
+}
+
+it('lets a small send wait for at most two large ones on a slow link', async () => {
+  const { clock, waitOf } = await behindLink(250_000);
+  const large = Array.from({ length: 7 }, (_, index) => waitOf(`g${index}`, 1_000_000));
+  const small: Promise<number>[] = [];
+  for (let index = 8; index < 24; index++) {
+    await clock.pass(1_000);
+    small.push(waitOf(`g${index}`, 10));
+  }
+  expect(Math.max(...(await clock.until(Promise.all(small))))).toBeLessThan(8_200);
+  expect(Math.max(...(await clock.until(Promise.all(large))))).toBeLessThan(28_500);
+});
+
+it('sends a large message beside large requests that have arrived and are stuck', async () => {
+  const { clock, waitOf, groupOf } = await behindLink(100_000_000, ({ length }) => length > 900_000);
+  for (const partition of [0, 1]) void waitOf(groupOf(partition), 1_000_000);
+  await clock.pass(1);
+  expect(await clock.until(waitOf(groupOf(2), 600_000))).toBeLessThan(300);
+});
