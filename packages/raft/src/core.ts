@@ -237,7 +237,10 @@ export function drawElectionTimeout(config: RaftConfig, hurried: boolean): numbe
   return config.electionTimeoutTicks + Math.floor(config.random() * config.electionTimeoutTicks);
 }
 
-/** True if the timeout was extended for a replica whose pre-vote this one granted. */
+/**
+ * True if a follower has extended its timeout for a replica whose pre-vote it granted. For a
+ * candidate that asks again, it can be true too.
+ */
 export function hasGivenWay(core: Core): boolean {
   return core.electionTimeout >= 2 * core.config.electionTimeoutTicks;
 }
