@@ -141,9 +141,7 @@ class GrpcConnection implements BrokerConnection {
   }
 
   #newChannel(): NodeChannel {
-    return new NodeChannel(this.#address, this.#credentials, () =>
-      this.#silenceCheck.isFrozen(this.#address),
-    );
+    return new NodeChannel(this.#address, this.#credentials, this.#silenceCheck);
   }
 
   #newProduceStream(): ProduceStream {

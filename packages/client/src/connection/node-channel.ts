@@ -27,7 +27,7 @@ const LEAVE_MILLISECONDS = 1_000;
  * If the channel closes a silent socket and connects again within this time, the link may have
  * paused. The channel then doubles its patience: the factor for the limit for silence. A short
  * pause of the node looks the same, so the patience ends if the node turns out to be frozen.
- * After a longer pause, the patience rises to cover it, unless only this node was silent.
+ * After a longer pause, the patience rises to its maximum, if the cause seems to be the link.
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
@@ -67,6 +67,16 @@ const CHANNEL_OPTIONS: ChannelOptions = {
 const LOCAL =
   /^(?:(?:dns|ipv[46]):\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){1,3}|0\.0\.0\.0|\[[0:]+1?\]|\[::ffff:127(?:\.\d+){3}\]):\d+$/i;
 
+/** What the client's other addresses tell about a silent one. */
+export interface Neighbours {
+  /** A socket has connected to `address`. */
+  noteReached(address: string): void;
+  /** True if the client has reached another address. */
+  canCompare(address: string): boolean;
+  /** True if another address answers, and this one does not. Never rejects. */
+  isFrozen(address: string): Promise<boolean>;
+}
+
 /**
  * The gRPC channel to one address. It closes a socket that transfers no bytes, for example because
  * the node is frozen. A slow connection stays open as long as some bytes are transferred.
@@ -76,7 +86,7 @@ export class NodeChannel {
   socketCount = 0;
   readonly #address: string;
   readonly #credentials: Credentials;
-  readonly #isFrozen: () => Promise<boolean>;
+  readonly #neighbours: Neighbours;
   /** All open sockets. A host name can have several, and gRPC does not say which one it uses. */
   #sockets: SocketWatch[] = [];
   /** One for each address of the host name. */
@@ -88,6 +98,8 @@ export class NodeChannel {
   #gaveUpAt = Number.NEGATIVE_INFINITY;
   /** True if other nodes answered after the last silent socket was closed, and this one did not. */
   #wasFrozen = false;
+  /** For how many looks since then the link seemed to be down. */
+  #pauseLooks = 0;
   #patience = 1;
   #uploadCuts = 0;
   /** How many bytes had no confirmation at the last cut of an upload. */
@@ -101,9 +113,8 @@ export class NodeChannel {
   #closed = false;
   #onIdle: (() => void) | null = null;
 
-  /** `isFrozen` tells whether the node is silent while others answer. It must not reject. */
-  constructor(address: string, credentials: Credentials, isFrozen: () => Promise<boolean>) {
-    this.#isFrozen = isFrozen;
+  constructor(address: string, credentials: Credentials, neighbours: Neighbours) {
+    this.#neighbours = neighbours;
     this.#address = address;
     this.#credentials = credentials;
     this.#client = this.#dial();
@@ -208,6 +219,7 @@ export class NodeChannel {
 
   #add(socket: Socket): void {
     this.socketCount++;
+    this.#neighbours.noteReached(this.#address);
     this.#sockets.push(new SocketWatch(socket));
     socket.once('close', () => {
       this.#sockets = this.#sockets.filter((one) => one.socket !== socket);
@@ -253,6 +265,7 @@ export class NodeChannel {
         reset(watch.socket);
         this.#givenUp = this.socketCount;
         this.#gaveUpAt = now;
+        this.#pauseLooks = 0;
         void this.#learnIfFrozen();
       } else if (watch.isInDoubt) void this.#endPatienceIfFrozen(watch);
     }
@@ -261,14 +274,16 @@ export class NodeChannel {
 
   async #learnIfFrozen(): Promise<void> {
     this.#wasFrozen = false;
-    this.#wasFrozen = await this.#isFrozen();
+    this.#wasFrozen = await this.#neighbours.isFrozen(this.#address);
   }
 
   /** The channel is connected again, `milliseconds` after it closed a silent socket. */
   #raisePatience(milliseconds: number): void {
-    const needed = this.#patience + milliseconds / (SILENT_LOOKS_MAX * LOOK_MILLISECONDS);
+    const fitsLimit = this.#pauseLooks <= SILENT_LOOKS_MAX * (PATIENCE_MAX - this.#patience);
+    const isLong = this.#pauseLooks * LOOK_MILLISECONDS >= FALSE_ALARM_MILLISECONDS;
     if (milliseconds < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
-    else if (!this.#wasFrozen && needed <= PATIENCE_MAX) this.#patience = 2 ** Math.ceil(Math.log2(needed));
+    // TCP backs off, so a socket can stay silent for twice the pause.
+    else if (isLong && fitsLimit && !this.#wasFrozen) this.#patience = PATIENCE_MAX;
   }
 
   /** Runs also without calls, so that a finished upload does not count at a later freeze. */
@@ -289,7 +304,7 @@ export class NodeChannel {
   async #endPatienceIfFrozen(watch: SocketWatch): Promise<void> {
     if (this.#isChecking || (watch.isUploading && this.#uploadCuts >= UPLOAD_CUTS_MAX)) return;
     this.#isChecking = true;
-    const isFrozen = await this.#isFrozen();
+    const isFrozen = await this.#neighbours.isFrozen(this.#address);
     this.#isChecking = false;
     // In the meantime, the socket may have moved bytes, or closed.
     if (!isFrozen || !watch.needsRaisedLimit || !this.#sockets.includes(watch)) return;
@@ -301,15 +316,23 @@ export class NodeChannel {
     watch.forgetPauses();
   }
 
+  /** If the only address accepts sockets and is silent, it may be a balancer with a frozen node. */
+  get #mayLinkPause(): boolean {
+    if (this.#givenUp === null) return false;
+    return this.socketCount === this.#givenUp || this.#neighbours.canCompare(this.#address);
+  }
+
   #lookAtDial(): void {
     const state = this.#client.getChannel().getConnectivityState(false);
+    const isDialling =
+      state === connectivityState.CONNECTING || state === connectivityState.TRANSIENT_FAILURE;
+    if (isDialling && this.#mayLinkPause) this.#pauseLooks++;
     if (state === connectivityState.READY) {
       this.#dialLooksMax = DIAL_LOOKS.first;
       this.#attempts.succeeded();
     }
-    if (state !== connectivityState.CONNECTING && state !== connectivityState.TRANSIENT_FAILURE) {
-      this.#dialLooks = 0;
-    } else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
+    if (!isDialling) this.#dialLooks = 0;
+    else if (++this.#dialLooks < this.#dialLooksMax) this.#watch();
     else {
       this.#dialLooksMax = Math.min(this.#dialLooksMax * 2, DIAL_LOOKS.max);
       this.#redial();

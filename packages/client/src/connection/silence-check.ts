@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RefusalError } from '@seriatim/protocol';
 import { UnreachableError } from '../contracts/error.ts';
 import type { BrokerConnection } from '../contracts/ports.ts';
-import { LOOK_MILLISECONDS } from './node-channel.ts';
+import { LOOK_MILLISECONDS, type Neighbours } from './node-channel.ts';
 import { describeNodes } from './node-discovery.ts';
 
 /** The suspect gets twice the time of the first other answer, plus this many looks. */
@@ -22,10 +22,12 @@ interface Probe {
 }
 
 /** Tells a frozen node from a link that pauses. It compares the node's answer with those of others. */
-export class SilenceCheck {
+export class SilenceCheck implements Neighbours {
   readonly #connect: (address: string) => BrokerConnection;
   /** The address of each connection that the client has open. */
   readonly #addresses = new Map<BrokerConnection, string>();
+  /** The addresses at which a socket has connected. */
+  readonly #reached = new Set<string>();
   /** A check stays here during its rest. The connections to one address share it. */
   readonly #checks = new Map<string, Promise<boolean>>();
   readonly #probing = new Set<BrokerConnection>();
@@ -40,12 +42,23 @@ export class SilenceCheck {
 
   /** The probes end with the client's last connection. */
   remove(connection: BrokerConnection): void {
-    if (!this.#addresses.delete(connection) || this.#addresses.size > 0) return;
+    const address = this.#addresses.get(connection);
+    if (address === undefined) return;
+    this.#addresses.delete(connection);
+    if (![...this.#addresses.values()].includes(address)) this.#reached.delete(address);
+    if (this.#addresses.size > 0) return;
     for (const probing of this.#probing) probing.close();
     this.#probing.clear();
   }
 
-  /** True if another address answers, and this one does not. Never rejects. */
+  noteReached(address: string): void {
+    this.#reached.add(address);
+  }
+
+  canCompare(address: string): boolean {
+    return [...this.#reached].some((other) => other !== address);
+  }
+
   isFrozen(address: string): Promise<boolean> {
     const known = this.#checks.get(address);
     if (known !== undefined) return known;

@@ -3,7 +3,7 @@ import { promises as dns } from 'node:dns';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { constants, createServer as createHttp2Server, type ServerHttp2Stream } from 'node:http2';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { grpcTransport } from '../../../src/connection/grpc-transport.ts';
@@ -253,31 +253,53 @@ async function twoAddresses() {
 }
 
 describe('a connection after a long pause', () => {
-  async function outcomeOfNextPause(pausing: 'link' | 'node', milliseconds: number): Promise<unknown> {
-    const { own, other, connection } = await twoAddresses();
+  async function outcomeOfNextPause(
+    pausing: 'link' | 'node' | 'only address',
+    milliseconds: number,
+  ): Promise<unknown> {
+    const { own, other, connection, toOther } = await twoAddresses();
     await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    if (pausing === 'only address') toOther.close();
+    else await expect.poll(() => outcomeOf(toOther)).toBe('ok');
     own.freezeAll();
-    if (pausing === 'link') other.freezeAll();
-    const [outcome] = await Promise.all([outcomeOf(connection), sleep(milliseconds)]);
-    expect(outcome).toBe('PEER_UNREACHABLE unknown');
-    own.thaw();
-    other.thaw();
-    await expect.poll(() => outcomeOf(connection), { timeout: 20_000 }).toBe('ok');
+    if (pausing !== 'node') other.freezeAll();
+    for (const { thaw } of [own, other]) setTimeout(thaw, milliseconds);
+    expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
+    await expect.poll(() => outcomeOf(connection), { timeout: 30_000 }).toBe('ok');
     own.freeze();
     return outcomeOf(connection, 4_000);
   }
 
   it('waits through the next one only if the link paused, and the highest limit is enough', async () => {
-    const [link, node, outage] = await Promise.all([
+    const [link, node, onlyAddress, outage] = await Promise.all([
       outcomeOfNextPause('link', 4_000),
       outcomeOfNextPause('node', 4_000),
+      outcomeOfNextPause('only address', 4_000),
       outcomeOfNextPause('link', 11_000),
     ]);
-    expect({ link, node, outage }).toEqual({
+    expect({ link, node, onlyAddress, outage }).toEqual({
       link: 'DEADLINE unknown',
       node: 'PEER_UNREACHABLE unknown',
+      onlyAddress: 'PEER_UNREACHABLE unknown',
       outage: 'PEER_UNREACHABLE unknown',
     });
+  }, 60_000);
+
+  it('waits through the next one at its only address if no socket could connect', async () => {
+    const { server, freeze } = forwarder((await fakeNode()).port);
+    const connection = open(`127.0.0.1:${await listen(server)}`);
+    await expect.poll(() => outcomeOf(connection)).toBe('ok');
+    const pause = sleep(4_000);
+    const { connect } = Socket.prototype;
+    vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...given) {
+      void pause.then(() => this.destroyed || connect.apply(this, given));
+      return this;
+    });
+    freeze();
+    expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
+    await expect.poll(() => outcomeOf(connection), { timeout: 20_000 }).toBe('ok');
+    freeze();
+    expect(await outcomeOf(connection, 3_000)).toBe('DEADLINE unknown');
   }, 60_000);
 });
 
