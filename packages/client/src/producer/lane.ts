@@ -235,6 +235,8 @@ export class LaneQueue {
   gathering: { readonly request: object; readonly until: number } | null = null;
   /** Number of requests in flight. After a failure, the next request waits until it is 0. */
   inFlight = 0;
+  /** The one among them that was sent on a full link, and has only small messages. */
+  smallRequest: object | null = null;
   refusal: RunRefusal | null = null;
   /** Of several queues with a backlog, the one with the lowest number fills the next request. */
   lastTurn = 0;
@@ -270,6 +272,14 @@ export class LaneQueue {
   push(lane: Lane): void {
     lane.queued = true;
     this.#lanes.push(lane);
+  }
+
+  /** Returns lanes to the head of the queue. */
+  putFirst(lanes: readonly Lane[]): void {
+    if (lanes.length === 0) return;
+    for (const lane of lanes) lane.queued = true;
+    this.#lanes = lanes.concat(this.#lanes.slice(this.#head));
+    this.#head = 0;
   }
 
   peek(): Lane | undefined {

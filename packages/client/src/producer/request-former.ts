@@ -38,12 +38,14 @@ export class RequestFormer {
   /** Number of requests in flight to each node. */
   readonly #requests = new WeakMap<NodeLink, number>();
   readonly #uploads = new WeakMap<NodeLink, Uploads>();
+  /** The queues that wait for a full link, in the order of their turns. */
+  readonly #awaitingLink = new Map<LaneQueue, TopicLanes>();
+  /** The queues in which this round has found no small message. */
+  readonly #withoutSmall = new Set<LaneQueue>();
   readonly #writers: MessageWriter[] = [];
   readonly #window: SendWindow;
   #identity: ProducerIdentity | null = null;
   #bytesInFlight = 0;
-  /** True if the last round found a full link. No answer starts a round when it is free again. */
-  #awaitsLink = false;
   #turn = 0;
   #queueTurns = 0;
   /** True if a lane needs a new identity. */
@@ -69,8 +71,8 @@ export class RequestFormer {
   *requests(identity: ProducerIdentity): Generator<BuiltRequest, void, void> {
     this.#identity = identity;
     this.identitySpoiled = false;
-    this.#awaitsLink = false;
     this.#lanes.deactivateQuietTopics();
+    if (this.#awaitingLink.size > 0) yield* this.#awaitedRequests();
     let firstServed: TopicLanes | null = null;
     for (const topic of this.#lanes.active) {
       // Each round begins with another partition, so that no partition is always last.
@@ -84,6 +86,15 @@ export class RequestFormer {
       }
     }
     if (firstServed !== null) this.#lanes.endTurn(firstServed);
+    if (this.#withoutSmall.size > 0) this.#withoutSmall.clear();
+  }
+
+  /** Gives each link that is free again to the queues that have waited longest for it. */
+  *#awaitedRequests(): Generator<BuiltRequest, void, void> {
+    for (const [queue, topic] of [...this.#awaitingLink]) {
+      const request = this.#form(topic, queue, null);
+      if (request !== null) yield request;
+    }
   }
 
   /** Notes that a request has ended. If it was `answered`, its memory serves the next requests. */
@@ -95,6 +106,7 @@ export class RequestFormer {
     this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
     for (const queue of queues) {
       queue.inFlight--;
+      if (queue.smallRequest === request) queue.smallRequest = null;
       if (queue.gathering?.request === request) queue.gathering = null;
     }
     // After a failure grpc-js may still hold the bytes.
@@ -110,7 +122,7 @@ export class RequestFormer {
    */
   nextAttemptAt(began: number): number {
     const soon = this.#cluster.clock.now() + CONNECT_POLL_MILLISECONDS;
-    let next = this.#awaitsLink ? soon : Number.POSITIVE_INFINITY;
+    let next = this.#awaitingLink.size > 0 ? soon : Number.POSITIVE_INFINITY;
     for (const { queues } of this.#lanes.active) {
       for (const queue of queues.values()) {
         if (queue.empty) continue;
@@ -127,10 +139,13 @@ export class RequestFormer {
 
   /**
    * Makes the next request with lanes of `queue`. Returns null if no lane is ready, or the limits
-   * allow no request.
+   * allow no request. If `queues` is null, the queue takes its turn: alone, and only on a free link.
    */
-  #form(topic: TopicLanes, queue: LaneQueue, queues: readonly LaneQueue[]): BuiltRequest | null {
-    if (queue.empty || !queue.open) return null;
+  #form(topic: TopicLanes, queue: LaneQueue, queues: readonly LaneQueue[] | null): BuiltRequest | null {
+    if (queue.empty || !queue.open) {
+      this.#awaitingLink.delete(queue);
+      return null;
+    }
     const { requestBytesTarget, requestsPerNodeMax, inFlightBytesMax } = this.#config;
     const leader = this.#leader(topic, queue);
     // A node that leads the whole topic stores a new group without a hop.
@@ -138,47 +153,55 @@ export class RequestFormer {
     const underWay = this.#requests.get(link) ?? 0;
     if (!link.usable || underWay >= requestsPerNodeMax) return null;
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
-    const isLinkFull = this.#checkLink(link);
+    const now = this.#cluster.clock.now();
+    const uploads = this.#uploadsTo(link);
+    const { isLinkFull } = uploads;
+    if (isLinkFull) {
+      this.#awaitingLink.set(queue, topic);
+      void uploads.confirmArrival(now);
+      if (queues === null) return null;
+    } else this.#awaitingLink.delete(queue);
+    if (!this.#maySend(queue, isLinkFull)) return null;
     const isWindowFull = this.#window.isFull(this.#bytesInFlight);
-    // An idle partition may always send a little, so that a stuck request does not stop all others.
-    // On a full link, it may also send a little behind its own upload.
-    const maySend = ({ inFlight }: LaneQueue): boolean =>
-      isLinkFull ? inFlight <= 1 : inFlight === 0 || !isWindowFull;
-    if (!maySend(queue)) return null;
     const bytesMax = isLinkFull || isWindowFull ? SMALL_BYTES_MAX : Number.POSITIVE_INFINITY;
     const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
-    const now = this.#cluster.clock.now();
     const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
+    // A partition with a request in flight may be stuck, and would delay the answer for the others.
+    const mayJoin = (one: LaneQueue): boolean =>
+      !isLinkFull || one === queue || (queue.inFlight + one.inFlight === 0 && this.#maySend(one, true));
     const together =
-      leader === undefined || (isWindowFull && !isLinkFull)
+      leader === undefined || queues === null || (isWindowFull && !isLinkFull)
         ? [queue]
         : queues.filter(
-            (one) => !one.empty && one.open && maySend(one) && this.#leader(topic, one) === leader,
+            (one) => !one.empty && one.open && mayJoin(one) && this.#leader(topic, one) === leader,
           );
     const used = this.#fill(together, builder, isLinkFull);
     if (builder.empty) {
+      if (isLinkFull) for (const one of together) this.#withoutSmall.add(one);
       this.#writers.push(writer);
       return null;
     }
     const request = builder.build(topic, link, used, this.#calls.waitMilliseconds, this.#lanes.guard);
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
-    this.#uploadsTo(link).began(request, now);
+    uploads.began(request, now);
     const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;
     for (const one of used) {
       one.inFlight++;
+      if (isLinkFull) one.smallRequest = request;
       if (isLarge && one.empty) one.gathering = { request, until: now + GATHER_MILLISECONDS_MAX };
     }
     return request;
   }
 
-  /** True if uploads fill the link. In that case, it finds out when they have arrived. */
-  #checkLink(link: NodeLink): boolean {
-    const uploads = this.#uploadsTo(link);
-    if (!uploads.fillLink) return false;
-    this.#awaitsLink = true;
-    void uploads.confirmArrival(this.#cluster.clock.now());
-    return true;
+  /**
+   * An idle partition may always send a little, so that a stuck request does not stop all others.
+   * On a full link, it may also send a little behind its own upload.
+   */
+  #maySend(queue: LaneQueue, isLinkFull: boolean): boolean {
+    const { inFlight, smallRequest } = queue;
+    if (isLinkFull) return smallRequest === null && inFlight <= 1 && !this.#withoutSmall.has(queue);
+    return inFlight === (smallRequest === null ? 0 : 1) || !this.#window.isFull(this.#bytesInFlight);
   }
 
   #uploadsTo(link: NodeLink): Uploads {
@@ -235,7 +258,8 @@ export class RequestFormer {
       else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
       else passedOver.push(lane);
     }
-    for (const lane of passedOver) queue.push(lane);
+    if (smallOnly) queue.putFirst(passedOver);
+    else for (const lane of passedOver) queue.push(lane);
     return used;
   }
 

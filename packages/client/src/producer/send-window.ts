@@ -55,7 +55,7 @@ export class Uploads {
   }
 
   /** True if a further large request would make later calls wait too long. */
-  get fillLink(): boolean {
+  get isLinkFull(): boolean {
     let unconfirmedBytes = 0;
     for (const { bytes } of this.#unconfirmed) unconfirmedBytes += bytes.length;
     return this.#window.isFull(unconfirmedBytes);

@@ -98,6 +98,7 @@ async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): 
   const clock = new TestClock();
   const broker = new FakeBroker(['n:1']);
   broker.createTopic('t', 6);
+  broker.createTopic('other', 1);
   const direct = new FakeTransport(broker, clock).connect('n:1');
   let freeAt = 0;
   const carry = async (bytes: number): Promise<void> => {
@@ -118,13 +119,13 @@ async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): 
   const producer = new OrderedProducer({ endpoints: ['n:1'], clock, transport });
   const groups = Array.from({ length: 24 }, (_, index) => ({ group: `g${index}`, value: '' }));
   const receipts = await clock.until(producer.send('t', groups));
-  const waitOf = async (group: string, bytes: number): Promise<number> => {
+  const waitOf = async (group: string, bytes: number, topic = 't'): Promise<number> => {
     const start = clock.now();
-    await producer.send('t', { group, value: Buffer.alloc(bytes) });
+    await producer.send(topic, { group, value: Buffer.alloc(bytes) });
     return clock.now() - start;
   };
-  const groupOf = (partition: number): string =>
-    `g${receipts.findIndex((receipt) => receipt.partition === partition)}`;
+  const groupOf = (partition: number, nth = 0): string =>
+    groups.filter((_, index) => receipts[index]?.partition === partition)[nth]?.group as string;
   return { clock, waitOf, groupOf };
 }
 
@@ -145,4 +146,24 @@ it('sends a large message beside large requests that have arrived and are stuck'
   for (const partition of [0, 1]) void waitOf(groupOf(partition), 1_000_000);
   await clock.pass(1);
   expect(await clock.until(waitOf(groupOf(2), 600_000))).toBeLessThan(300);
+});
+
+it.each(['t', 'other'])('lets endless uploads take turns beside small sends to topic %s', async (chatty) => {
+  const { clock, waitOf, groupOf } = await behindLink(250_000);
+  const end = clock.now() + 120_000;
+  const longestWait = async (group: string, bytes: number, topic = 't'): Promise<number> => {
+    let longest = 0;
+    for (; clock.now() < end; await clock.sleep(10))
+      longest = Math.max(longest, await waitOf(group, bytes, topic));
+    return longest;
+  };
+  const waits = Promise.all([
+    longestWait(groupOf(0), 1_000_000),
+    longestWait(groupOf(1), 1_000_000),
+    longestWait(groupOf(1, 1), 1_000_000),
+    longestWait('large', 1_000_000, 'other'),
+    longestWait(groupOf(1, 2), 10, chatty),
+  ]);
+  // Three queues take turns of 4 s, and two groups share one of the queues.
+  expect(Math.max(...(await clock.until(waits, 200_000)))).toBeLessThan(25_000);
 });
