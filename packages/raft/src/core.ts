@@ -117,6 +117,8 @@ export class Core {
   leaderGone = false;
   /** Ticks until a campaign because a member's node refuses connections; 0: none is planned. */
   refusedCampaignIn = 0;
+  /** The last replica to which this one gave way; see {@link awaitsCampaign}. */
+  gaveWayTo: ReplicaId = NO_REPLICA;
   /**
    * True while this replica tries to replace a leader whose node refuses connections. A pre-vote
    * without success is then repeated sooner. Ends with a real campaign, or when a leader is heard.
@@ -237,10 +239,12 @@ export function drawElectionTimeout(config: RaftConfig, hurried: boolean): numbe
   return config.electionTimeoutTicks + Math.floor(config.random() * config.electionTimeoutTicks);
 }
 
-/**
- * True if a follower has extended its timeout for a replica whose pre-vote it granted. For a
- * candidate that asks again, it can be true too.
- */
-export function hasGivenWay(core: Core): boolean {
+/** True if the timeout is longer than any that is drawn, because this replica gave way or insists. */
+export function hasExtendedTimeout(core: Core): boolean {
   return core.electionTimeout >= 2 * core.config.electionTimeoutTicks;
+}
+
+/** True if this follower has given way to a replica that may still campaign. */
+export function awaitsCampaign(core: Core): boolean {
+  return hasExtendedTimeout(core) && !core.refused.has(core.gaveWayTo);
 }

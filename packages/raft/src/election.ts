@@ -1,7 +1,7 @@
 import { advanceCommit } from './commitment.ts';
 import { dropFailed } from './conditions.ts';
 import { votersOf } from './configuration.ts';
-import { type Core, drawElectionTimeout, hasGivenWay } from './core.ts';
+import { awaitsCampaign, type Core, drawElectionTimeout, hasExtendedTimeout } from './core.ts';
 import { appendAsLeader, newLeading } from './leading.ts';
 import { ZERO_INDEX } from './position.ts';
 import { quorumHolds, voteResult } from './quorum.ts';
@@ -78,9 +78,9 @@ export function ignoresCampaign(core: Core, message: VoteRequest): boolean {
  */
 export function handleVoteRequest(core: Core, message: VoteRequest): void {
   // A vote draws a new timeout, so this must be read first.
-  const awaitsCampaign = hasGivenWay(core);
+  const waits = awaitsCampaign(core);
   answerVoteRequest(core, message);
-  if (!awaitsCampaign) {
+  if (!waits) {
     planCampaignAfterRequest(core, message);
   }
 }
@@ -238,7 +238,8 @@ function giveWay(core: Core, message: VoteRequest): void {
     becomeFollower(core, core.term, NO_REPLICA);
   }
   core.refusedCampaignIn = 0;
-  if (!hasGivenWay(core)) {
+  core.gaveWayTo = message.from;
+  if (!hasExtendedTimeout(core)) {
     core.electionTimeout = core.config.electionTimeoutTicks + drawElectionTimeout(core.config, false);
   }
 }

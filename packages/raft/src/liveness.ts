@@ -1,4 +1,4 @@
-import { type Core, hasGivenWay, type Leading } from './core.ts';
+import { awaitsCampaign, type Core, type Leading } from './core.ts';
 import { tickDeferral } from './deferral.ts';
 import { isActive } from './leading.ts';
 import { shift } from './position.ts';
@@ -53,7 +53,7 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
     const { min, max } = core.config.refusedCampaignTicks;
     const first = Math.max(min, core.config.heartbeatTicks + 1 - core.electionElapsed);
     planRefusedCampaign(core, first, Math.max(first, max));
-  } else if (isOwnCandidate && !hasGivenWay(core)) {
+  } else if (isOwnCandidate && !awaitsCampaign(core)) {
     // The candidate died before it could lead, for example during a leadership transfer.
     const { min, max } = core.config.refusedCampaignTicks;
     planRefusedCampaign(core, min, max);

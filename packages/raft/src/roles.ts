@@ -1,4 +1,4 @@
-import { type Core, drawElectionTimeout, hasGivenWay } from './core.ts';
+import { type Core, drawElectionTimeout, hasExtendedTimeout } from './core.ts';
 import { ZERO_INDEX } from './position.ts';
 import type { ReplicaId, Term } from './types.ts';
 import { NO_REPLICA } from './types.ts';
@@ -34,7 +34,7 @@ export function heardLeader(core: Core, leader: ReplicaId): void {
     core.hurried = false;
     becomeFollower(core, core.term, leader);
     core.electionTimeout = drawElectionTimeout(core.config, false);
-  } else if (hasGivenWay(core)) {
+  } else if (hasExtendedTimeout(core)) {
     core.electionTimeout = drawElectionTimeout(core.config, false);
   }
   if (core.refused.has(leader)) {
