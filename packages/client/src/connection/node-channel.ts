@@ -27,7 +27,7 @@ const LEAVE_MILLISECONDS = 1_000;
  * If the channel closes a silent socket and connects again within this time, the link may have
  * paused. The channel then doubles its patience: the factor for the limit for silence. A short
  * pause of the node looks the same, so the patience ends if the node turns out to be frozen.
- * After a longer pause, the patience rises to its maximum, if the cause seems to be the link.
+ * After a longer pause, the patience rises only if the cause seems to be the link.
  */
 const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
@@ -279,11 +279,15 @@ export class NodeChannel {
 
   /** The channel is connected again, `milliseconds` after it closed a silent socket. */
   #raisePatience(milliseconds: number): void {
-    const fitsLimit = this.#pauseLooks <= SILENT_LOOKS_MAX * (PATIENCE_MAX - this.#patience);
+    // The pause began with the silence that closed the socket.
+    const fitsLimit = this.#patience + this.#pauseLooks / SILENT_LOOKS_MAX <= PATIENCE_MAX;
     const isLong = this.#pauseLooks * LOOK_MILLISECONDS >= FALSE_ALARM_MILLISECONDS;
-    if (milliseconds < FALSE_ALARM_MILLISECONDS) this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
-    // TCP backs off, so a socket can stay silent for twice the pause.
-    else if (isLong && fitsLimit && !this.#wasFrozen) this.#patience = PATIENCE_MAX;
+    const linkPaused = isLong && fitsLimit && !this.#wasFrozen;
+    // Only with another address can the client end a high patience when the node freezes.
+    if (linkPaused && this.#neighbours.canCompare(this.#address)) this.#patience = PATIENCE_MAX;
+    else if (linkPaused || milliseconds < FALSE_ALARM_MILLISECONDS) {
+      this.#patience = Math.min(this.#patience * 2, PATIENCE_MAX);
+    }
   }
 
   /** Runs also without calls, so that a finished upload does not count at a later freeze. */

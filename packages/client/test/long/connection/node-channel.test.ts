@@ -285,7 +285,7 @@ describe('a connection after a long pause', () => {
     });
   }, 60_000);
 
-  it('waits through the next one at its only address if no socket could connect', async () => {
+  it('only doubles its limit at its only address, if no socket could connect', async () => {
     const { server, freeze } = forwarder((await fakeNode()).port);
     const connection = open(`127.0.0.1:${await listen(server)}`);
     await expect.poll(() => outcomeOf(connection)).toBe('ok');
@@ -299,7 +299,8 @@ describe('a connection after a long pause', () => {
     expect(await outcomeOf(connection)).toBe('PEER_UNREACHABLE unknown');
     await expect.poll(() => outcomeOf(connection), { timeout: 20_000 }).toBe('ok');
     freeze();
-    expect(await outcomeOf(connection, 3_000)).toBe('DEADLINE unknown');
+    const outcomes = await Promise.all([outcomeOf(connection, 2_000), outcomeOf(connection, 8_000)]);
+    expect(outcomes).toEqual(['DEADLINE unknown', 'PEER_UNREACHABLE unknown']);
   }, 60_000);
 });
 
