@@ -62,7 +62,8 @@ export function leastBytes({ run, nextQueue, encodedGroup }: Lane): number {
   if (run !== null) return run.bytes?.length ?? 0;
   const { call, head } = nextQueue.first as Segment;
   const messages = call.order.messages as EncodedMessages;
-  return isWhole(call.order) ? call.order.bytes : messages.size(head, encodedGroup);
+  if (isWhole(call.order)) return call.order.bytes;
+  return messages.size(head, encodedGroup) + (messages.timers?.get(head)?.bytes.length ?? 0);
 }
 
 /** Combines runs of many lanes into one request of about `requestBytesTarget` bytes. */

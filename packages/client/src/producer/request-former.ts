@@ -80,9 +80,9 @@ export class RequestFormer {
       const first = this.#turn++ % Math.max(1, queues.length);
       for (let i = 0; i < queues.length; i++) {
         const queue = queues[(first + i) % queues.length] as LaneQueue;
-        let request = this.#form(topic, queue, queues);
+        let request = this.#form(topic, queue);
         if (request !== null) firstServed ??= topic;
-        for (; request !== null; request = this.#form(topic, queue, queues)) yield request;
+        for (; request !== null; request = this.#form(topic, queue)) yield request;
       }
     }
     if (firstServed !== null) this.#lanes.endTurn(firstServed);
@@ -92,7 +92,7 @@ export class RequestFormer {
   /** Gives each link that is free again to the queues that have waited longest for it. */
   *#awaitedRequests(): Generator<BuiltRequest, void, void> {
     for (const [queue, topic] of [...this.#awaitingLink]) {
-      const request = this.#form(topic, queue, null);
+      const request = this.#form(topic, queue, 'awaited');
       if (request !== null) yield request;
     }
   }
@@ -139,9 +139,9 @@ export class RequestFormer {
 
   /**
    * Makes the next request with lanes of `queue`. Returns null if no lane is ready, or the limits
-   * allow no request. If `queues` is null, the queue takes its turn: alone, and only on a free link.
+   * allow no request. An `awaited` turn needs a free link, and serves the queue before all others.
    */
-  #form(topic: TopicLanes, queue: LaneQueue, queues: readonly LaneQueue[] | null): BuiltRequest | null {
+  #form(topic: TopicLanes, queue: LaneQueue, turn: 'usual' | 'awaited' = 'usual'): BuiltRequest | null {
     if (queue.empty || !queue.open) {
       this.#awaitingLink.delete(queue);
       return null;
@@ -159,7 +159,7 @@ export class RequestFormer {
     if (isLinkFull) {
       this.#awaitingLink.set(queue, topic);
       void uploads.confirmArrival(now);
-      if (queues === null) return null;
+      if (turn === 'awaited') return null;
     } else this.#awaitingLink.delete(queue);
     if (!this.#maySend(queue, isLinkFull)) return null;
     const isWindowFull = this.#window.isFull(this.#bytesInFlight);
@@ -170,12 +170,14 @@ export class RequestFormer {
     const mayJoin = (one: LaneQueue): boolean =>
       !isLinkFull || one === queue || (queue.inFlight + one.inFlight === 0 && this.#maySend(one, true));
     const together =
-      leader === undefined || queues === null || (isWindowFull && !isLinkFull)
+      leader === undefined || (isWindowFull && !isLinkFull)
         ? [queue]
-        : queues.filter(
+        : [...topic.queues.values()].filter(
             (one) => !one.empty && one.open && mayJoin(one) && this.#leader(topic, one) === leader,
           );
-    const used = this.#fill(together, builder, isLinkFull);
+    const first = turn === 'awaited' ? this.#fill([queue], builder, false) : null;
+    const rest = this.#fill(together, builder, isLinkFull);
+    const used = first === null ? rest : new Set([...first, ...rest]);
     if (builder.empty) {
       if (isLinkFull) for (const one of together) this.#withoutSmall.add(one);
       this.#writers.push(writer);
@@ -201,7 +203,8 @@ export class RequestFormer {
   #maySend(queue: LaneQueue, isLinkFull: boolean): boolean {
     const { inFlight, smallRequest } = queue;
     if (isLinkFull) return smallRequest === null && inFlight <= 1 && !this.#withoutSmall.has(queue);
-    return inFlight === (smallRequest === null ? 0 : 1) || !this.#window.isFull(this.#bytesInFlight);
+    const isIdleExceptSmall = inFlight === (smallRequest === null ? 0 : 1);
+    return isIdleExceptSmall || !this.#window.isFull(this.#bytesInFlight);
   }
 
   #uploadsTo(link: NodeLink): Uploads {

@@ -100,6 +100,7 @@ async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): 
   broker.createTopic('t', 6);
   broker.createTopic('other', 1);
   const direct = new FakeTransport(broker, clock).connect('n:1');
+  const sizes: number[] = [];
   let freeAt = 0;
   const carry = async (bytes: number): Promise<void> => {
     freeAt = Math.max(freeAt, clock.now()) + Math.ceil((1_000 * bytes) / bytesPerSecond);
@@ -111,6 +112,7 @@ async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): 
     orderedProduce: async (request, timeout) => {
       // A call of the same moment overtakes this one.
       await clock.sleep(1);
+      sizes.push(request.length);
       await carry(request.length);
       return isStuck(request) ? new Promise(() => {}) : direct.orderedProduce(request, timeout);
     },
@@ -126,7 +128,7 @@ async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): 
   };
   const groupOf = (partition: number, nth = 0): string =>
     groups.filter((_, index) => receipts[index]?.partition === partition)[nth]?.group as string;
-  return { clock, waitOf, groupOf };
+  return { clock, waitOf, groupOf, sizes };
 }
 
 it('lets a small send wait for at most two large ones on a slow link', async () => {
@@ -166,4 +168,14 @@ it.each(['t', 'other'])('lets endless uploads take turns beside small sends to t
   ]);
   // Three queues take turns of 4 s, and two groups share one of the queues.
   expect(Math.max(...(await clock.until(waits, 200_000)))).toBeLessThan(25_000);
+});
+
+it('combines the partitions that have waited for a fast link', async () => {
+  const { clock, waitOf, groupOf, sizes } = await behindLink(100_000_000);
+  sizes.length = 0;
+  const large = waitOf(groupOf(0), 600_000);
+  await clock.pass(1);
+  const others = [1, 2, 3, 4, 5].map((partition) => waitOf(groupOf(partition), 5_000));
+  await clock.until(Promise.all([large, ...others]));
+  expect(sizes).toHaveLength(2);
 });
