@@ -53,7 +53,7 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
     const { min, max } = core.config.refusedCampaignTicks;
     const first = Math.max(min, core.config.heartbeatTicks + 1 - core.electionElapsed);
     planRefusedCampaign(core, first, Math.max(first, max));
-  } else if (isOwnCandidate && !awaitsCampaign(core)) {
+  } else if ((isOwnCandidate || wasNextCandidate(core, replica)) && !awaitsCampaign(core)) {
     // The candidate died before it could lead, for example during a leadership transfer.
     const { min, max } = core.config.refusedCampaignTicks;
     planRefusedCampaign(core, min, max);
@@ -66,6 +66,11 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
     progress.becomeProbe(shift(progress.match, 1));
     progress.waiting = true;
   }
+}
+
+/** True if this replica waited for the campaign of `replica`, after its own candidate had died. */
+function wasNextCandidate({ leader, gaveWayTo, refused, vote }: Core, replica: ReplicaId): boolean {
+  return leader === NO_REPLICA && replica === gaveWayTo && refused.has(vote);
 }
 
 /**
