@@ -128,7 +128,7 @@ async function behindLink(bytesPerSecond: number, isStuck = (_request: Buffer): 
   };
   const groupOf = (partition: number, nth = 0): string =>
     groups.filter((_, index) => receipts[index]?.partition === partition)[nth]?.group as string;
-  return { clock, waitOf, groupOf, sizes };
+  return { clock, producer, waitOf, groupOf, sizes };
 }
 
 it('lets a small send wait for at most two large ones on a slow link', async () => {
@@ -178,4 +178,22 @@ it('combines the partitions that have waited for a fast link', async () => {
   const others = [1, 2, 3, 4, 5].map((partition) => waitOf(groupOf(partition), 5_000));
   await clock.until(Promise.all([large, ...others]));
   expect(sizes).toHaveLength(2);
+});
+
+it("keeps the place of a send that does not fit into another partition's request", async () => {
+  const { clock, producer, waitOf, groupOf } = await behindLink(250_000);
+  const end = clock.now() + 40_000;
+  const sendUntilEnd = async (group: string, bytes: number): Promise<void> => {
+    while (clock.now() < end) await waitOf(group, bytes);
+  };
+  const others = [sendUntilEnd(groupOf(1), 1_000_000), sendUntilEnd(groupOf(0), 10_000)];
+  await clock.pass(100);
+  const whole = producer.send(
+    't',
+    { group: groupOf(1, 1), value: Buffer.alloc(600_000) },
+    { expectedSequence: 1 },
+  );
+  others.push(...[2, 3].map((nth) => sendUntilEnd(groupOf(1, nth), 1_000_000)));
+  expect(await clock.until(whole, 11_000)).toMatchObject({ sequence: 2 });
+  await clock.until(Promise.all(others));
 });
