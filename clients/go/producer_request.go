@@ -12,6 +12,10 @@ import (
 // From this feature level on, a cluster knows ids, calls and the ages of runs.
 const featureLevelOfIDs = 9
 
+// After a timeout, a request gets the time that its bytes need at this rate. The first attempt does
+// not, because only its timeout shows a frozen node behind a proxy.
+const slowBytesPerSecond = 64 << 10
+
 // request has one run of each of its groups. If they have no identity, it asks for one instead.
 // Its attempt runs without the producer's lock, so it reads no group.
 type request struct {
@@ -47,7 +51,7 @@ func (p *Producer) newRequest(groups []*group) *request {
 	r := &request{producer: p, topic: groups[0].topic, identity: groups[0].identity}
 	r.runs = make([]sentRun, len(groups))
 	r.messages = make([][]byte, 0, len(groups))
-	now, timers, timeouts := time.Now(), 0, 0
+	now, timers, timeouts, size := time.Now(), 0, 0, 0
 	for i, g := range groups {
 		g.phase = flying
 		if g.began.IsZero() {
@@ -72,8 +76,13 @@ func (p *Producer) newRequest(groups []*group) *request {
 		r.runs[i].length = len(r.messages) - r.runs[i].firstMessage
 		timers += len(g.head.timers)
 		timeouts = max(timeouts, g.timeouts)
+		size += g.bytes
 	}
-	r.timeout = min(attemptTimeout+time.Duration(timeouts)*2*time.Second, attemptTimeoutMax)
+	seconds := 2 * timeouts
+	if timeouts > 0 {
+		seconds += size / slowBytesPerSecond
+	}
+	r.timeout = min(attemptTimeout+time.Duration(seconds)*time.Second, attemptTimeoutMax)
 	return r
 }
 

@@ -362,6 +362,19 @@ func TestOnlyTimeoutsLengthenTheDeadlineOfARequest(t *testing.T) {
 	equal(t, deadline.Sub(refused) > 4500*time.Millisecond, true)
 }
 
+func TestATimeoutGivesALargeRequestTimeForItsBytes(t *testing.T) {
+	n := startNode(t)
+	large := strings.Repeat("a", 640<<10)
+	send(t, n.producer(ProducerConfig{}), large)
+	call := n.expect(large)
+	deadline, _ := call.ctx.Deadline()
+	equal(t, time.Until(deadline) < 4*time.Second, true)
+	refused := time.Now()
+	call.refuse(codes.DeadlineExceeded, ErrDeadline)
+	deadline, _ = n.expect(large).ctx.Deadline()
+	equal(t, deadline.Sub(refused) > 14*time.Second, true)
+}
+
 func TestRetentionDecidesWhetherARetryIsLate(t *testing.T) {
 	const day = 86_400_000
 	for name, c := range map[string]struct {

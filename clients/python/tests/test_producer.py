@@ -5,6 +5,7 @@ import threading
 import time
 
 import grpc
+import grpc._channel
 import pytest
 from conftest import WAIT, Node, failure, lose, refuse
 
@@ -282,8 +283,8 @@ def test_a_short_limit_fails_no_send_behind_a_run_that_timed_out(node, client):
     assert later.result(WAIT)[0].sequence == 2
 
 
-@pytest.mark.parametrize("call", ["send", "create_topic"])
-def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypatch, call):
+@pytest.mark.parametrize(("call", "longer"), [("send", 21), ("large send", 26), ("create_topic", 21)])
+def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypatch, call, longer):
     timeouts, original = [], grpc._channel._UnaryUnaryMultiCallable.__call__
 
     def record(method, request, timeout, *rest):
@@ -295,11 +296,11 @@ def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypat
     for module in (link, exchange):
         monkeypatch.setattr(module, "ATTEMPT_SECONDS_MIN", 20)
     node.before += [lose, lambda context: context.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "slow"), lose, id]
-    if call == "send":
-        Producer(client).send("t", "g", "a")
-    else:
+    if call == "create_topic":
         client.create_topic("t")
-    assert timeouts == [20, 20, 21, 21]
+    else:
+        Producer(client).send("t", "g", "a" if call == "send" else "a" * 320 * 1024)
+    assert timeouts == [20, 20, longer, longer]
 
 
 @pytest.mark.parametrize(("expected", "outcome"), [(0, "not-applied"), (2, "unknown")])

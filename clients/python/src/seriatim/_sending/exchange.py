@@ -19,6 +19,9 @@ from .send import SEQUENCE_MAX, Receipts
 from .shared_run import ID_REFUSED, Verdicts
 
 ATTEMPT_SECONDS_MAX = 30
+# After a timeout, a request gets the time that its bytes need at this rate. The first attempt does
+# not, because only its timeout shows a frozen node behind a proxy.
+SLOW_BYTES_PER_SECOND = 64 * 1024
 _CANCEL_RESULTS = {api.CANCEL_RESULT_CANCELLED: True, api.CANCEL_RESULT_NOT_PENDING: False}
 
 
@@ -51,6 +54,8 @@ class Exchange:
                 results.update(dict.fromkeys(withdrawn))  # An unknown outcome must not bring them back.
                 if runs:
                     request = self._request(node, runs, timeout)
+                    if any(group.timeouts for group in runs):
+                        timeout = min(timeout + request.ByteSize() // SLOW_BYTES_PER_SECOND, ATTEMPT_SECONDS_MAX)
                     sent = runs
                     results.update(zip(runs, self._send(node, runs, request, timeout), strict=True))
         except Exception as cause:

@@ -16,6 +16,12 @@ final class Sender {
   private static final int REQUESTS_IN_FLIGHT_MAX = 4;
   static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
+  /**
+   * After a timeout, a request gets the time that its bytes need at this rate. The first attempt
+   * does not, because only its timeout shows a frozen node behind a proxy.
+   */
+  private static final long SLOW_BYTES_PER_SECOND = 64 * 1024;
+
   private final Connections connections;
   private final SendQueues queues;
   private final SendLimits limits;
@@ -59,13 +65,14 @@ final class Sender {
   }
 
   private void attempt(List<Run> runs) {
-    long timeoutMs =
-        Connections.attemptMs(runs.stream().mapToInt(run -> run.timeouts).max().orElse(0));
+    int timeouts = runs.stream().mapToInt(run -> run.timeouts).max().orElse(0);
+    long timeoutMs = Connections.attemptMs(timeouts);
     boolean hasIdentity = runs.get(0).identity != null;
     try {
       Link link = connections.shared();
       if (hasIdentity) {
-        produce(link, timeoutMs, runs);
+        long bytes = timeouts == 0 ? 0 : runs.stream().mapToLong(run -> run.bytes).sum();
+        produce(link, timeoutMs + TimeUnit.SECONDS.toMillis(bytes / SLOW_BYTES_PER_SECOND), runs);
       } else {
         identify(link, timeoutMs, runs);
       }

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
@@ -64,6 +66,7 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
   final BlockingQueue<Call<?, ?>> calls = new LinkedBlockingQueue<>();
   volatile TopicInfo topic = TopicInfo.newBuilder().setName("t").build();
   volatile int featureLevel;
+  volatile int messageBytesMax = 1_000;
   private final BlockingQueue<Work> streams = new LinkedBlockingQueue<>();
   private final AtomicLong producerIds = new AtomicLong();
   private final Server server;
@@ -82,7 +85,10 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
     }
   }
 
-  record Produce(OrderedProduceRequest request, StreamObserver<OrderedProduceResponse> answer) {
+  record Produce(
+      OrderedProduceRequest request,
+      StreamObserver<OrderedProduceResponse> answer,
+      Deadline deadline) {
     List<String> values() {
       return request.getMessagesList().stream().map(m -> m.getValue().toStringUtf8()).toList();
     }
@@ -257,7 +263,7 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
     reply(
         to,
         GetCapabilitiesResponse.newBuilder()
-            .setMessageBytesMax(1_000)
+            .setMessageBytesMax(messageBytesMax)
             .setRequestBytesMax(4_000_000)
             .setRequestMessagesMax(1_000)
             .setGroupBytesMax(256)
@@ -283,7 +289,7 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
   @Override
   public void orderedProduce(
       OrderedProduceRequest request, StreamObserver<OrderedProduceResponse> to) {
-    produces.add(new Produce(request, to));
+    produces.add(new Produce(request, to, Context.current().getDeadline()));
   }
 
   @Override

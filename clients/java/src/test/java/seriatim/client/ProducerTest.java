@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.failure;
 
+import io.grpc.Deadline;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.BeforeEach;
@@ -46,6 +49,21 @@ class ProducerTest extends WithFakeNode {
     assertEquals(List.of(2L), next.request().getRunSequencesList());
     next.store();
     assertEquals(List.of(new Receipt(0, 1, 2)), last.get());
+  }
+
+  @Test
+  void givesALargeRequestTimeForItsBytesAfterATimeout() throws Exception {
+    node.messageBytesMax = 1_000_000;
+    producer = client.producer();
+    var sent = send("a".repeat(640 * 1024));
+    var first = node.nextProduce();
+    assertTrue(first.deadline().isBefore(Deadline.after(4, TimeUnit.SECONDS)));
+    var least = Deadline.after(15, TimeUnit.SECONDS);
+    first.answer().onError(Status.DEADLINE_EXCEEDED.asException());
+    var retry = node.nextProduce();
+    retry.store();
+    sent.get();
+    assertTrue(least.isBefore(retry.deadline()));
   }
 
   @Test
