@@ -1,4 +1,4 @@
-import { awaitsCampaign, type Core, type Leading } from './core.ts';
+import { awaitsCampaign, type Core, hasExtendedTimeout, type Leading } from './core.ts';
 import { tickDeferral } from './deferral.ts';
 import { isActive } from './leading.ts';
 import { shift } from './position.ts';
@@ -32,13 +32,12 @@ export function tickLeader(core: Core, leading: Leading): void {
 
 /** The node of `replica` refuses connections, or no longer does. */
 export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): void {
-  const isOwnCandidate = core.leader === NO_REPLICA && replica === core.vote;
   if (!refused) {
     core.refused.delete(replica);
     if (replica === core.leader) {
       core.refusedCampaignIn = 0;
       core.leaderGone = false;
-    } else if (isOwnCandidate) {
+    } else if (countsOn(core, replica)) {
       core.refusedCampaignIn = 0;
     }
     return;
@@ -53,7 +52,7 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
     const { min, max } = core.config.refusedCampaignTicks;
     const first = Math.max(min, core.config.heartbeatTicks + 1 - core.electionElapsed);
     planRefusedCampaign(core, first, Math.max(first, max));
-  } else if ((isOwnCandidate || wasNextCandidate(core, replica)) && !awaitsCampaign(core)) {
+  } else if (countsOn(core, replica) && !awaitsCampaign(core)) {
     // The candidate died before it could lead, for example during a leadership transfer.
     const { min, max } = core.config.refusedCampaignTicks;
     planRefusedCampaign(core, min, max);
@@ -68,9 +67,10 @@ export function noteRefused(core: Core, replica: ReplicaId, refused: boolean): v
   }
 }
 
-/** True if this replica waited for the campaign of `replica`, after its own candidate had died. */
-function wasNextCandidate({ leader, gaveWayTo, refused, vote }: Core, replica: ReplicaId): boolean {
-  return leader === NO_REPLICA && replica === gaveWayTo && refused.has(vote);
+/** True if this replica voted for `replica`, or gave way to it after its own candidate had died. */
+function countsOn(core: Core, replica: ReplicaId): boolean {
+  const isNext = replica === core.gaveWayTo && hasExtendedTimeout(core) && core.refused.has(core.vote);
+  return core.leader === NO_REPLICA && (replica === core.vote || isNext);
 }
 
 /**

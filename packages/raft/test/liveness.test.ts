@@ -440,17 +440,22 @@ describe('a transfer target that dies during its campaign', () => {
     { to: 4, dead: [2], role: 'follower' },
     { to: 2, dead: [2], role: 'preCandidate' },
     { to: 4, dead: [2, 4], role: 'preCandidate' },
-  ])('a voter that voted for 2 and gave way to $to is a $role after $dead died', ({ to, dead, role }) => {
-    const network = new Network(5, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
-    network.elect(1);
-    network.cut([3]);
-    const voter = network.get(3);
-    exchange(network, voter, voteRequest({ from: 2, to: 3, term: 2 }, [1, 1], { transfer: true }));
-    exchange(network, voter, voteRequest({ from: to, to: 3, term: 3 }, [1, 1], { preVote: true }));
-    for (const id of dead) voter.raft.nodeRefused(replicaId(id), true);
-    network.tick(7, [3]);
-    expect(voter.raft.status().role).toBe(role);
-  });
+    { to: 4, dead: [2, 4], back: 4, role: 'follower' },
+  ])(
+    'a voter that voted for 2 and gave way to $to is a $role: dead $dead, back $back',
+    ({ to, dead, back, role }) => {
+      const network = new Network(5, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
+      network.elect(1);
+      network.cut([3]);
+      const voter = network.get(3);
+      exchange(network, voter, voteRequest({ from: 2, to: 3, term: 2 }, [1, 1], { transfer: true }));
+      exchange(network, voter, voteRequest({ from: to, to: 3, term: 3 }, [1, 1], { preVote: true }));
+      for (const id of dead) voter.raft.nodeRefused(replicaId(id), true);
+      if (back !== undefined) voter.raft.nodeRefused(replicaId(back), false);
+      network.tick(7, [3]);
+      expect(voter.raft.status().role).toBe(role);
+    },
+  );
 
   test('a voter drops its early campaign if the target accepts connections again', () => {
     const network = new Network(3, { electionTimeoutTicks: 40, refusedCampaignTicks: { min: 2, max: 6 } });
