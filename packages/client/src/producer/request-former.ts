@@ -25,12 +25,6 @@ const GATHER_MILLISECONDS_MAX = 250;
 const SMALL_BYTES_MAX = 4 * 1024;
 
 /**
- * What a request takes from its queues. `small`: only small messages. `rest`: what fits beside the
- * queue whose turn it is. With these two, a lane that is passed over keeps its place.
- */
-type Filling = 'all' | 'small' | 'rest';
-
-/**
  * Makes requests from the lanes that are ready, within the producer's limits. One request holds
  * lanes of all partitions with the same leader. A partition without a known leader gets its own
  * requests, so that its failures do not affect other partitions.
@@ -181,9 +175,8 @@ export class RequestFormer {
         : [...topic.queues.values()].filter(
             (one) => !one.empty && one.open && mayJoin(one) && this.#leader(topic, one) === leader,
           );
-    const first = turn === 'awaited' ? this.#fill([queue], builder, 'all') : null;
-    const usual = isLinkFull ? 'small' : 'all';
-    const rest = this.#fill(together, builder, first === null ? usual : 'rest');
+    const first = turn === 'awaited' ? this.#fill([queue], builder, false) : null;
+    const rest = this.#fill(together, builder, isLinkFull);
     const used = first === null ? rest : new Set([...first, ...rest]);
     if (builder.empty) {
       if (isLinkFull) for (const one of together) this.#withoutSmall.add(one);
@@ -236,7 +229,7 @@ export class RequestFormer {
    * rest, because each partition in a request costs a log entry on all replicas. Returns the queues
    * that it used.
    */
-  #fill(queues: readonly LaneQueue[], builder: RequestBuilder, filling: Filling): ReadonlySet<LaneQueue> {
+  #fill(queues: readonly LaneQueue[], builder: RequestBuilder, smallOnly: boolean): ReadonlySet<LaneQueue> {
     const { requestBytesTarget } = this.#config;
     const share = requestBytesTarget / queues.length;
     const light = queues.filter((queue) => !queue.hasBacklog);
@@ -245,7 +238,7 @@ export class RequestFormer {
     const taken = new Map<LaneQueue, number>();
     const take = (queue: LaneQueue, bytesMax: number): void => {
       const before = builder.bytes - (taken.get(queue) ?? 0);
-      if (this.#fillFrom(queue, builder, bytesMax, filling)) taken.set(queue, builder.bytes - before);
+      if (this.#fillFrom(queue, builder, bytesMax, smallOnly)) taken.set(queue, builder.bytes - before);
     };
     for (const [index, queue] of light.entries()) take(queue, share * (index + 1));
     for (const queue of [...heavy, ...light]) take(queue, requestBytesTarget);
@@ -255,7 +248,7 @@ export class RequestFormer {
     return new Set(taken.keys());
   }
 
-  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number, filling: Filling): boolean {
+  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number, smallOnly: boolean): boolean {
     const passedOver: Lane[] = [];
     let used = false;
     while (!builder.full && builder.bytes < bytesMax) {
@@ -264,12 +257,12 @@ export class RequestFormer {
       if (lane.run !== null) this.#lanes.endIfOutdated(lane.run);
       if (lane.partition !== queue.partition) this.#lanes.ready(lane);
       else if (!lane.ready || this.#expires(lane) || this.#opens(lane)) continue;
-      else if (filling === 'small' && leastBytes(lane) > SMALL_BYTES_MAX) passedOver.push(lane);
+      else if (smallOnly && leastBytes(lane) > SMALL_BYTES_MAX) passedOver.push(lane);
       else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
       else passedOver.push(lane);
     }
-    if (filling !== 'all') queue.putFirst(passedOver);
-    else for (const lane of passedOver) queue.push(lane);
+    // A lane keeps its place. Otherwise one that can't be split might never be first.
+    queue.putFirst(passedOver);
     return used;
   }
 

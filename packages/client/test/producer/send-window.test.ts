@@ -197,3 +197,17 @@ it("keeps the place of a send that does not fit into another partition's request
   expect(await clock.until(whole, 11_000)).toMatchObject({ sequence: 2 });
   await clock.until(Promise.all(others));
 });
+
+it('keeps the place of a send that does not fit behind a smaller one of its partition', async () => {
+  const { clock, producer, waitOf, groupOf } = await behindLink(250_000);
+  const others = [waitOf(groupOf(0), 1_000_000)];
+  await clock.pass(100);
+  others.push(waitOf(groupOf(1), 10_000));
+  await clock.pass(10);
+  const message = { group: groupOf(1, 1), value: Buffer.alloc(600_000) };
+  const whole = producer.send('t', message, { expectedSequence: 1 });
+  await clock.pass(10);
+  others.push(...[2, 3].map((nth) => waitOf(groupOf(1, nth), 1_000_000)));
+  expect(await clock.until(whole, 11_000)).toMatchObject({ sequence: 2 });
+  await clock.until(Promise.all(others));
+});
