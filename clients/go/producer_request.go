@@ -79,7 +79,7 @@ func (p *Producer) newRequest(groups []*group) *request {
 		size += g.bytes
 	}
 	seconds := 2 * timeouts
-	if timeouts > 0 {
+	if timeouts > 0 && r.identity != nil {
 		seconds += size / slowBytesPerSecond
 	}
 	r.timeout = min(attemptTimeout+time.Duration(seconds)*time.Second, attemptTimeoutMax)

@@ -25,7 +25,7 @@ import seriatim.proto.v1.GetCapabilitiesRequest;
 final class Connections {
   private static final int RESPONSE_BYTES_MAX = 256 << 20;
   private static final long ATTEMPT_STEP_MS = 3_000;
-  private static final long ATTEMPT_MS_MAX = 30_000;
+  static final long ATTEMPT_MS_MAX = 30_000;
 
   /** A probe outlives its check: with TLS, a node distrusts an address that hangs up early. */
   private static final long PROBE_LIFE_MS = 20_000;

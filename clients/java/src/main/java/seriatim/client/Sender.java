@@ -72,7 +72,8 @@ final class Sender {
       Link link = connections.shared();
       if (hasIdentity) {
         long bytes = timeouts == 0 ? 0 : runs.stream().mapToLong(run -> run.bytes).sum();
-        produce(link, timeoutMs + TimeUnit.SECONDS.toMillis(bytes / SLOW_BYTES_PER_SECOND), runs);
+        long uploadMs = TimeUnit.SECONDS.toMillis(bytes / SLOW_BYTES_PER_SECOND);
+        produce(link, Math.min(timeoutMs + uploadMs, Connections.ATTEMPT_MS_MAX), runs);
       } else {
         identify(link, timeoutMs, runs);
       }
