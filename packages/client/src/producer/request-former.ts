@@ -8,6 +8,7 @@ import type { ProducerLanes } from './producer-lanes.ts';
 import { type BuiltRequest, leastBytes, RequestBuilder } from './request-builder.ts';
 import type { SendQueue } from './send-queue.ts';
 import { SendWindow, Uploads } from './send-window.ts';
+import { TURN_BYTES, UploadTurn } from './upload-turn.ts';
 
 /** How often to check for a connected node while there is none. */
 const CONNECT_POLL_MILLISECONDS = 20;
@@ -38,12 +39,13 @@ export class RequestFormer {
   /** Number of requests in flight to each node. */
   readonly #requests = new WeakMap<NodeLink, number>();
   readonly #uploads = new WeakMap<NodeLink, Uploads>();
-  /** The queues that wait for a full link, in the order of their turns. */
+  /** The queues that wait for a full link or for the upload turn, in the order of their turns. */
   readonly #awaitingLink = new Map<LaneQueue, TopicLanes>();
   /** The queues in which this round has found no small message. */
   readonly #withoutSmall = new Set<LaneQueue>();
   readonly #writers: MessageWriter[] = [];
   readonly #window: SendWindow;
+  readonly #uploadTurn: UploadTurn;
   #identity: ProducerIdentity | null = null;
   #bytesInFlight = 0;
   #turn = 0;
@@ -65,6 +67,7 @@ export class RequestFormer {
     this.#opener = opener;
     this.#calls = calls;
     this.#window = new SendWindow(config.attemptTimeoutMilliseconds);
+    this.#uploadTurn = new UploadTurn(config.attemptTimeoutMilliseconds);
   }
 
   /** Gives all requests that can be sent now. New runs use `identity`. */
@@ -101,7 +104,9 @@ export class RequestFormer {
   done(request: BuiltRequest, answered: boolean, milliseconds: number): void {
     const { link, queues, bytes, writer } = request;
     this.#window.ended(this.#bytesInFlight, milliseconds, answered);
-    this.#uploadsTo(link).ended(request, milliseconds, answered);
+    const uploads = this.#uploadsTo(link);
+    uploads.ended(request, milliseconds, answered);
+    this.#uploadTurn.ended(uploads, request, milliseconds, answered);
     this.#bytesInFlight -= bytes.length;
     this.#requests.set(link, (this.#requests.get(link) ?? 1) - 1);
     for (const queue of queues) {
@@ -156,13 +161,17 @@ export class RequestFormer {
     const now = this.#cluster.clock.now();
     const uploads = this.#uploadsTo(link);
     const { isLinkFull } = uploads;
-    if (isLinkFull) {
+    const ahead = isLinkFull ? uploads : this.#uploadTurn.holderBefore(uploads, now);
+    if (ahead === null) this.#awaitingLink.delete(queue);
+    else if (isLinkFull || this.#awaitingLink.has(queue)) {
       this.#awaitingLink.set(queue, topic);
-      void uploads.confirmArrival(now);
+      void ahead.confirmArrival(now);
       if (turn === 'awaited') return null;
-    } else this.#awaitingLink.delete(queue);
-    if (!this.#maySend(queue, isLinkFull)) return null;
+    }
     const isWindowFull = this.#window.isFull(this.#bytesInFlight);
+    // With a second small request in flight, the queue could not use its turn.
+    if (ahead !== null && !isLinkFull && isWindowFull && queue.inFlight > 0) return null;
+    if (!this.#maySend(queue, isLinkFull)) return null;
     const bytesMax = isLinkFull || isWindowFull ? SMALL_BYTES_MAX : Number.POSITIVE_INFINITY;
     const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
     const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
@@ -175,8 +184,9 @@ export class RequestFormer {
         : [...topic.queues.values()].filter(
             (one) => !one.empty && one.open && mayJoin(one) && this.#leader(topic, one) === leader,
           );
-    const first = turn === 'awaited' ? this.#fill([queue], builder, false) : null;
-    const rest = this.#fill(together, builder, isLinkFull);
+    const sendBytesMax = ahead === null ? null : isLinkFull ? SMALL_BYTES_MAX : TURN_BYTES;
+    const first = turn === 'awaited' ? this.#fill([queue], builder, null) : null;
+    const rest = this.#fill(together, builder, sendBytesMax);
     const used = first === null ? rest : new Set([...first, ...rest]);
     if (builder.empty) {
       if (isLinkFull) for (const one of together) this.#withoutSmall.add(one);
@@ -187,10 +197,11 @@ export class RequestFormer {
     this.#bytesInFlight += request.bytes.length;
     this.#requests.set(link, underWay + 1);
     uploads.began(request, now);
+    this.#uploadTurn.began(uploads, request, now);
     const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;
     for (const one of used) {
       one.inFlight++;
-      if (isLinkFull) one.smallRequest = request;
+      if (ahead !== null) one.smallRequest = request;
       if (isLarge && one.empty) one.gathering = { request, until: now + GATHER_MILLISECONDS_MAX };
     }
     return request;
@@ -227,9 +238,13 @@ export class RequestFormer {
   /**
    * Takes an equal share from each queue without a backlog first. The others take turns to fill the
    * rest, because each partition in a request costs a log entry on all replicas. Returns the queues
-   * that it used.
+   * that it used. A send above `sendBytesMax` stays, and its queue waits for the link.
    */
-  #fill(queues: readonly LaneQueue[], builder: RequestBuilder, smallOnly: boolean): ReadonlySet<LaneQueue> {
+  #fill(
+    queues: readonly LaneQueue[],
+    builder: RequestBuilder,
+    sendBytesMax: number | null,
+  ): ReadonlySet<LaneQueue> {
     const { requestBytesTarget } = this.#config;
     const share = requestBytesTarget / queues.length;
     const light = queues.filter((queue) => !queue.hasBacklog);
@@ -238,7 +253,7 @@ export class RequestFormer {
     const taken = new Map<LaneQueue, number>();
     const take = (queue: LaneQueue, bytesMax: number): void => {
       const before = builder.bytes - (taken.get(queue) ?? 0);
-      if (this.#fillFrom(queue, builder, bytesMax, smallOnly)) taken.set(queue, builder.bytes - before);
+      if (this.#fillFrom(queue, builder, bytesMax, sendBytesMax)) taken.set(queue, builder.bytes - before);
     };
     for (const [index, queue] of light.entries()) take(queue, share * (index + 1));
     for (const queue of [...heavy, ...light]) take(queue, requestBytesTarget);
@@ -248,7 +263,12 @@ export class RequestFormer {
     return new Set(taken.keys());
   }
 
-  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number, smallOnly: boolean): boolean {
+  #fillFrom(
+    queue: LaneQueue,
+    builder: RequestBuilder,
+    bytesMax: number,
+    sendBytesMax: number | null,
+  ): boolean {
     const passedOver: Lane[] = [];
     let used = false;
     while (!builder.full && builder.bytes < bytesMax) {
@@ -257,8 +277,10 @@ export class RequestFormer {
       if (lane.run !== null) this.#lanes.endIfOutdated(lane.run);
       if (lane.partition !== queue.partition) this.#lanes.ready(lane);
       else if (!lane.ready || this.#expires(lane) || this.#opens(lane)) continue;
-      else if (smallOnly && leastBytes(lane) > SMALL_BYTES_MAX) passedOver.push(lane);
-      else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
+      else if (sendBytesMax !== null && leastBytes(lane) > sendBytesMax) {
+        passedOver.push(lane);
+        this.#awaitingLink.set(queue, lane.topic);
+      } else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
       else passedOver.push(lane);
     }
     // A lane keeps its place. Otherwise one that can't be split might never be first.

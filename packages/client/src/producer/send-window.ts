@@ -11,16 +11,19 @@ const UPLOAD_BYTES = 16 * 1024;
 /** A call can overtake a request that began less than this long ago. */
 const OVERTAKE_MILLISECONDS = 50;
 
+export const isQuick = (milliseconds: number, attemptTimeoutMilliseconds: number): boolean =>
+  milliseconds < attemptTimeoutMilliseconds / QUICK_PART;
+
 /**
  * How many bytes may be in flight. Requests share the link. On a slow one, too many would all reach
  * their timeout and begin again, and none would ever arrive.
  */
 export class SendWindow {
-  readonly #quickMilliseconds: number;
+  readonly #timeoutMilliseconds: number;
   #bytes = WINDOW_BYTES_MIN;
 
   constructor(attemptTimeoutMilliseconds: number) {
-    this.#quickMilliseconds = attemptTimeoutMilliseconds / QUICK_PART;
+    this.#timeoutMilliseconds = attemptTimeoutMilliseconds;
   }
 
   isFull(bytesInFlight: number): boolean {
@@ -29,7 +32,8 @@ export class SendWindow {
 
   /** A request has ended after `milliseconds`. `bytesInFlight` includes it. */
   ended(bytesInFlight: number, milliseconds: number, answered: boolean): void {
-    if (milliseconds >= this.#quickMilliseconds) this.#bytes = Math.max(WINDOW_BYTES_MIN, this.#bytes / 2);
+    if (!isQuick(milliseconds, this.#timeoutMilliseconds))
+      this.#bytes = Math.max(WINDOW_BYTES_MIN, this.#bytes / 2);
     else if (answered) this.#bytes = Math.max(this.#bytes, 2 * bytesInFlight);
   }
 }
@@ -59,6 +63,10 @@ export class Uploads {
     let unconfirmedBytes = 0;
     for (const { bytes } of this.#unconfirmed) unconfirmedBytes += bytes.length;
     return this.#window.isFull(unconfirmedBytes);
+  }
+
+  isOnItsWay(request: BuiltRequest): boolean {
+    return this.#unconfirmed.has(request);
   }
 
   began(request: BuiltRequest, now: number): void {

@@ -211,3 +211,103 @@ it('keeps the place of a send that does not fit behind a smaller one of its part
   expect(await clock.until(whole, 11_000)).toMatchObject({ sequence: 2 });
   await clock.until(Promise.all(others));
 });
+
+/** Three nodes. Each connection carries its calls in order, and the slow ones share 150 kB/s. */
+async function behindSharedLink() {
+  const clock = new TestClock();
+  const broker = new FakeBroker(['n:1', 'n:2', 'n:3']);
+  broker.createTopic('t', 6);
+  const direct = new FakeTransport(broker, clock);
+  const slow = new Set<string>();
+  const frozen = new Set<string>();
+  const busy = new Set<string>();
+  const addressOf = new Map<string, string>();
+  const connect = (address: string): BrokerConnection => {
+    const connection = direct.connect(address);
+    let last = Promise.resolve();
+    const transfer = async (bytes: number): Promise<void> => {
+      if (frozen.has(address)) await new Promise(() => {});
+      if (!slow.has(address)) return;
+      // A small call needs a round trip, and next to none of the link.
+      if (bytes < 1_500) return clock.sleep(100);
+      busy.add(address);
+      for (let left = bytes; left > 0; left -= (150 * STEP_MILLISECONDS) / busy.size)
+        await clock.sleep(STEP_MILLISECONDS);
+      busy.delete(address);
+    };
+    const carry = (bytes: number, timeout: number): Promise<void> =>
+      new Promise((resolve, reject) => {
+        clock.schedule(timeout, () =>
+          reject(new UnreachableError('DEADLINE', 'late', { outcome: 'unknown' })),
+        );
+        last = last.then(() => transfer(bytes)).then(resolve);
+      });
+    return {
+      ...connection,
+      call: (...given) => carry(100, given[2]).then(() => connection.call(...given)),
+      orderedProduce: async (request, timeout) => {
+        for (const [group] of request.toString('latin1').matchAll(/group-\d\d/g))
+          addressOf.set(group, address);
+        await carry(request.length, timeout);
+        return connection.orderedProduce(request, timeout);
+      },
+    };
+  };
+  const producer = new OrderedProducer({ endpoints: broker.addresses, clock, transport: { connect } });
+  const waitOf = async (group: string, bytes: number): Promise<number> => {
+    const start = clock.now();
+    await producer.send('t', { group, value: Buffer.alloc(bytes) });
+    return clock.now() - start;
+  };
+  const groups = Array.from({ length: 24 }, (_, index) => `group-${10 + index}`);
+  // The second message of a group goes to its leader.
+  for (const group of [...groups, ...groups]) await clock.until(waitOf(group, 1));
+  const groupAt = (address: string, nth = 0): string =>
+    groups.filter((group) => addressOf.get(group) === address)[nth] as string;
+  return { clock, slow, frozen, waitOf, groupAt, addresses: broker.addresses };
+}
+
+it('lets very large messages to three nodes take turns on a link that they share', async () => {
+  const { clock, slow, waitOf, groupAt, addresses } = await behindSharedLink();
+  for (const address of addresses) slow.add(address);
+  const large = addresses.map((address) => waitOf(groupAt(address), 1_000_000));
+  const small: Promise<number>[] = [];
+  for (let second = 0; second < 20; second++) {
+    await clock.pass(1_000);
+    small.push(...addresses.map((address) => waitOf(groupAt(address, 1), 10)));
+  }
+  expect(Math.max(...(await clock.until(Promise.all(small))))).toBeLessThan(7_000);
+  expect(Math.max(...(await clock.until(Promise.all(large))))).toBeLessThan(21_000);
+});
+
+it('gives a node with many small sends its turn beside endless uploads to the others', async () => {
+  const { clock, slow, waitOf, groupAt, addresses } = await behindSharedLink();
+  for (const address of addresses) slow.add(address);
+  const end = clock.now() + 90_000;
+  const longestWait = async (group: string, bytes: number): Promise<number> => {
+    let longest = 0;
+    while (clock.now() < end) longest = Math.max(longest, await waitOf(group, bytes));
+    return longest;
+  };
+  const large = addresses.map((address) => longestWait(groupAt(address), 1_000_000));
+  const small = [1, 2, 3].map((nth) => longestWait(groupAt('n:3', nth), 10));
+  expect(Math.max(...(await clock.until(Promise.all([...large, ...small]), 200_000)))).toBeLessThan(25_000);
+});
+
+it.each([
+  { what: 'a message below 256 KiB', earlier: 1, bytes: 200_000, waitMax: 100 },
+  {
+    what: 'a node that took a very large message quickly',
+    earlier: 1_000_000,
+    bytes: 1_000_000,
+    waitMax: 100,
+  },
+  { what: 'any other for longer than an attempt', earlier: 1, bytes: 1_000_000, waitMax: 10_100 },
+])('does not let an upload to a frozen node delay $what', async ({ earlier, bytes, waitMax }) => {
+  const { clock, frozen, waitOf, groupAt } = await behindSharedLink();
+  await clock.until(waitOf(groupAt('n:2'), earlier));
+  frozen.add('n:1');
+  waitOf(groupAt('n:1'), 1_000_000).catch(() => {});
+  await clock.pass(10);
+  expect(await clock.until(waitOf(groupAt('n:2'), bytes))).toBeLessThan(waitMax);
+});
