@@ -25,6 +25,15 @@ const GATHER_MILLISECONDS_MAX = 250;
 /** The target size of a request while the producer's window or the link to a node is full. */
 const SMALL_BYTES_MAX = 4 * 1024;
 
+/** `full`: a node's own uploads fill its link. `taken`: another upload has the turn. */
+type LinkState = 'free' | 'full' | 'taken';
+/** The largest send that may start in each state. */
+const SEND_BYTES_MAX: Record<LinkState, number> = {
+  free: Number.POSITIVE_INFINITY,
+  full: SMALL_BYTES_MAX,
+  taken: TURN_BYTES,
+};
+
 /**
  * Makes requests from the lanes that are ready, within the producer's limits. One request holds
  * lanes of all partitions with the same leader. A partition without a known leader gets its own
@@ -160,36 +169,27 @@ export class RequestFormer {
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
     const now = this.#cluster.clock.now();
     const uploads = this.#uploadsTo(link);
-    const { isLinkFull } = uploads;
-    const ahead = isLinkFull ? uploads : this.#uploadTurn.holderBefore(uploads, now);
-    if (ahead === null) this.#awaitingLink.delete(queue);
-    else if (isLinkFull || this.#awaitingLink.has(queue)) {
-      this.#awaitingLink.set(queue, topic);
-      void ahead.confirmArrival(now);
-      if (turn === 'awaited') return null;
-    }
+    const state = this.#awaitLink(topic, queue, uploads, now);
+    if ((turn === 'awaited' && state !== 'free') || !this.#maySend(queue, state)) return null;
+    const isLinkFull = state === 'full';
     const isWindowFull = this.#window.isFull(this.#bytesInFlight);
-    // With a second small request in flight, the queue could not use its turn.
-    if (ahead !== null && !isLinkFull && isWindowFull && queue.inFlight > 0) return null;
-    if (!this.#maySend(queue, isLinkFull)) return null;
-    const bytesMax = isLinkFull || isWindowFull ? SMALL_BYTES_MAX : Number.POSITIVE_INFINITY;
+    const bytesMax = isWindowFull ? SMALL_BYTES_MAX : SEND_BYTES_MAX[state];
     const writer = this.#writers.pop() ?? new MessageWriter(LARGE_REQUEST.bytes);
     const builder = new RequestBuilder(this.#config, writer, now, bytesMax);
     // A partition with a request in flight may be stuck, and would delay the answer for the others.
     const mayJoin = (one: LaneQueue): boolean =>
-      !isLinkFull || one === queue || (queue.inFlight + one.inFlight === 0 && this.#maySend(one, true));
+      !isLinkFull || one === queue || (queue.inFlight + one.inFlight === 0 && this.#maySend(one, state));
     const together =
       leader === undefined || (isWindowFull && !isLinkFull)
         ? [queue]
         : [...topic.queues.values()].filter(
             (one) => !one.empty && one.open && mayJoin(one) && this.#leader(topic, one) === leader,
           );
-    const sendBytesMax = ahead === null ? null : isLinkFull ? SMALL_BYTES_MAX : TURN_BYTES;
-    const first = turn === 'awaited' ? this.#fill([queue], builder, null) : null;
-    const rest = this.#fill(together, builder, sendBytesMax);
+    const first = turn === 'awaited' ? this.#fill([queue], builder, state) : null;
+    const rest = this.#fill(together, builder, state);
     const used = first === null ? rest : new Set([...first, ...rest]);
     if (builder.empty) {
-      if (isLinkFull) for (const one of together) this.#withoutSmall.add(one);
+      if (state !== 'free') for (const one of together) this.#withoutSmall.add(one);
       this.#writers.push(writer);
       return null;
     }
@@ -201,21 +201,36 @@ export class RequestFormer {
     const isLarge = request.bytes.length >= LARGE_REQUEST.bytes && request.messages >= LARGE_REQUEST.messages;
     for (const one of used) {
       one.inFlight++;
-      if (ahead !== null) one.smallRequest = request;
+      if (state !== 'free' && bytesMax === SMALL_BYTES_MAX) one.smallRequest = request;
       if (isLarge && one.empty) one.gathering = { request, until: now + GATHER_MILLISECONDS_MAX };
     }
     return request;
+  }
+
+  /** Gives the state of the queue's link, and keeps the queue's place while it is not free. */
+  #awaitLink(topic: TopicLanes, queue: LaneQueue, uploads: Uploads, now: number): LinkState {
+    const { isLinkFull } = uploads;
+    const blocker = isLinkFull ? uploads : this.#uploadTurn.blockerOf(uploads, now);
+    if (blocker === null) {
+      this.#awaitingLink.delete(queue);
+      return 'free';
+    }
+    if (isLinkFull) this.#awaitingLink.set(queue, topic);
+    if (this.#awaitingLink.has(queue)) void blocker.confirmArrival(now);
+    return isLinkFull ? 'full' : 'taken';
   }
 
   /**
    * An idle partition may always send a little, so that a stuck request does not stop all others.
    * On a full link, it may also send a little behind its own upload.
    */
-  #maySend(queue: LaneQueue, isLinkFull: boolean): boolean {
+  #maySend(queue: LaneQueue, state: LinkState): boolean {
     const { inFlight, smallRequest } = queue;
-    if (isLinkFull) return smallRequest === null && inFlight <= 1 && !this.#withoutSmall.has(queue);
-    const isIdleExceptSmall = inFlight === (smallRequest === null ? 0 : 1);
-    return isIdleExceptSmall || !this.#window.isFull(this.#bytesInFlight);
+    if (state !== 'free' && this.#withoutSmall.has(queue)) return false;
+    if (state === 'full') return smallRequest === null && inFlight <= 1;
+    // A small request must not cost a queue its turn.
+    const isIdle = inFlight === (state === 'free' && smallRequest !== null ? 1 : 0);
+    return isIdle || !this.#window.isFull(this.#bytesInFlight);
   }
 
   #uploadsTo(link: NodeLink): Uploads {
@@ -238,13 +253,9 @@ export class RequestFormer {
   /**
    * Takes an equal share from each queue without a backlog first. The others take turns to fill the
    * rest, because each partition in a request costs a log entry on all replicas. Returns the queues
-   * that it used. A send above `sendBytesMax` stays, and its queue waits for the link.
+   * that it used. A send that is too large for `state` stays, and its queue waits for the link.
    */
-  #fill(
-    queues: readonly LaneQueue[],
-    builder: RequestBuilder,
-    sendBytesMax: number | null,
-  ): ReadonlySet<LaneQueue> {
+  #fill(queues: readonly LaneQueue[], builder: RequestBuilder, state: LinkState): ReadonlySet<LaneQueue> {
     const { requestBytesTarget } = this.#config;
     const share = requestBytesTarget / queues.length;
     const light = queues.filter((queue) => !queue.hasBacklog);
@@ -253,7 +264,7 @@ export class RequestFormer {
     const taken = new Map<LaneQueue, number>();
     const take = (queue: LaneQueue, bytesMax: number): void => {
       const before = builder.bytes - (taken.get(queue) ?? 0);
-      if (this.#fillFrom(queue, builder, bytesMax, sendBytesMax)) taken.set(queue, builder.bytes - before);
+      if (this.#fillFrom(queue, builder, bytesMax, state)) taken.set(queue, builder.bytes - before);
     };
     for (const [index, queue] of light.entries()) take(queue, share * (index + 1));
     for (const queue of [...heavy, ...light]) take(queue, requestBytesTarget);
@@ -263,12 +274,7 @@ export class RequestFormer {
     return new Set(taken.keys());
   }
 
-  #fillFrom(
-    queue: LaneQueue,
-    builder: RequestBuilder,
-    bytesMax: number,
-    sendBytesMax: number | null,
-  ): boolean {
+  #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number, state: LinkState): boolean {
     const passedOver: Lane[] = [];
     let used = false;
     while (!builder.full && builder.bytes < bytesMax) {
@@ -277,7 +283,7 @@ export class RequestFormer {
       if (lane.run !== null) this.#lanes.endIfOutdated(lane.run);
       if (lane.partition !== queue.partition) this.#lanes.ready(lane);
       else if (!lane.ready || this.#expires(lane) || this.#opens(lane)) continue;
-      else if (sendBytesMax !== null && leastBytes(lane) > sendBytesMax) {
+      else if (state !== 'free' && leastBytes(lane) > SEND_BYTES_MAX[state]) {
         passedOver.push(lane);
         this.#awaitingLink.set(queue, lane.topic);
       } else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;

@@ -3,11 +3,13 @@ import { isQuick, type Uploads } from './send-window.ts';
 
 /** Only a larger request needs the turn. */
 export const TURN_BYTES: number = 256 * 1024;
+/** A node is fast if a request of this size would be quick. */
+const FAST_BYTES: number = 1024 * 1024;
 
 /**
  * Lets one very large request at a time travel to the nodes that may share a slow link. Together,
- * such requests would all reach their timeout. A node that took its last one quickly needs no turn,
- * so a slow or frozen node does not delay it.
+ * such requests would all reach their timeout. A node that was fast with its last one needs no
+ * turn, so a slow or frozen node does not delay it.
  */
 export class UploadTurn {
   readonly #timeoutMilliseconds: number;
@@ -20,7 +22,7 @@ export class UploadTurn {
   }
 
   /** Gives the uploads of the node that has the turn, if a further one of `uploads` must wait. */
-  holderBefore(uploads: Uploads, now: number): Uploads | null {
+  blockerOf(uploads: Uploads, now: number): Uploads | null {
     const holder = this.#holder;
     if (holder === null || this.#fast.has(uploads)) return null;
     // Behind a proxy that answers pings, only the time ends the turn of a frozen node.
@@ -29,14 +31,15 @@ export class UploadTurn {
 
   began(uploads: Uploads, request: BuiltRequest, now: number): void {
     if (request.bytes.length <= TURN_BYTES || this.#fast.has(uploads)) return;
-    if (this.holderBefore(uploads, now) !== null) return;
+    if (this.blockerOf(uploads, now) !== null) return;
     this.#holder = { uploads, request, until: now + this.#timeoutMilliseconds };
   }
 
   ended(uploads: Uploads, request: BuiltRequest, milliseconds: number, answered: boolean): void {
-    if (request.bytes.length <= TURN_BYTES) return;
+    const { length } = request.bytes;
+    if (length <= TURN_BYTES) return;
     if (this.#holder?.request === request) this.#holder = null;
-    if (!isQuick(milliseconds, this.#timeoutMilliseconds)) this.#fast.delete(uploads);
+    if (!isQuick((milliseconds * FAST_BYTES) / length, this.#timeoutMilliseconds)) this.#fast.delete(uploads);
     else if (answered) this.#fast.add(uploads);
   }
 }

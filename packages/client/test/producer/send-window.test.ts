@@ -267,9 +267,10 @@ async function behindSharedLink() {
   return { clock, slow, frozen, waitOf, groupAt, addresses: broker.addresses };
 }
 
-it('lets very large messages to three nodes take turns on a link that they share', async () => {
+it.each([1, 300_000])('lets sends of 1 MB take turns on a shared link, after %i bytes', async (earlier) => {
   const { clock, slow, waitOf, groupAt, addresses } = await behindSharedLink();
   for (const address of addresses) slow.add(address);
+  for (const address of addresses) await clock.until(waitOf(groupAt(address), earlier));
   const large = addresses.map((address) => waitOf(groupAt(address), 1_000_000));
   const small: Promise<number>[] = [];
   for (let second = 0; second < 20; second++) {
@@ -307,7 +308,7 @@ it.each([
   const { clock, frozen, waitOf, groupAt } = await behindSharedLink();
   await clock.until(waitOf(groupAt('n:2'), earlier));
   frozen.add('n:1');
-  waitOf(groupAt('n:1'), 1_000_000).catch(() => {});
+  for (const nth of [0, 1, 2, 3]) waitOf(groupAt('n:1', nth), 1_000_000).catch(() => {});
   await clock.pass(10);
   expect(await clock.until(waitOf(groupAt('n:2'), bytes))).toBeLessThan(waitMax);
 });
