@@ -235,7 +235,7 @@ export class LaneQueue {
   gathering: { readonly request: object; readonly until: number } | null = null;
   /** Number of requests in flight. After a failure, the next request waits until it is 0. */
   inFlight = 0;
-  /** The one among them that was sent while the link was not free. It has no large send. */
+  /** The one among them that was kept small because the link was not free. */
   smallRequest: object | null = null;
   refusal: RunRefusal | null = null;
   /** Of several queues with a backlog, the one with the lowest number fills the next request. */

@@ -50,6 +50,8 @@ export class RequestFormer {
   readonly #uploads = new WeakMap<NodeLink, Uploads>();
   /** The queues that wait for a full link or for the upload turn, in the order of their turns. */
   readonly #awaitingLink = new Map<LaneQueue, TopicLanes>();
+  /** Those of them that wait for the upload turn. It is theirs also if their own link is full. */
+  readonly #awaitingTurn = new WeakSet<LaneQueue>();
   /** The queues in which this round has found no small message. */
   readonly #withoutSmall = new Set<LaneQueue>();
   readonly #writers: MessageWriter[] = [];
@@ -157,7 +159,7 @@ export class RequestFormer {
    */
   #form(topic: TopicLanes, queue: LaneQueue, turn: 'usual' | 'awaited' = 'usual'): BuiltRequest | null {
     if (queue.empty || !queue.open) {
-      this.#awaitingLink.delete(queue);
+      this.#endWait(queue);
       return null;
     }
     const { requestBytesTarget, requestsPerNodeMax, inFlightBytesMax } = this.#config;
@@ -169,7 +171,7 @@ export class RequestFormer {
     if (this.#bytesInFlight > 0 && this.#bytesInFlight + requestBytesTarget > inFlightBytesMax) return null;
     const now = this.#cluster.clock.now();
     const uploads = this.#uploadsTo(link);
-    const state = this.#awaitLink(topic, queue, uploads, now);
+    const state = this.#lineUp(topic, queue, uploads, now);
     if ((turn === 'awaited' && state !== 'free') || !this.#maySend(queue, state)) return null;
     const isLinkFull = state === 'full';
     const isWindowFull = this.#window.isFull(this.#bytesInFlight);
@@ -208,16 +210,21 @@ export class RequestFormer {
   }
 
   /** Gives the state of the queue's link, and keeps the queue's place while it is not free. */
-  #awaitLink(topic: TopicLanes, queue: LaneQueue, uploads: Uploads, now: number): LinkState {
-    const { isLinkFull } = uploads;
-    const blocker = isLinkFull ? uploads : this.#uploadTurn.blockerOf(uploads, now);
+  #lineUp(topic: TopicLanes, queue: LaneQueue, uploads: Uploads, now: number): LinkState {
+    const holder = this.#uploadTurn.blockerOf(uploads, now);
+    const isLinkFull = uploads.isLinkFull && !(holder === null && this.#awaitingTurn.has(queue));
+    const blocker = isLinkFull ? uploads : holder;
     if (blocker === null) {
-      this.#awaitingLink.delete(queue);
+      this.#endWait(queue);
       return 'free';
     }
     if (isLinkFull) this.#awaitingLink.set(queue, topic);
     if (this.#awaitingLink.has(queue)) void blocker.confirmArrival(now);
     return isLinkFull ? 'full' : 'taken';
+  }
+
+  #endWait(queue: LaneQueue): void {
+    if (this.#awaitingLink.delete(queue)) this.#awaitingTurn.delete(queue);
   }
 
   /**
@@ -286,6 +293,7 @@ export class RequestFormer {
       else if (state !== 'free' && leastBytes(lane) > SEND_BYTES_MAX[state]) {
         passedOver.push(lane);
         this.#awaitingLink.set(queue, lane.topic);
+        if (state === 'taken') this.#awaitingTurn.add(queue);
       } else if (this.#hasIdentity(lane) && builder.add(lane)) used = true;
       else passedOver.push(lane);
     }

@@ -46,10 +46,9 @@ export class Uploads {
   readonly #connection: BrokerConnection;
   readonly #timeoutMilliseconds: number;
   readonly #window: SendWindow;
-  /** The requests in flight that may not have arrived yet. */
-  readonly #unconfirmed = new Set<BuiltRequest>();
+  /** The requests in flight that may not have arrived yet, and when each began. */
+  readonly #unconfirmed = new Map<BuiltRequest, number>();
   #bytesInFlight = 0;
-  #lastBeganAt = 0;
   #isConfirming = false;
 
   constructor(connection: BrokerConnection, attemptTimeoutMilliseconds: number) {
@@ -61,7 +60,7 @@ export class Uploads {
   /** True if a further large request would make later calls wait too long. */
   get isLinkFull(): boolean {
     let unconfirmedBytes = 0;
-    for (const { bytes } of this.#unconfirmed) unconfirmedBytes += bytes.length;
+    for (const { bytes } of this.#unconfirmed.keys()) unconfirmedBytes += bytes.length;
     return this.#window.isFull(unconfirmedBytes);
   }
 
@@ -71,9 +70,8 @@ export class Uploads {
 
   began(request: BuiltRequest, now: number): void {
     if (request.bytes.length < UPLOAD_BYTES) return;
-    this.#lastBeganAt = now;
     this.#bytesInFlight += request.bytes.length;
-    this.#unconfirmed.add(request);
+    this.#unconfirmed.set(request, now);
   }
 
   ended(request: BuiltRequest, milliseconds: number, answered: boolean): void {
@@ -85,12 +83,13 @@ export class Uploads {
 
   /** Sends a call behind the requests. Its answer shows that they have arrived. Never rejects. */
   async confirmArrival(now: number): Promise<void> {
-    if (this.#isConfirming || now - this.#lastBeganAt < OVERTAKE_MILLISECONDS) return;
+    if (this.#isConfirming) return;
+    const ahead = [...this.#unconfirmed].filter(([, beganAt]) => now - beganAt >= OVERTAKE_MILLISECONDS);
+    if (ahead.length === 0) return;
     this.#isConfirming = true;
-    const ahead = [...this.#unconfirmed];
     // A failure frees the link too. Otherwise a node that refuses this call would delay all uploads.
     await this.#connection.call('GetCapabilities', {}, this.#timeoutMilliseconds).catch(() => {});
-    for (const request of ahead) this.#unconfirmed.delete(request);
+    for (const [request] of ahead) this.#unconfirmed.delete(request);
     this.#isConfirming = false;
   }
 }

@@ -31,6 +31,7 @@ export class UploadTurn {
 
   began(uploads: Uploads, request: BuiltRequest, now: number): void {
     if (request.bytes.length <= TURN_BYTES || this.#fast.has(uploads)) return;
+    // The fields of a request can push a batch that was cut to the limit above it.
     if (this.blockerOf(uploads, now) !== null) return;
     this.#holder = { uploads, request, until: now + this.#timeoutMilliseconds };
   }

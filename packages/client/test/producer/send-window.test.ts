@@ -213,7 +213,7 @@ it('keeps the place of a send that does not fit behind a smaller one of its part
 });
 
 /** Three nodes. Each connection carries its calls in order, and the slow ones share 150 kB/s. */
-async function behindSharedLink() {
+async function behindSharedLink(isStuck = (_request: Buffer): boolean => false) {
   const clock = new TestClock();
   const broker = new FakeBroker(['n:1', 'n:2', 'n:3']);
   broker.createTopic('t', 6);
@@ -249,7 +249,7 @@ async function behindSharedLink() {
         for (const [group] of request.toString('latin1').matchAll(/group-\d\d/g))
           addressOf.set(group, address);
         await carry(request.length, timeout);
-        return connection.orderedProduce(request, timeout);
+        return isStuck(request) ? new Promise(() => {}) : connection.orderedProduce(request, timeout);
       },
     };
   };
@@ -311,4 +311,35 @@ it.each([
   for (const nth of [0, 1, 2, 3]) waitOf(groupAt('n:1', nth), 1_000_000).catch(() => {});
   await clock.pass(10);
   expect(await clock.until(waitOf(groupAt('n:2'), bytes))).toBeLessThan(waitMax);
+});
+
+it('gives the turn to a node whose link is busy with smaller uploads', async () => {
+  const { clock, slow, waitOf, groupAt, addresses } = await behindSharedLink();
+  for (const address of addresses) slow.add(address);
+  let isOver = false;
+  const sendOn = async (group: string, bytes: number): Promise<void> => {
+    while (!isOver) await waitOf(group, bytes);
+  };
+  const others = [sendOn(groupAt('n:1'), 400_000), sendOn(groupAt('n:3'), 400_000)];
+  others.push(...[1, 2, 3, 4].map((nth) => sendOn(groupAt('n:2', nth), 255_000)));
+  await clock.pass(1_000);
+  const waits = [];
+  for (let send = 0; send < 4; send++) waits.push(await clock.until(waitOf(groupAt('n:2'), 400_000)));
+  expect(Math.max(...waits)).toBeLessThan(25_000);
+  isOver = true;
+  await clock.until(Promise.allSettled(others));
+});
+
+it('ends the turn of a stuck request that has arrived at a busy node', async () => {
+  const { clock, waitOf, groupAt } = await behindSharedLink(({ length }) => length > 290_000);
+  // Quick answers raise the node's limit, so the stuck request does not fill its link.
+  await clock.until(waitOf(groupAt('n:1'), 250_000));
+  waitOf(groupAt('n:1'), 300_000).catch(() => {});
+  await clock.pass(1);
+  const large = waitOf(groupAt('n:2'), 280_000);
+  for (let step = 0; step < 50; step++) {
+    waitOf(groupAt('n:1', 1), 20_000).catch(() => {});
+    await clock.pass(20);
+  }
+  expect(await clock.until(large)).toBeLessThan(200);
 });
