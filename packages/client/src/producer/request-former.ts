@@ -212,7 +212,9 @@ export class RequestFormer {
   /** Gives the state of the queue's link, and keeps the queue's place while it is not free. */
   #lineUp(topic: TopicLanes, queue: LaneQueue, uploads: Uploads, now: number): LinkState {
     const holder = this.#uploadTurn.blockerOf(uploads, now);
-    const isLinkFull = uploads.isLinkFull && !(holder === null && this.#awaitingTurn.has(queue));
+    const takesTurn =
+      holder === null && this.#awaitingTurn.has(queue) && this.#uploadTurn.isNeededBy(uploads);
+    const isLinkFull = uploads.isLinkFull && !takesTurn;
     const blocker = isLinkFull ? uploads : holder;
     if (blocker === null) {
       this.#endWait(queue);

@@ -21,6 +21,10 @@ export class UploadTurn {
     this.#timeoutMilliseconds = attemptTimeoutMilliseconds;
   }
 
+  isNeededBy(uploads: Uploads): boolean {
+    return !this.#fast.has(uploads);
+  }
+
   /** Gives the uploads of the node that has the turn, if a further one of `uploads` must wait. */
   blockerOf(uploads: Uploads, now: number): Uploads | null {
     const holder = this.#holder;

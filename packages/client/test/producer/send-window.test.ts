@@ -212,11 +212,15 @@ it('keeps the place of a send that does not fit behind a smaller one of its part
   await clock.until(Promise.all(others));
 });
 
-/** Three nodes. Each connection carries its calls in order, and the slow ones share 150 kB/s. */
-async function behindSharedLink(isStuck = (_request: Buffer): boolean => false) {
+/** Three nodes. Each connection carries its calls in order, and the slow ones share a link. */
+async function behindSharedLink({
+  isStuck = (_request: Buffer): boolean => false,
+  kilobytesPerSecond = 150,
+  partitions = 6,
+} = {}) {
   const clock = new TestClock();
   const broker = new FakeBroker(['n:1', 'n:2', 'n:3']);
-  broker.createTopic('t', 6);
+  broker.createTopic('t', partitions);
   const direct = new FakeTransport(broker, clock);
   const slow = new Set<string>();
   const frozen = new Set<string>();
@@ -231,7 +235,7 @@ async function behindSharedLink(isStuck = (_request: Buffer): boolean => false) 
       // A small call needs a round trip, and next to none of the link.
       if (bytes < 1_500) return clock.sleep(100);
       busy.add(address);
-      for (let left = bytes; left > 0; left -= (150 * STEP_MILLISECONDS) / busy.size)
+      for (let left = bytes; left > 0; left -= (kilobytesPerSecond * STEP_MILLISECONDS) / busy.size)
         await clock.sleep(STEP_MILLISECONDS);
       busy.delete(address);
     };
@@ -331,7 +335,7 @@ it('gives the turn to a node whose link is busy with smaller uploads', async () 
 });
 
 it('ends the turn of a stuck request that has arrived at a busy node', async () => {
-  const { clock, waitOf, groupAt } = await behindSharedLink(({ length }) => length > 290_000);
+  const { clock, waitOf, groupAt } = await behindSharedLink({ isStuck: ({ length }) => length > 290_000 });
   // Quick answers raise the node's limit, so the stuck request does not fill its link.
   await clock.until(waitOf(groupAt('n:1'), 250_000));
   waitOf(groupAt('n:1'), 300_000).catch(() => {});
@@ -342,4 +346,16 @@ it('ends the turn of a stuck request that has arrived at a busy node', async () 
     await clock.pass(20);
   }
   expect(await clock.until(large)).toBeLessThan(200);
+});
+
+it('keeps the limit of a link when its node proves fast while sends wait for the turn', async () => {
+  const options = { kilobytesPerSecond: 500, partitions: 24 };
+  const { clock, slow, waitOf, groupAt, addresses } = await behindSharedLink(options);
+  for (const address of addresses) slow.add(address);
+  const large = [waitOf(groupAt('n:1'), 1_000_000)];
+  await clock.pass(10);
+  large.push(...[0, 1, 2, 3, 4, 5].map((nth) => waitOf(groupAt('n:2', nth), 1_000_000)));
+  await clock.pass(4_500);
+  expect(await clock.until(waitOf(groupAt('n:2', 6), 10))).toBeLessThan(4_500);
+  await clock.until(Promise.all(large));
 });
