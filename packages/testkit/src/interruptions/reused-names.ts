@@ -116,7 +116,7 @@ export class ReusedNames {
     return undefined;
   }
 
-  /** No node may deny what exists. If it is really gone, this describes the late effect. */
+  /** No node may deny what exists. If it is gone or going, this describes the late effect. */
   #checkRefusal(error: SeriatimError): string | undefined {
     if (error.code === 'UNKNOWN_GROUP') return error.message;
     if (error.code !== 'UNKNOWN_TOPIC' && error.code !== 'UNKNOWN_SUBSCRIPTION') return unlessRefused(error);
@@ -127,7 +127,10 @@ export class ReusedNames {
     const topic = newest?.topic(this.#topic);
     const exists =
       topic !== undefined && newest?.subscriptions(topic.id).some(({ id }) => id === this.#subscriptionId);
-    if (!exists) return error.message;
+    const isBeingDeleted = newest
+      ?.operations()
+      .some((one) => one.kind === 'deleteSubscription' && one.subscription === this.#subscriptionId);
+    if (!exists || isBeingDeleted) return error.message;
     faults.push(`denied: ${this.#topic} and its subscription exist, but a call gets "${error.message}"`);
     return undefined;
   }

@@ -37,6 +37,13 @@ test('a moved group ends although merges wake it again and again', {
   expect(await play(545_431_115, 1)).toMatchObject({ seeds: 1, failed: 0 });
 });
 
+// Level 9 has no fences. In this seed, a call meets a late deletion that is still running.
+test('a late deletion counts as a late effect before it has ended', {
+  timeout: SEED_MILLISECONDS,
+}, async () => {
+  expect(await play(830_324_981, 1)).toMatchObject({ seeds: 1, failed: 0, level9: 1, lateEffects: 1 });
+});
+
 for (const seed of seeds(0, 100).filter((_, at) => at % SEEDS_PER_PROCESS === 0)) {
   test(`the seeds from ${seed} on break no rule`, {
     timeout: SEEDS_PER_PROCESS * SEED_MILLISECONDS,
