@@ -130,7 +130,7 @@ export class ReusedNames {
     const isBeingDeleted = newest
       ?.operations()
       .some((one) => one.kind === 'deleteSubscription' && one.subscription === this.#subscriptionId);
-    if (!exists || isBeingDeleted) return error.message;
+    if (!exists || (isBeingDeleted && error.code === 'UNKNOWN_SUBSCRIPTION')) return error.message;
     faults.push(`denied: ${this.#topic} and its subscription exist, but a call gets "${error.message}"`);
     return undefined;
   }
