@@ -13,9 +13,9 @@ afterAll(async () => {
 });
 
 describe('topics', () => {
-  it('a topic is answered when every partition has a leader, and leaders are spread over the nodes', async () => {
+  it('a topic is answered when every partition has a leader, and its leaders then spread over the nodes', async () => {
     await cluster.admin.topics.create({ name: 'spread', partitions: 9, replicas: 3 });
-    // The node that answered knows the leaders, unless a new election has begun. The others may lag.
+    // Any one node must know the leaders or a later term: a node can lag, or lose its leader in a stall.
     const knowsLeaders = async (endpoint: string) => {
       const { connection } = cluster.cluster.link(endpoint);
       const { partitions } = await connection.call('DescribeTopic', { name: 'spread' }, 30_000);
