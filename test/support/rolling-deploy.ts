@@ -12,6 +12,7 @@ import { repository } from './source-files.ts';
 
 const TOPIC = 'payments';
 const SUBSCRIPTION = 'booking';
+const LOG_LINES = 50;
 const program = join(repository, 'test', 'support', 'worker-process.mjs');
 /**
  * Workers yield the CPU to the nodes, as if the nodes had their own machines. With equal shares, 55
@@ -38,12 +39,11 @@ export interface DeployOptions {
  * others always have free handlers.
  */
 export class RollingDeploy {
-  /** How often workers lost a partition or a lease. It helps to explain a failed deploy. */
-  readonly disturbances: Record<string, number> = {};
   readonly #cluster: ProcessCluster;
   readonly #options: DeployOptions;
   readonly #directory: string;
   readonly #stored: StoredAt[] = [];
+  readonly #workerLines: string[] = [];
   readonly #uncleanEnds: string[] = [];
   readonly #running = new Set<ChildProcess>();
   #started = 0;
@@ -64,6 +64,12 @@ export class RollingDeploy {
       this.#producing = false;
       for (const worker of this.#running) worker.kill('SIGKILL');
     }
+  }
+
+  /** Explains a failed deploy: what the workers saw and the nodes logged, each line with its time. */
+  history(): string {
+    const logs = this.#cluster.nodes.map((node) => node.logTail(LOG_LINES));
+    return [...this.#workerLines.toSorted(), ...logs].join('\n');
   }
 
   async #deploy(): Promise<void> {
@@ -116,9 +122,7 @@ export class RollingDeploy {
         stdio: ['ignore', 'pipe', 'pipe'],
       },
     );
-    createInterface(worker.stdout).on('line', (line) => {
-      this.disturbances[line] = (this.disturbances[line] ?? 0) + 1;
-    });
+    createInterface(worker.stdout).on('line', (line) => this.#workerLines.push(line));
     let said = '';
     worker.stderr?.on('data', (text) => {
       said += text;

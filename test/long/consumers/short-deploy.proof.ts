@@ -19,7 +19,7 @@ it('replaces workers, some of them slow, without handling a message twice', asyn
     groups: 60,
   };
   const deploy = new RollingDeploy(cluster, options);
-  onTestFailed(() => console.error(deploy.disturbances));
+  onTestFailed(() => console.error(deploy.history()));
   const report = await deploy.run();
   expect(report.stored).toBeGreaterThan(200);
   expect(report.handled).toBe(report.stored);
