@@ -461,13 +461,13 @@ export class ConsumerStreams implements StreamOwner {
 
   /**
    * Partitions whose leases another stream still has, or that are not known to be led by `node`. It
-   * may lead them by now, and must not conclude that this consumer has no leases there.
+   * may lead them when the `open` arrives, and must not conclude that this consumer has no leases
+   * there. The consumer can get its first lease in a partition while the `open` is on its way.
    */
   #expectedElsewhere(node: NodeName): readonly number[] {
-    const waiting = [...this.#unresumed, ...this.#leases.detachedPartitions];
-    return [
-      ...new Set([...this.#served, ...waiting.filter((partition) => this.#leader(partition) !== node)]),
-    ];
+    const inView = Array(this.#cluster.view.partitions(this.#identity.topic)).keys();
+    const all = [...inView, ...this.#unresumed, ...this.#leases.detachedPartitions];
+    return [...new Set([...this.#served, ...all.filter((partition) => this.#leader(partition) !== node)])];
   }
 
   #leaseLost(event: ConsumeEvent): void {
