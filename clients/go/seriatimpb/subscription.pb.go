@@ -901,7 +901,11 @@ type ConsumeOpen struct {
 	UnlistedPartitions []uint32 `protobuf:"varint,18,rep,packed,name=unlisted_partitions,json=unlistedPartitions,proto3" json:"unlisted_partitions,omitempty"`
 	// The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
 	// stream ends with INVALID_SUBSCRIPTION.
-	Steps         bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
+	Steps bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
+	// Rises with each stream that the session opens; 0: no number. If the node has seen a higher one
+	// of this session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature
+	// level 10.
+	StreamNumber  uint64 `protobuf:"varint,20,opt,name=stream_number,json=streamNumber,proto3" json:"stream_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1067,6 +1071,13 @@ func (x *ConsumeOpen) GetSteps() bool {
 		return x.Steps
 	}
 	return false
+}
+
+func (x *ConsumeOpen) GetStreamNumber() uint64 {
+	if x != nil {
+		return x.StreamNumber
+	}
+	return 0
 }
 
 // A response to the consumer: messages of one partition, answers to settlements, and events. Each
@@ -5932,7 +5943,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
 	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
 	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\x12%\n" +
-	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\"\xf2\x05\n" +
+	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\"\x97\x06\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -5954,7 +5965,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
-	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xfd\x06\n" +
+	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
+	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xfd\x06\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +

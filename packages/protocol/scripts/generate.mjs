@@ -76,6 +76,7 @@ const OPTIONAL = new Set([
   'FetchResponse.history',
   'Effects.replies',
   'ConsumeRequest.recallsObeyed',
+  'ConsumeOpen.streamNumber',
   'Step.listsNoTimers',
   'CreateSubscriptionRequest.steps',
   'CreateSubscriptionRequest.emitsTo',

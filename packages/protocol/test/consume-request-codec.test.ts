@@ -80,6 +80,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
             groupMessagesMax: messages,
             node: messages,
             steps: leave,
+            streamNumber: messages,
             exactBytes,
             resumeGroups: leases.map(({ group }) => group),
             resumePartitions: leases.map(({ partition }) => partition),

@@ -22,6 +22,7 @@ import {
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
+import { LatestStreams } from './consume/latest-streams.ts';
 import { admitWorker } from './consume/worker-admission.ts';
 import { slotsOf, type WorkerHeaders } from './consume/worker-headers.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
@@ -103,13 +104,14 @@ export class Api {
     servePeer(context.calls, FORWARDED_LIST, async ({ origin, name, request }, deadline) =>
       this.answer(name, await callerOf(context, origin, deadline), request, deadline, { mayForward: false }),
     );
+    const latest = new LatestStreams();
     this.relay = new ConsumeRelay(context, (caller, wire) => {
       const admit = (topic: string): void => {
         this.#check('Consume', caller, { topic });
         // The session has counted itself already.
         this.heapGuard.admitStream(this.#openStreams - 1);
       };
-      return new ConsumeSession(context, wire, this.consumed, caller, admit);
+      return new ConsumeSession(context, wire, this.consumed, latest, caller, admit);
     });
   }
 

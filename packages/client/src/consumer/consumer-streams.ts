@@ -26,6 +26,7 @@ import { NewLeaders } from './new-leaders.ts';
 import { type DeliveryListener, NodeStream, type StreamOwner } from './node-stream.ts';
 import { type ConsumerStatus, StatusWatch } from './status-watch.ts';
 import { type StreamNode, StreamNodes } from './stream-nodes.ts';
+import { StreamNumbers } from './stream-numbers.ts';
 
 /** How often to ask the cluster while a partition has no stream, or a lease has no leader. */
 const SEARCH = { firstMilliseconds: 50, maxMilliseconds: 500 };
@@ -106,6 +107,7 @@ export class ConsumerStreams implements StreamOwner {
    */
   readonly #failingOver = new Set<number>();
   readonly #newLeaders: NewLeaders;
+  readonly #numbers = new StreamNumbers();
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
@@ -136,7 +138,7 @@ export class ConsumerStreams implements StreamOwner {
       topic: identity.topic,
       leaderOf: (partition) => this.#leader(partition),
       connectionTo: (node) => this.#nodes.linkToName(node).connection,
-      openFor: (node) => openOf(identity, node, [], []),
+      openFor: (node) => openOf(identity, node, this.#numbers.next(), [], []),
     });
     this.#search = new Backoff(SEARCH, cluster.clock);
     this.#watch = new StatusWatch(cluster.clock);
@@ -281,7 +283,9 @@ export class ConsumerStreams implements StreamOwner {
           const { connection } = attempt;
           const found = await connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
           this.#cluster.view.setPartitions(topic, found.partitions.length);
-          this.#relays = await offersRelay(connection);
+          const { relays, featureLevel } = await offerOf(connection);
+          this.#relays = relays;
+          this.#numbers.learn(featureLevel, this.#cluster.clock.now());
           if (this.#identity.steps) await requireSteps(connection);
         });
         break;
@@ -314,7 +318,8 @@ export class ConsumerStreams implements StreamOwner {
     if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
     this.#report();
-    if (!this.#relays && this.#watch.troubled) void this.#seekRelay();
+    const needsLevel = !this.#cluster.closed && this.#numbers.needsLevel(this.#cluster.clock.now());
+    if (needsLevel || (!this.#relays && this.#watch.troubled)) void this.#seekOffer();
     const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeoutMilliseconds);
     if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
@@ -332,9 +337,15 @@ export class ConsumerStreams implements StreamOwner {
     }
   }
 
-  /** Begins to name nodes if the cluster has got the relay since the consumer started. */
-  async #seekRelay(): Promise<void> {
-    if (!(await offersRelay(this.#cluster.pick().connection)) || this.#relays || this.#closed) return;
+  /**
+   * Begins to use what the cluster has got since the consumer started. The relay needs new streams,
+   * so only a consumer in trouble changes to it.
+   */
+  async #seekOffer(): Promise<void> {
+    const { troubled } = this.#watch;
+    const { relays, featureLevel } = await offerOf(this.#cluster.pick().connection);
+    this.#numbers.learn(featureLevel, this.#cluster.clock.now());
+    if (!troubled || !relays || this.#relays || this.#closed) return;
     this.#relays = true;
     for (const { stream } of this.#nodes) if (stream !== null) this.#retire(stream);
     this.#nodes.cancel();
@@ -348,6 +359,7 @@ export class ConsumerStreams implements StreamOwner {
     for (const lease of [...this.#leases.all()]) this.#listener.lost(lease, 'WRONG_CLUSTER');
     this.#unresumed.clear();
     this.#failingOver.clear();
+    this.#numbers.forgetLevel();
     void this.#find();
     return true;
   }
@@ -455,7 +467,8 @@ export class ConsumerStreams implements StreamOwner {
       owner: this,
     };
     const unlisted = this.#relays ? this.#expectedElsewhere(node.name).filter((one) => !known.has(one)) : [];
-    node.stream = new NodeStream(options, openOf(this.#identity, node.name, named, unlisted));
+    const open = openOf(this.#identity, node.name, this.#numbers.next(), named, unlisted);
+    node.stream = new NodeStream(options, open);
     for (const lease of named) lease.named = node.stream;
   }
 
@@ -558,11 +571,14 @@ export class ConsumerStreams implements StreamOwner {
   }
 }
 
-/** False also if the node gives no answer. */
-function offersRelay(connection: BrokerConnection): Promise<boolean> {
+/** What the cluster offers. A node that gives no answer offers nothing. */
+function offerOf(connection: BrokerConnection): Promise<{ relays: boolean; featureLevel: number }> {
   return connection.call('GetCapabilities', {}, FIND_MILLISECONDS).then(
-    ({ requestTypes }) => requestTypes.includes(REQUEST_TYPES.RELAY),
-    () => false,
+    ({ requestTypes, featureLevel }) => ({
+      relays: requestTypes.includes(REQUEST_TYPES.RELAY),
+      featureLevel,
+    }),
+    () => ({ relays: false, featureLevel: 0 }),
   );
 }
 
@@ -578,6 +594,7 @@ async function requireSteps(connection: BrokerConnection): Promise<void> {
 function openOf(
   identity: ConsumerIdentity,
   node: NodeName,
+  streamNumber: number,
   named: readonly Lease[],
   unlistedPartitions: readonly number[],
 ): ConsumeOpen {
@@ -587,6 +604,7 @@ function openOf(
     announces: true,
     exactBytes: true,
     node: typeof node === 'number' ? node : 0,
+    streamNumber,
     unlistedPartitions,
     resumeGroups: named.map(({ group }) => group),
     resumePartitions: named.map(({ partition }) => partition),

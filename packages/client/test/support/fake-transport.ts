@@ -6,7 +6,6 @@ import {
   type ListRoutesRequest,
   RefusalError,
 } from '@seriatim/protocol';
-import { FEATURE_LEVEL } from '../../../broker/src/meta/model.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import type {
   BrokerConnection,
@@ -33,7 +32,6 @@ export type Fate =
 
 const CAPABILITIES = {
   version: 'fake',
-  featureLevel: FEATURE_LEVEL,
   messageBytesMax: 1024 * 1024,
   requestBytesMax: 4 * 1024 * 1024,
   requestMessagesMax: 65_536,
@@ -116,7 +114,11 @@ export class FakeTransport implements BrokerTransport {
       DescribeCluster: (asked) => broker.describe(asked),
       InitProducer: () => broker.initProducer(),
       OpenWriter: (opening) => broker.openWriter(opening),
-      GetCapabilities: () => ({ ...CAPABILITIES, requestTypes: broker.requestTypes }),
+      GetCapabilities: () => ({
+        ...CAPABILITIES,
+        requestTypes: broker.requestTypes,
+        featureLevel: broker.featureLevel,
+      }),
       GetRoute: ({ topic, group }) => ({ route: broker.route(topic, group) }),
       ListTopics: () => ({ topics: [...broker.topics.values()].map(({ info }) => info) }),
       CreateTopic: ({ name: topic, partitions, replicas }) => ({

@@ -2446,6 +2446,12 @@ export interface ConsumeOpen {
    * stream ends with INVALID_SUBSCRIPTION.
    */
   readonly steps: boolean;
+  /**
+   * Rises with each stream that the session opens; 0: no number. If the node has seen a higher one
+   * of this session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature
+   * level 10.
+   */
+  readonly streamNumber?: number;
 }
 
 /**

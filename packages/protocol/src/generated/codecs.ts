@@ -612,6 +612,7 @@ function writeConsumeOpen(writer: WireWriter, from: Fields<ConsumeOpen>): void {
   writer.varintField(17, from.node ?? 0);
   writer.packedField(18, from.unlistedPartitions ?? NONE);
   writer.varintField(19, from.steps ? 1 : 0);
+  writer.varintField(20, from.streamNumber ?? 0);
 }
 
 /** Reads ConsumeOpen. Throws a RangeError where the bytes are none. */
@@ -635,6 +636,7 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
   let node: number = 0;
   const unlistedPartitions: number[] = [];
   let steps: boolean = false;
+  let streamNumber: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -657,10 +659,11 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
       case 136: node = reader.varint(); break;
       case 146: case 144: reader.repeated(tag & 7, unlistedPartitions); break;
       case 152: steps = reader.varint() !== 0; break;
+      case 160: streamNumber = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions, steps };
+  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions, steps, streamNumber };
 }
 
 /** Appends the fields of ConsumeResponse, except its messages. */

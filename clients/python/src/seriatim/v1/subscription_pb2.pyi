@@ -572,6 +572,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     NODE_FIELD_NUMBER: builtins.int
     UNLISTED_PARTITIONS_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
+    STREAM_NUMBER_FIELD_NUMBER: builtins.int
     topic: builtins.str
     subscription: builtins.str
     consumer: builtins.str
@@ -602,6 +603,11 @@ class ConsumeOpen(google.protobuf.message.Message):
     steps: builtins.bool
     """The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
     stream ends with INVALID_SUBSCRIPTION.
+    """
+    stream_number: builtins.int
+    """Rises with each stream that the session opens; 0: no number. If the node has seen a higher one
+    of this session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature
+    level 10.
     """
     @property
     def resume_groups(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
@@ -663,8 +669,9 @@ class ConsumeOpen(google.protobuf.message.Message):
         node: builtins.int = ...,
         unlisted_partitions: collections.abc.Iterable[builtins.int] | None = ...,
         steps: builtins.bool = ...,
+        stream_number: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "stream_number", b"stream_number", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
 
 global___ConsumeOpen = ConsumeOpen
 

@@ -32,6 +32,7 @@ import { AbsentError, leaderAddress } from '../look-up.ts';
 import { ConsumeCredit } from './consume-credit.ts';
 import { leasesToResume } from './consume-open.ts';
 import { ConsumeResponses, type ConsumeWire, consumeEvent, type LeaderHint } from './consume-responses.ts';
+import type { LatestStreams } from './latest-streams.ts';
 import { type ConsumerStream, PartitionConsumer } from './partition-consumer.ts';
 import { StepChecker } from './step-checker.ts';
 
@@ -70,6 +71,7 @@ export class ConsumeSession implements ConsumerStream {
   readonly credit: ConsumeCredit;
   readonly #context: ApiContext;
   readonly #counters: ConsumeCounters;
+  readonly #latest: LatestStreams;
   readonly #caller: Caller;
   /** Throws if the caller may not consume the topic. */
   readonly #admit: (topic: string) => void;
@@ -94,9 +96,11 @@ export class ConsumeSession implements ConsumerStream {
     context: ApiContext,
     wire: ConsumeWire,
     counters: ConsumeCounters,
+    latest: LatestStreams,
     caller: Caller,
     admit: (topic: string) => void,
   ) {
+    this.#latest = latest;
     this.#caller = caller;
     this.#admit = admit;
     this.#context = context;
@@ -256,6 +260,7 @@ export class ConsumeSession implements ConsumerStream {
     checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
     checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
+    this.#latest.admit(subscription.id, session, open.streamNumber ?? 0);
     this.credit.exactBytes = exactBytes;
     this.#leases = leasesToResume(topic, open);
     const stream = ++this.#counters.opened;

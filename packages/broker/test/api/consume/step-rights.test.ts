@@ -13,6 +13,7 @@ import { ANYBODY } from '../../../src/access/guard.ts';
 import type { Identity } from '../../../src/access/identity.ts';
 import { Quota } from '../../../src/access/quota.ts';
 import { ConsumeSession } from '../../../src/api/consume/consume-session.ts';
+import { LatestStreams } from '../../../src/api/consume/latest-streams.ts';
 import { definition } from '../../partition/fake-definitions.ts';
 import { FakeCluster } from '../fakes.ts';
 import { NOTHING, OPEN, turn } from './consuming.ts';
@@ -40,7 +41,8 @@ async function open(changes: Partial<Identity>, subscription = EMITTING) {
   const ended: unknown[] = [];
   const wire = { write: () => true, end: (refusal: unknown) => ended.push(refusal) };
   const { context, api } = cluster.client;
-  const connect = () => new ConsumeSession({ ...context, clock }, wire, api.consumed, caller, () => {});
+  const connect = () =>
+    new ConsumeSession({ ...context, clock }, wire, api.consumed, new LatestStreams(), caller, () => {});
   const session = connect();
   const send = (request: Partial<ConsumeRequest>) =>
     session.take(encodeConsumeRequest({ ...NOTHING, ...request }));

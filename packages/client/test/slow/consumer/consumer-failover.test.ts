@@ -58,6 +58,22 @@ describe('Consumer, after a broken stream', () => {
     await clock.until(member.close());
   });
 
+  it('numbers its streams once the cluster has level 10, also if it started earlier', async () => {
+    const { clock, broker, subscriptions, consumer, publish } = setUp(1);
+    broker.featureLevel = 9;
+    publish(1, 1);
+    const member = consumer();
+    await clock.until(take(member, 1));
+    for (const level of [9, 10, 10]) {
+      broker.featureLevel = level;
+      await clock.pass(66_000);
+      subscriptions.breakNode('n:1');
+      await clock.pass(300);
+    }
+    expect(subscriptions.opens.map(({ open }) => open.streamNumber ?? 0)).toEqual([0, 0, 1, 2]);
+    await clock.until(member.close());
+  });
+
   it('tells a node of which partitions it does not list its leases', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(3);
     publish(3, 3);

@@ -5,14 +5,20 @@ import { SUBSCRIPTION, TOPIC, TopicCluster } from '../../../src/nodes/topic-clus
 import { Random } from '../../../src/simulation/random.ts';
 import { SimulatedProcess } from '../../../src/simulation/simulated-process.ts';
 
-it('a hand-over repeats nothing if it overtakes the first open to the new leader', async () => {
+const VALUES = [...'012345678'];
+
+/**
+ * A consumer's first open to node 3 is held up, and a partition moves from node 1 to node 3. The
+ * consumer gets node 1's responses after `responseMilliseconds`. The held open arrives 200 ms after
+ * the hand-over, and its cancellation 50 ms later.
+ */
+async function handOverBeforeOpen(responseMilliseconds) {
   const random = new Random('late open');
   const nodes = new TopicCluster(random.fork('cluster'));
   await nodes.form();
   const { scheduler, world } = nodes;
   const ports = (id) => nodes.clientPorts(random, new SimulatedProcess(scheduler, id, 1));
   const shard = nodes.shards.find((one) => world.leaderOf(one)?.node === 1);
-  const values = [...'012345678'];
   const handled = [];
   const lost = [];
   let sendHeldOpen = null;
@@ -22,9 +28,9 @@ it('a hand-over repeats nothing if it overtakes the first open to the new leader
     const inner = plain.transport.connect(address);
     const consume = (listener) => {
       if (address !== addressOf(3) || sendHeldOpen !== null) {
-        // With this delay, the held open arrives before the consumer hears of the hand-over.
-        const response = (bytes) => void scheduler.sleep(300).then(() => listener.response(bytes));
-        const ended = (error) => void scheduler.sleep(300).then(() => listener.ended(error));
+        const response = (bytes) =>
+          void scheduler.sleep(responseMilliseconds).then(() => listener.response(bytes));
+        const ended = (error) => void scheduler.sleep(responseMilliseconds).then(() => listener.ended(error));
         return inner.consume(address === addressOf(1) ? { response, ended } : listener);
       }
       const call = new Promise((resolve) => {
@@ -32,7 +38,7 @@ it('a hand-over repeats nothing if it overtakes the first open to the new leader
       });
       return {
         send: (...args) => void call.then((stream) => stream.send(...args)),
-        cancel: () => void call.then((stream) => stream.cancel()),
+        cancel: () => void call.then((stream) => scheduler.sleep(50).then(() => stream.cancel())),
       };
     };
     return { ...inner, consume };
@@ -41,7 +47,7 @@ it('a hand-over repeats nothing if it overtakes the first open to the new leader
   const scenario = async () => {
     const producer = new OrderedProducer({ cluster: new Cluster(ports(1_000)) });
     await scheduler.sleep(3_000);
-    await Promise.all(values.map((value) => producer.send(TOPIC, { group: `g${value}`, value })));
+    await Promise.all(VALUES.map((value) => producer.send(TOPIC, { group: `g${value}`, value })));
     const cluster = new Cluster({ ...plain, transport: { connect }, quiet: true });
     const consumer = cluster.consumer({ topic: TOPIC, subscription: SUBSCRIPTION });
     consumer.events.on('leaseLost', ({ code }) => lost.push(code));
@@ -59,5 +65,13 @@ it('a hand-over repeats nothing if it overtakes the first open to the new leader
     await scheduler.sleep(6_000);
   };
   await nodes.finish(scenario(), 60_000);
-  expect({ lost, handled: handled.toSorted() }).toEqual({ lost: [], handled: values });
+  return { lost, handled: handled.toSorted() };
+}
+
+it('a hand-over repeats nothing if it overtakes the first open to the new leader', async () => {
+  expect(await handOverBeforeOpen(300)).toEqual({ lost: [], handled: VALUES });
+});
+
+it('an open that arrives after its replacement repeats nothing', async () => {
+  expect(await handOverBeforeOpen(0)).toEqual({ lost: [], handled: VALUES });
 });
