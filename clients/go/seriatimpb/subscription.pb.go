@@ -902,9 +902,9 @@ type ConsumeOpen struct {
 	// The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
 	// stream ends with INVALID_SUBSCRIPTION.
 	Steps bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
-	// Rises with each stream that the session opens; 0: no number. If the node has seen a higher one
-	// of this session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature
-	// level 10.
+	// Rises with each stream that the session opens. If the node has seen a higher one of this
+	// session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature level
+	// 10. Once a session has set it, each of its streams needs it.
 	StreamNumber  uint64 `protobuf:"varint,20,opt,name=stream_number,json=streamNumber,proto3" json:"stream_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

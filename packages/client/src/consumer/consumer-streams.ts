@@ -285,6 +285,7 @@ export class ConsumerStreams implements StreamOwner {
           this.#cluster.view.setPartitions(topic, found.partitions.length);
           const { relays, featureLevel } = await offerOf(connection);
           this.#relays = relays;
+          this.#numbers.forgetLevel();
           this.#numbers.learn(featureLevel, this.#cluster.clock.now());
           if (this.#identity.steps) await requireSteps(connection);
         });
@@ -359,7 +360,6 @@ export class ConsumerStreams implements StreamOwner {
     for (const lease of [...this.#leases.all()]) this.#listener.lost(lease, 'WRONG_CLUSTER');
     this.#unresumed.clear();
     this.#failingOver.clear();
-    this.#numbers.forgetLevel();
     void this.#find();
     return true;
   }

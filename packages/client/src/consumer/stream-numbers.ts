@@ -25,7 +25,7 @@ export class StreamNumbers {
     else if (featureLevel > 0) this.#askAt = now + ASK_MILLISECONDS;
   }
 
-  /** Call it for a new cluster, which can have a lower level. */
+  /** Call it if the cluster might be a new one, which can have a lower level. */
   forgetLevel(): void {
     this.#isEnabled = false;
     this.#askAt = 0;

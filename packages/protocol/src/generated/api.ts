@@ -2447,9 +2447,9 @@ export interface ConsumeOpen {
    */
   readonly steps: boolean;
   /**
-   * Rises with each stream that the session opens; 0: no number. If the node has seen a higher one
-   * of this session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature
-   * level 10.
+   * Rises with each stream that the session opens. If the node has seen a higher one of this
+   * session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature level
+   * 10. Once a session has set it, each of its streams needs it.
    */
   readonly streamNumber?: number;
 }

@@ -605,9 +605,9 @@ class ConsumeOpen(google.protobuf.message.Message):
     stream ends with INVALID_SUBSCRIPTION.
     """
     stream_number: builtins.int
-    """Rises with each stream that the session opens; 0: no number. If the node has seen a higher one
-    of this session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature
-    level 10.
+    """Rises with each stream that the session opens. If the node has seen a higher one of this
+    session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature level
+    10. Once a session has set it, each of its streams needs it.
     """
     @property
     def resume_groups(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
