@@ -9,7 +9,7 @@ import {
   type ImageInquiry,
   type ImageOffer,
 } from './image-codec.ts';
-import type { Clock, ImageWriter, LogStore, NodeId, PeerTransport, ShardId } from './ports.ts';
+import type { Clock, ImageWriter, LogPosition, LogStore, NodeId, PeerTransport, ShardId } from './ports.ts';
 import type { ShardRunner } from './shard-runner.ts';
 import type { Intake } from './types.ts';
 
@@ -25,6 +25,8 @@ interface Transfer {
   readonly writer: ImageWriter;
   /** Number of the chunk that must come next. */
   expected: number;
+  /** How many chunks are written, and the last record that the writer has. */
+  written: { readonly count: number; readonly last: LogPosition | null } | null;
   heardAt: number;
   /** All chunks came; the writer is completing. */
   ending: boolean;
@@ -103,6 +105,7 @@ export class ImageReceiver {
       runner,
       writer: store.receiveImage(offer.shard, offer.to, offer.meta),
       expected: 0,
+      written: null,
       heardAt: clock.now(),
       ending: false,
       over: false,
@@ -129,9 +132,8 @@ export class ImageReceiver {
     this.#then(transfer, async () => {
       if (frame.type === 'chunk') await transfer.writer.add(frame.chunk);
       else await transfer.writer.addRecords(frame.chunk);
-      const last = await transfer.writer.lastRecord();
-      if (last !== null) this.#send(from, { type: 'stored', transfer: frame.transfer, last });
-      this.#send(from, { type: 'acknowledged', transfer: frame.transfer, count });
+      transfer.written = { count, last: await transfer.writer.lastRecord() };
+      this.#acknowledge(transfer);
     });
   }
 
@@ -158,10 +160,15 @@ export class ImageReceiver {
     });
   }
 
-  /** The sender heard nothing for a while. It learns here if this transfer can't continue. */
+  /**
+   * The sender heard nothing for a while. It learns here if this transfer can't continue. Otherwise
+   * the acknowledgements may be lost, and the sender would wait for them until it gives up.
+   */
   inquiry(from: NodeId, frame: ImageInquiry): void {
     const transfer = this.#expect(from, frame.transfer);
-    if (transfer !== undefined && frame.count !== transfer.expected) this.#drop(transfer);
+    if (transfer === undefined) return;
+    if (frame.count !== transfer.expected) this.#drop(transfer);
+    else this.#acknowledge(transfer);
   }
 
   /** Gives up silent transfers, and tries again to install complete images. */
@@ -260,6 +267,12 @@ export class ImageReceiver {
     transfer.over = true;
     this.#transfers.delete(transfer.offer.shard);
     if (!this.#complete.has(transfer.offer.shard)) this.#host.checkpoints.release(transfer.offer.shard);
+  }
+
+  #acknowledge({ node, offer: { transfer }, written }: Transfer): void {
+    if (written === null) return;
+    if (written.last !== null) this.#send(node, { type: 'stored', transfer, last: written.last });
+    this.#send(node, { type: 'acknowledged', transfer, count: written.count });
   }
 
   #answer(to: NodeId, offer: ImageOffer, ok: boolean): void {

@@ -61,7 +61,7 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
   });
 
   test('while throttled image transfers are interrupted', async () => {
-    const some = seeds(15, 30);
+    const some = [931_400_091, ...seeds(15, 30)];
     const sum = await runSeeds(some, { slowCatchUp: true }, ' --slow-catch-up');
     expect(sum(({ resumedTransfers }) => resumedTransfers)).toBeGreaterThan(some.length / 2);
   });

@@ -75,7 +75,7 @@ function receiving({ Checkpoints, ImageReceiver, decodeImageFrame }: Library) {
     held.get(name)?.();
     await settle();
   };
-  return { done, answers, holding, letGo, runner, found, checkpoints, receiver, chunk };
+  return { done, answers, holding, letGo, writer, runner, found, checkpoints, receiver, chunk };
 }
 
 /** What a node does with images of others, and with its own meanwhile. */
@@ -139,6 +139,26 @@ export const imageMistakes: readonly Mistake[] = [
       { file: 'image-receiver.ts', find: 'await transfer.writer.add(', replace: 'void transfer.writer.add(' },
       { file: 'image-receiver.ts', find: 'await writer.complete();', replace: 'void writer.complete();' },
     ],
+  },
+  {
+    title: 'an inquiry gets the last answers again, and none for a chunk that is not written',
+    check: async (library) => {
+      const { answers, holding, writer, receiver, chunk } = receiving(library);
+      const last = { index: 20 as Index, term: 2 as Term };
+      writer.lastRecord = async () => last;
+      holding.add('chunk 2');
+      receiver.offer(LEADER, OFFER);
+      for (const number of [0, 1, 2]) chunk(number);
+      await settle();
+      answers.length = 0;
+      receiver.inquiry(LEADER, { type: 'inquiry', transfer: 7, count: 3 });
+      await settle();
+      expect(answers).toEqual([
+        { type: 'stored', transfer: 7, last },
+        { type: 'acknowledged', transfer: 7, count: 2 },
+      ]);
+    },
+    mutants: [{ file: 'image-receiver.ts', find: 'else this.#acknowledge(transfer);', replace: '' }],
   },
   {
     title: 'no checkpoint is written from the first chunk of an image until it is installed',
