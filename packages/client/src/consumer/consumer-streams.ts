@@ -107,7 +107,7 @@ export class ConsumerStreams implements StreamOwner {
    */
   readonly #failingOver = new Set<number>();
   readonly #newLeaders: NewLeaders;
-  readonly #numbers = new StreamNumbers();
+  readonly #numbers: StreamNumbers;
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
@@ -140,6 +140,7 @@ export class ConsumerStreams implements StreamOwner {
       connectionTo: (node) => this.#nodes.linkToName(node).connection,
       openFor: (node) => openOf(identity, node, this.#numbers.next(), [], []),
     });
+    this.#numbers = new StreamNumbers(cluster);
     this.#search = new Backoff(SEARCH, cluster.clock);
     this.#watch = new StatusWatch(cluster.clock);
   }
@@ -283,10 +284,7 @@ export class ConsumerStreams implements StreamOwner {
           const { connection } = attempt;
           const found = await connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
           this.#cluster.view.setPartitions(topic, found.partitions.length);
-          const { relays, featureLevel } = await offerOf(connection);
-          this.#relays = relays;
-          this.#numbers.forgetLevel();
-          this.#numbers.learn(featureLevel, this.#cluster.clock.now());
+          this.#relays = await this.#askOffer(connection);
           if (this.#identity.steps) await requireSteps(connection);
         });
         break;
@@ -319,7 +317,7 @@ export class ConsumerStreams implements StreamOwner {
     if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
     this.#report();
-    const needsLevel = !this.#cluster.closed && this.#numbers.needsLevel(this.#cluster.clock.now());
+    const needsLevel = !this.#cluster.closed && this.#numbers.needsLevel;
     if (needsLevel || (!this.#relays && this.#watch.troubled)) void this.#seekOffer();
     const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeoutMilliseconds);
     if (fatal !== null) this.#fail(fatal);
@@ -344,13 +342,21 @@ export class ConsumerStreams implements StreamOwner {
    */
   async #seekOffer(): Promise<void> {
     const { troubled } = this.#watch;
-    const { relays, featureLevel } = await offerOf(this.#cluster.pick().connection);
-    this.#numbers.learn(featureLevel, this.#cluster.clock.now());
+    const relays = await this.#askOffer(this.#cluster.pick().connection);
     if (!troubled || !relays || this.#relays || this.#closed) return;
     this.#relays = true;
     for (const { stream } of this.#nodes) if (stream !== null) this.#retire(stream);
     this.#nodes.cancel();
     this.#passWithin(0);
+  }
+
+  /** Learns the cluster's level. True if it relays; false also if the node gives no answer. */
+  async #askOffer(connection: BrokerConnection): Promise<boolean> {
+    const { generation } = this.#cluster.identity;
+    const offer = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS).catch(() => null);
+    if (offer === null) return false;
+    this.#numbers.learn(offer.featureLevel, generation);
+    return offer.requestTypes.includes(REQUEST_TYPES.RELAY);
   }
 
   /** Ends all leases in a new cluster, where they would settle other messages. True if it did. */
@@ -569,17 +575,6 @@ export class ConsumerStreams implements StreamOwner {
     this.#onLeft();
     this.#onLeft = null;
   }
-}
-
-/** What the cluster offers. A node that gives no answer offers nothing. */
-function offerOf(connection: BrokerConnection): Promise<{ relays: boolean; featureLevel: number }> {
-  return connection.call('GetCapabilities', {}, FIND_MILLISECONDS).then(
-    ({ requestTypes, featureLevel }) => ({
-      relays: requestTypes.includes(REQUEST_TYPES.RELAY),
-      featureLevel,
-    }),
-    () => ({ relays: false, featureLevel: 0 }),
-  );
 }
 
 /** A node that does not know steps would give an unclear error. */
