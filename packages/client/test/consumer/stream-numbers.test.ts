@@ -24,6 +24,7 @@ it("does not take the old cluster's level for that of a new one", () => {
   numbers.learn(10, 0);
   expect([numbers.next(), numbers.needsLevel]).toEqual([0, true]);
   numbers.learn(10, 1);
+  numbers.learn(10, 0);
   expect([numbers.next(), numbers.needsLevel]).toEqual([2, false]);
 });
 
