@@ -1,6 +1,7 @@
 /** Finds records in this replica's segments and their tail: by index, offset, group and time. */
 import type { Index, Term } from '@seriatim/raft';
 import { groupPositions, seekPointsOf } from './index-lookup.ts';
+import { recordsAt } from './records-at.ts';
 import { type Segment, scanSegment } from './segment.ts';
 import { plainBytesOf, type SegmentRecord } from './segment-format.ts';
 import type { ShardSegments } from './shard-segments.ts';
@@ -68,12 +69,12 @@ export type RecordAnswer = RecordsFound | BelowFirst | Damaged;
 
 const WINDOW_BYTES = 64 * 1024;
 const WINDOW_BYTES_MAX = 4 * 1024 * 1024;
-/** The first read of a single record. A larger record is then read with its exact size. */
-const FIRST_READ_BYTES = 512;
 /** One answer for a group looks into so many segments. */
 const GROUP_SEGMENTS_MAX = 32;
 /** It also ends when it has loaded so many bytes of group indexes. */
 const GROUP_LOAD_BYTES_MAX = 4 * 1024 * 1024;
+/** If it has a record, it also ends after reading at so many places, because its reader waits. */
+const GROUP_READS_MAX = 32;
 /** For so few offsets, reading their entries costs less than loading a group index. */
 const SCANNED_OFFSETS_MAX = 8;
 
@@ -160,6 +161,8 @@ async function readGroup(
   let bytes = 0;
   let searchedTo = Math.max(Math.min(endOffset(shard), end), offset);
   let loadedBytes = 0;
+  let reads = 0;
+  const spanBytes = Math.min(bytesMax, WINDOW_BYTES);
   const take = (record: SegmentRecord): boolean => {
     const { description } = record;
     if (description === null || description.offset + description.count <= offset) return true;
@@ -185,16 +188,22 @@ async function readGroup(
     const positions = await groupPositions(shard, segment, { group, from: offset, to: end }, (loaded) => {
       loadedBytes += loaded;
     });
-    for (const position of positions ?? [-1]) {
-      if (position >= written) break;
-      const record = position < 0 ? null : await recordAt(shard, segment, position);
-      if (!record?.description?.groups.includes(group)) {
-        if (!isKept(shard, segment)) break;
-        if (skipsDamage) continue;
-        // Return what was found before the damage. The next question finds the damage.
-        return records.length > 0 ? found(records, 0, behindLast(records)) : { type: 'damaged', segment };
+    const stored = positions?.filter((position) => position < written);
+    for (let next = 0; next < (stored?.length ?? 1); reads++) {
+      if (reads >= GROUP_READS_MAX && records.length > 0) return found(records, 0, behindLast(records));
+      const read = stored ? await recordsAt(shard.options.files, segment, stored, next, spanBytes) : [null];
+      next += read.length;
+      for (const record of read) {
+        if (record?.description?.groups.includes(group)) {
+          if (!take(record)) return found(records, 0, behindLast(records));
+        } else if (!isKept(shard, segment)) {
+          next = Number.POSITIVE_INFINITY;
+          break;
+        } else if (!skipsDamage) {
+          // Return what was found before the damage. The next question finds the damage.
+          return records.length > 0 ? found(records, 0, behindLast(records)) : { type: 'damaged', segment };
+        }
       }
-      if (!take(record)) return found(records, 0, behindLast(records));
     }
     if (at + 1 === GROUP_SEGMENTS_MAX || loadedBytes >= GROUP_LOAD_BYTES_MAX) {
       searchedTo = Math.max(Math.min(searchedTo, segment.index.endOffset), offset);
@@ -297,19 +306,6 @@ function byOffsetFromTail(
     .filter(({ description }) => description !== null && description.offset + description.count > offset);
   if (records.length > 0) return found(records);
   return found(shard.tail.take(position + 1, bytesMax).filter(({ description }) => description !== null));
-}
-
-async function recordAt(
-  shard: ShardSegments,
-  segment: Segment,
-  position: number,
-): Promise<SegmentRecord | null> {
-  const records: SegmentRecord[] = [];
-  await scanSegment(shard.options.files, segment, position, FIRST_READ_BYTES, (record) => {
-    records.push(record);
-    return false;
-  });
-  return records[0] ?? null;
 }
 
 /** Explains why no record was found where one must be. */

@@ -1,0 +1,107 @@
+import type { Entry } from '@seriatim/raft';
+import { expect, onTestFinished, test } from 'vitest';
+import { type FileSystem, StorageError } from '../../src/files/ports.ts';
+import {
+  entries,
+  openWhole,
+  REPLICA,
+  SHARD,
+  smallConfig,
+  temporaryDirectory,
+  write,
+} from '../support/fixture.ts';
+import { meta } from '../support/reading.ts';
+import { flip, inflict } from '../support/replicas.ts';
+import { watchedReads } from '../support/watched-reads.ts';
+
+const BYTES_MAX = 256 * 1024;
+/** The segment's head, and records of a header, one group and 20 bytes of data. */
+const positionOf = (index: number): number => 64 + (index - 1) * 80;
+const oddUpTo = (last: number): number[] => Array.from({ length: last / 2 }, (_, at) => 2 * at + 1);
+
+/** Group 1 has the odd entries, with `ownBytes` each, and group 0 has the even ones. */
+async function restarted(last: number, ownBytes = 20, otherBytes = 20, wrap = (files: FileSystem) => files) {
+  const directory = temporaryDirectory();
+  const config = {
+    ...smallConfig,
+    segmentBytes: 2 ** 24,
+    journalFileBytes: 2 ** 24,
+    journalBytesMax: 2 ** 26,
+  };
+  const written = entries(1, last, otherBytes).map((entry) =>
+    entry.index % 2 === 0 ? entry : { ...entry, data: Buffer.alloc(ownBytes, entry.index) },
+  );
+  const { store: first } = await openWhole(directory, { config });
+  await write(first, written, { term: 1 });
+  first.committed(SHARD, written, ({ index }: Entry) => ({
+    offset: index - 1,
+    count: 1,
+    timestamp: index,
+    groups: [index % 2],
+  }));
+  await first.checkpoint(SHARD, REPLICA, meta(last), [Buffer.from('state')]);
+  await first.close();
+  const { files, reads } = watchedReads('.segment');
+  const { store } = await openWhole(directory, { config, files: wrap(files) });
+  onTestFinished(() => store.close());
+  const read = async (offset = 0, bytesMax = BYTES_MAX, skipsDamage = false) => {
+    reads.length = 0;
+    const found = await store.segments.readGroup(SHARD, 1, offset, bytesMax, skipsDamage);
+    if (found.type !== 'records') throw new Error(found.type);
+    for (const { entry } of found.records)
+      expect(Buffer.from(entry.data)).toEqual(written[entry.index - 1]?.data);
+    return { indexes: found.records.map(({ entry }) => entry.index), nextOffset: found.nextOffset };
+  };
+  return { directory, read, reads };
+}
+
+test.each([
+  [20, 3],
+  [1_000, 10],
+])("a group's entries of %i bytes share their reads from disk", async (bytes, readsMax) => {
+  const { read, reads } = await restarted(400, bytes);
+  expect(await read()).toEqual({ indexes: oddUpTo(400), nextOffset: 400 });
+  expect(reads.length).toBeLessThanOrEqual(readsMax);
+});
+
+test('a read of one entry reads little more than that entry', async () => {
+  const { read, reads } = await restarted(400);
+  expect(await read(0, 1)).toEqual({ indexes: [1], nextOffset: 1 });
+  expect(reads.map(({ length }) => length)).toEqual([512]);
+});
+
+test('an answer ends after 32 places that are far apart, and the next one goes on', async () => {
+  const { read, reads } = await restarted(80, 20, 70_000);
+  expect(await read()).toEqual({ indexes: oddUpTo(64), nextOffset: 63 });
+  expect(reads.map(({ length }) => length)).toEqual(Array(32).fill(512));
+  expect(await read(63)).toEqual({ indexes: oddUpTo(80).slice(32), nextOffset: 80 });
+});
+
+test("a damaged entry ends the answer only if it is the group's own", async () => {
+  const { directory, read } = await restarted(20);
+  const damage = (index: number) => inflict(directory, ([path = '']) => flip(path, positionOf(index) + 70));
+  damage(4);
+  expect((await read()).indexes).toEqual(oddUpTo(20));
+  damage(7);
+  expect(await read()).toEqual({ indexes: [1, 3, 5], nextOffset: 5 });
+  expect((await read(0, BYTES_MAX, true)).indexes).toEqual(oddUpTo(20).filter((index) => index !== 7));
+});
+
+test("an unreadable sector in another group's entry does not end the answer", async () => {
+  let bad = -1;
+  const withBadSector = (files: FileSystem): FileSystem => ({
+    ...files,
+    open: async (path, mode) => {
+      const file = await files.open(path, mode);
+      const read = file.read.bind(file);
+      file.read = (position, length, memory) =>
+        path.endsWith('.segment') && position <= bad && bad < position + length
+          ? Promise.reject(new StorageError('io', 'bad sector'))
+          : read(position, length, memory);
+      return file;
+    },
+  });
+  const { read } = await restarted(20, 20, 2_000, withBadSector);
+  bad = positionOf(2) + 1_000;
+  expect(await read()).toEqual({ indexes: oddUpTo(20), nextOffset: 20 });
+});
