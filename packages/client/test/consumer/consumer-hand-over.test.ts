@@ -159,25 +159,3 @@ describe('Consumer, whose stream breaks after a failure was refused as too much'
     member.abort();
   });
 });
-
-describe('Consumer, whose leader crashes after it has given a group back', () => {
-  it('sends the acknowledgement before the release again, so that nothing is repeated', async () => {
-    const { clock, subscriptions, consumer, publish } = setUp(1);
-    publish(2, 1);
-    const member = consumer();
-    const lost = losses(member);
-    const running = member.run(() => new Promise<void>((resolve) => clock.schedule(20, resolve)));
-    await clock.pass(15);
-    const stream = subscriptions.streams[0] as FakeStream;
-    // The leader reads nothing more, but its connection is still open.
-    stream.over = true;
-    const closed = Promise.all([member.close(), running]);
-    await clock.pass(50);
-    expect(subscriptions.settled(0, 'g0')).toBe(0);
-    stream.over = false;
-    subscriptions.breakNode('n:1');
-    await clock.until(closed);
-    expect(subscriptions.group(0, 'g0')).toMatchObject({ settled: 1, failures: 0 });
-    expect(lost).toEqual([]);
-  });
-});

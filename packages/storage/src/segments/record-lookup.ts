@@ -73,8 +73,6 @@ const WINDOW_BYTES_MAX = 4 * 1024 * 1024;
 const GROUP_SEGMENTS_MAX = 32;
 /** It also ends when it has loaded so many bytes of group indexes. */
 const GROUP_LOAD_BYTES_MAX = 4 * 1024 * 1024;
-/** If it has a record, it also ends after reading at so many places, because its reader waits. */
-const GROUP_READS_MAX = 32;
 /** For so few offsets, reading their entries costs less than loading a group index. */
 const SCANNED_OFFSETS_MAX = 8;
 
@@ -161,8 +159,6 @@ async function readGroup(
   let bytes = 0;
   let searchedTo = Math.max(Math.min(endOffset(shard), end), offset);
   let loadedBytes = 0;
-  let reads = 0;
-  const spanBytes = Math.min(bytesMax, WINDOW_BYTES);
   const take = (record: SegmentRecord): boolean => {
     const { description } = record;
     if (description === null || description.offset + description.count <= offset) return true;
@@ -189,21 +185,15 @@ async function readGroup(
       loadedBytes += loaded;
     });
     const stored = positions?.filter((position) => position < written);
-    for (let next = 0; next < (stored?.length ?? 1); reads++) {
-      if (reads >= GROUP_READS_MAX && records.length > 0) return found(records, 0, behindLast(records));
-      const read = stored ? await recordsAt(shard.options.files, segment, stored, next, spanBytes) : [null];
-      next += read.length;
-      for (const record of read) {
-        if (record?.description?.groups.includes(group)) {
-          if (!take(record)) return found(records, 0, behindLast(records));
-        } else if (!isKept(shard, segment)) {
-          next = Number.POSITIVE_INFINITY;
-          break;
-        } else if (!skipsDamage) {
-          // Return what was found before the damage. The next question finds the damage.
-          return records.length > 0 ? found(records, 0, behindLast(records)) : { type: 'damaged', segment };
-        }
+    // An index that can't be read counts as one damaged record.
+    for await (const record of stored ? recordsAt(shard.options.files, segment, stored) : [null]) {
+      if (!record?.description?.groups.includes(group)) {
+        if (!isKept(shard, segment)) break;
+        if (skipsDamage) continue;
+        // Return what was found before the damage. The next question finds the damage.
+        return records.length > 0 ? found(records, 0, behindLast(records)) : { type: 'damaged', segment };
       }
+      if (!take(record)) return found(records, 0, behindLast(records));
     }
     if (at + 1 === GROUP_SEGMENTS_MAX || loadedBytes >= GROUP_LOAD_BYTES_MAX) {
       searchedTo = Math.max(Math.min(searchedTo, segment.index.endOffset), offset);

@@ -1,56 +1,94 @@
 /**
  * Reads the records at known positions of a segment. Each file operation waits for a turn of the
- * event loop, which takes milliseconds on a busy node. So records that lie close share one read.
+ * event loop, which takes milliseconds on a busy node. So small records are read in *spans*: one
+ * read brings those that lie close, and several spans are read at once.
  */
 import { ifUnreadable, reading } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
-import { SEGMENT_SUFFIX, type Segment, scanSegment, segmentPath } from './segment.ts';
-import { decodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
+import { hasPlaceFor, SEGMENT_SUFFIX, type Segment, scanSegment, segmentPath } from './segment.ts';
+import { decodeSegmentRecord, RECORD_HEADER_BYTES, type SegmentRecord } from './segment-format.ts';
 
 /** The first read of a record. A larger record is then read with its exact size. */
 const FIRST_READ_BYTES = 512;
+/** The records of a span begin within this many bytes. */
+const SPAN_BYTES = 64 * 1024;
+/** Spans that are read at once. Their number doubles up to this, since a caller can stop early. */
+const SPANS_MAX = 8;
+/** After a larger record, the next one is read alone: a span would seldom bring it whole. */
+const SMALL_RECORD_BYTES = 16 * 1024;
+const NO_BYTES = new Uint8Array(0);
+
+/** The positions of a span's records. There is at least one. */
+type Span = readonly number[];
 
 /**
- * Reads the record at `positions[from]`, and following ones that begin less than `spanBytes` after
- * it. Returns at least one. Null stands for a record that can't be read. Damage between the records
- * has no effect. The positions must ascend.
+ * Yields the record at each of these ascending positions, or null if it can't be read. Damage
+ * between the records does not change the result. No file is open while the caller has a record.
  */
-export async function recordsAt(
+export async function* recordsAt(
   files: FileSystem,
   segment: Segment,
   positions: readonly number[],
-  from: number,
-  spanBytes: number,
-): Promise<(SegmentRecord | null)[]> {
-  const start = positions[from] as number;
-  let to = from + 1;
-  while (to < positions.length && (positions[to] as number) < start + spanBytes) to++;
-  const records = to > from + 1 ? await readTogether(files, segment, positions.slice(from, to)) : [];
-  return records.length > 0 ? records : [await readAlone(files, segment, start)];
+): AsyncGenerator<SegmentRecord | null> {
+  let lastBytes = Number.POSITIVE_INFINITY;
+  let spansMax = 1;
+  for (let next = 0; next < positions.length; ) {
+    let known: (SegmentRecord | null)[] = [null];
+    if (lastBytes <= SMALL_RECORD_BYTES) {
+      const endBytes = Math.max(FIRST_READ_BYTES, 2 * lastBytes);
+      known = await readSpans(files, segment, spansFrom(positions, next, spansMax), endBytes);
+      spansMax = Math.min(SPANS_MAX, 2 * spansMax);
+    }
+    for (const inSpan of known) {
+      const record = inSpan ?? (await readAlone(files, segment, positions[next] as number));
+      next++;
+      lastBytes = record === null ? Number.POSITIVE_INFINITY : bytesOf(record);
+      yield record;
+    }
+  }
 }
 
-/** Stops before the first record that is damaged, or that one read does not bring whole. */
-async function readTogether(
+/** About the length of a record in its file. */
+function bytesOf({ entry, description }: SegmentRecord): number {
+  return RECORD_HEADER_BYTES + 4 * (description?.groups.length ?? 0) + entry.data.length;
+}
+
+function spansFrom(positions: readonly number[], first: number, spansMax: number): Span[] {
+  const spans: Span[] = [];
+  for (let from = first, to = first; from < positions.length && spans.length < spansMax; from = to) {
+    const end = (positions[from] as number) + SPAN_BYTES;
+    while (to < positions.length && (positions[to] as number) < end) to++;
+    spans.push(positions.slice(from, to));
+  }
+  return spans;
+}
+
+/**
+ * Reads each span up to `endBytes` after its last position. Returns a record for each position, or
+ * null if the read has not brought it whole and sound.
+ */
+async function readSpans(
   files: FileSystem,
   segment: Segment,
-  positions: readonly number[],
-): Promise<SegmentRecord[]> {
-  const start = positions[0] as number;
-  const end = Math.min((positions.at(-1) as number) + FIRST_READ_BYTES, segment.written);
-  const bytes = await reading(files, segmentPath(segment, SEGMENT_SUFFIX), (file) =>
-    file.read(start, Math.max(0, end - start)),
-  ).catch(ifUnreadable(new Uint8Array(0)));
-  const { head, last } = segment.index;
-  const records: SegmentRecord[] = [];
-  for (const position of positions) {
-    const decoded = decodeSegmentRecord(bytes, position - start, head.shard);
-    if (decoded.type !== 'record') break;
-    // A sound record in the wrong place: the file is not this segment's.
-    const { index } = decoded.record.entry;
-    if (index < head.first || index > last) break;
-    records.push(decoded.record);
-  }
-  return records;
+  spans: readonly Span[],
+  endBytes: number,
+): Promise<(SegmentRecord | null)[]> {
+  const contents = await reading(files, segmentPath(segment, SEGMENT_SUFFIX), (file) =>
+    Promise.all(
+      spans.map((span) => {
+        const start = span[0] as number;
+        const end = Math.min((span.at(-1) as number) + endBytes, segment.written);
+        return file.read(start, Math.max(0, end - start)).catch(ifUnreadable(NO_BYTES));
+      }),
+    ),
+  ).catch(ifUnreadable<Uint8Array[]>([]));
+  const { shard } = segment.index.head;
+  return spans.flatMap((span, at) =>
+    span.map((position) => {
+      const decoded = decodeSegmentRecord(contents[at] ?? NO_BYTES, position - (span[0] as number), shard);
+      return decoded.type === 'record' && hasPlaceFor(segment, decoded.record) ? decoded.record : null;
+    }),
+  );
 }
 
 async function readAlone(

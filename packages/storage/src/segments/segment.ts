@@ -63,6 +63,11 @@ export async function scanSegment(
   }
 }
 
+/** False for a sound record in the wrong place: the file is not this segment's. */
+export function hasPlaceFor({ index }: Segment, { entry }: SegmentRecord): boolean {
+  return entry.index >= index.head.first && entry.index <= index.last;
+}
+
 async function scanFile(
   file: OpenFile,
   segment: Segment,
@@ -70,7 +75,7 @@ async function scanFile(
   windowBytes: number,
   visit: (record: SegmentRecord, position: number) => boolean,
 ): Promise<ScanEnd> {
-  const { shard, first } = segment.index.head;
+  const { shard } = segment.index.head;
   const limit = segment.written;
   let from = position;
   let needed = windowBytes;
@@ -86,10 +91,8 @@ async function scanFile(
         needed = decoded.bytes;
         break;
       }
-      // A sound record in the wrong place: the file is not this segment's.
       const { index } = decoded.record.entry;
-      if (index < first || index > segment.index.last || (expected > 0 && index !== expected))
-        return 'damaged';
+      if (!hasPlaceFor(segment, decoded.record) || (expected > 0 && index !== expected)) return 'damaged';
       expected = index + 1;
       if (!visit(decoded.record, from + at)) return 'stopped';
       at = decoded.end;

@@ -24,6 +24,7 @@ async function restarted(last: number, ownBytes = 20, otherBytes = 20, wrap = (f
   const directory = temporaryDirectory();
   const config = {
     ...smallConfig,
+    segmentIndexStrideBytes: 65_536,
     segmentBytes: 2 ** 24,
     journalFileBytes: 2 ** 24,
     journalBytesMax: 2 ** 26,
@@ -70,11 +71,33 @@ test('a read of one entry reads little more than that entry', async () => {
   expect(reads.map(({ length }) => length)).toEqual([512]);
 });
 
-test('an answer ends after 32 places that are far apart, and the next one goes on', async () => {
-  const { read, reads } = await restarted(80, 20, 70_000);
-  expect(await read()).toEqual({ indexes: oddUpTo(64), nextOffset: 63 });
-  expect(reads.map(({ length }) => length)).toEqual(Array(32).fill(512));
-  expect(await read(63)).toEqual({ indexes: oddUpTo(80).slice(32), nextOffset: 80 });
+test('a read of one entry passes the entries before it with one read', async () => {
+  const { read, reads } = await restarted(400);
+  expect(await read(300, 1)).toEqual({ indexes: [301], nextOffset: 301 });
+  expect(reads).toHaveLength(2);
+});
+
+test.each([20, 1_000])('entries of %i bytes that lie far apart are read 8 at a time', async (bytes) => {
+  let opens = 0;
+  const counting = (files: FileSystem): FileSystem => ({
+    ...files,
+    open: (path, mode) => {
+      if (path.endsWith('.segment')) opens++;
+      return files.open(path, mode);
+    },
+  });
+  const { read, reads } = await restarted(80, bytes, 70_000, counting);
+  opens = 0;
+  expect(await read()).toEqual({ indexes: oddUpTo(80), nextOffset: 80 });
+  // 1, 1, 2, 4, and four times 8.
+  expect(opens).toBe(8);
+  expect(Math.max(...reads.map(({ length }) => length))).toBeLessThan(3_000);
+});
+
+test('large entries are not read twice', async () => {
+  const { read, reads } = await restarted(10, 40_000);
+  expect((await read()).indexes).toEqual(oddUpTo(10));
+  expect(reads.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(5 * 41_000);
 });
 
 test("a damaged entry ends the answer only if it is the group's own", async () => {
@@ -87,21 +110,26 @@ test("a damaged entry ends the answer only if it is the group's own", async () =
   expect((await read(0, BYTES_MAX, true)).indexes).toEqual(oddUpTo(20).filter((index) => index !== 7));
 });
 
-test("an unreadable sector in another group's entry does not end the answer", async () => {
+test("an unreadable sector in another group's entry costs one failed read", async () => {
   let bad = -1;
+  let failures = 0;
   const withBadSector = (files: FileSystem): FileSystem => ({
     ...files,
     open: async (path, mode) => {
       const file = await files.open(path, mode);
       const read = file.read.bind(file);
-      file.read = (position, length, memory) =>
-        path.endsWith('.segment') && position <= bad && bad < position + length
-          ? Promise.reject(new StorageError('io', 'bad sector'))
-          : read(position, length, memory);
+      file.read = async (position, length, memory) => {
+        const isBad = path.endsWith('.segment') && position <= bad && bad < position + length;
+        if (!isBad) return read(position, length, memory);
+        failures++;
+        throw new StorageError('io', 'bad sector');
+      };
       return file;
     },
   });
   const { read } = await restarted(20, 20, 2_000, withBadSector);
-  bad = positionOf(2) + 1_000;
+  // The middle of entry 16.
+  bad = positionOf(16) + 7 * 1_980 + 1_000;
   expect(await read()).toEqual({ indexes: oddUpTo(20), nextOffset: 20 });
+  expect(failures).toBe(1);
 });
