@@ -49,8 +49,8 @@ export class LeaseRegistry {
    *
    * If a group has two leases, only the one with the higher token is kept. A failure that was sent
    * is not sent again, because it could count twice. Its lease is not resumed, so the broker
-   * delivers the group again. The exceptions are a release, which counts nothing, and
-   * `hadNoEffect`: the node has said that the rows without an answer have had no effect.
+   * delivers the group again. A release counts nothing, so its lease is resumed. With `hadNoEffect`,
+   * the node has said that the rows without an answer have had no effect, so they are sent again.
    */
   detach(stream: LeaseStream, partition: number | null = null, hadNoEffect = false): Lease[] {
     const lost: Lease[] = [];
@@ -61,8 +61,8 @@ export class LeaseRegistry {
         const failing = this.failing.has(lease);
         this.#forget(lease);
         if (!hadNoEffect) lease.ackUnknownTo = Math.max(lease.ackUnknownTo, lease.ackSent);
-        const counts = lease.failure?.kind !== SETTLEMENT_KIND_RELEASE;
-        const mayHaveCounted = counts && lease.failureSent && !hadNoEffect;
+        const isRelease = lease.failure?.kind === SETTLEMENT_KIND_RELEASE;
+        const mayHaveCounted = lease.failureSent && !isRelease && !hadNoEffect;
         const isOver = failing ? mayHaveCounted || !lease.hasPendingSettlement : lease.ended;
         if (isOver) lost.push(lease);
         else this.#keep(lease, lost);
