@@ -12,8 +12,13 @@ import { decodeSegmentRecord, RECORD_HEADER_BYTES, type SegmentRecord } from './
 const FIRST_READ_BYTES = 512;
 /** The records of a span begin within this many bytes. */
 const SPAN_BYTES = 64 * 1024;
-/** Spans that are read at once. Their number doubles up to this, since a caller can stop early. */
-const SPANS_MAX = 8;
+/** A longer step between two positions ends a span. This limits the bytes that are read in vain. */
+const STEP_BYTES_MAX = 8 * 1024;
+/**
+ * Spans that are read at once. Their number doubles up to this, since a caller can stop early. The
+ * journal shares the node's 8 threads with these reads.
+ */
+const SPANS_MAX = 4;
 /** After a larger record, the next one is read alone: a span would seldom bring it whole. */
 const SMALL_RECORD_BYTES = 16 * 1024;
 const NO_BYTES = new Uint8Array(0);
@@ -22,8 +27,8 @@ const NO_BYTES = new Uint8Array(0);
 type Span = readonly number[];
 
 /**
- * Yields the record at each of these ascending positions, or null if it can't be read. Damage
- * between the records does not change the result. No file is open while the caller has a record.
+ * Yields the record at each of these ascending positions, or null if it is damaged or removed.
+ * Records in between are not checked. No file is open while the caller has a record.
  */
 export async function* recordsAt(
   files: FileSystem,
@@ -55,12 +60,22 @@ function bytesOf({ entry, description }: SegmentRecord): number {
 
 function spansFrom(positions: readonly number[], first: number, spansMax: number): Span[] {
   const spans: Span[] = [];
-  for (let from = first, to = first; from < positions.length && spans.length < spansMax; from = to) {
-    const end = (positions[from] as number) + SPAN_BYTES;
-    while (to < positions.length && (positions[to] as number) < end) to++;
-    spans.push(positions.slice(from, to));
+  let span: number[] = [];
+  for (let at = first; at < positions.length; at++) {
+    const position = positions[at] as number;
+    if (!continues(span, position)) {
+      if (spans.length === spansMax) break;
+      span = [];
+      spans.push(span);
+    }
+    span.push(position);
   }
   return spans;
+}
+
+function continues(span: Span, position: number): boolean {
+  if (span.length === 0) return false;
+  return position - (span[0] as number) < SPAN_BYTES && position - (span.at(-1) as number) <= STEP_BYTES_MAX;
 }
 
 /**
@@ -78,7 +93,7 @@ async function readSpans(
       spans.map((span) => {
         const start = span[0] as number;
         const end = Math.min((span.at(-1) as number) + endBytes, segment.written);
-        return file.read(start, Math.max(0, end - start)).catch(ifUnreadable(NO_BYTES));
+        return file.read(start, end - start).catch(ifUnreadable(NO_BYTES));
       }),
     ),
   ).catch(ifUnreadable<Uint8Array[]>([]));

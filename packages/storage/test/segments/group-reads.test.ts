@@ -1,3 +1,4 @@
+import { truncateSync } from 'node:fs';
 import type { Entry } from '@seriatim/raft';
 import { expect, onTestFinished, test } from 'vitest';
 import { type FileSystem, StorageError } from '../../src/files/ports.ts';
@@ -71,26 +72,35 @@ test('a read of one entry reads little more than that entry', async () => {
   expect(reads.map(({ length }) => length)).toEqual([512]);
 });
 
-test('a read of one entry passes the entries before it with one read', async () => {
+test('a read of one entry does not pass the entries before it one by one', async () => {
   const { read, reads } = await restarted(400);
   expect(await read(300, 1)).toEqual({ indexes: [301], nextOffset: 301 });
   expect(reads).toHaveLength(2);
 });
 
-test.each([20, 1_000])('entries of %i bytes that lie far apart are read 8 at a time', async (bytes) => {
+test.each([20, 1_000])('entries of %i bytes that lie far apart are read 4 at a time', async (bytes) => {
   let opens = 0;
+  let running = 0;
+  let runningMax = 0;
   const counting = (files: FileSystem): FileSystem => ({
     ...files,
-    open: (path, mode) => {
-      if (path.endsWith('.segment')) opens++;
-      return files.open(path, mode);
+    open: async (path, mode) => {
+      const file = await files.open(path, mode);
+      if (!path.endsWith('.segment')) return file;
+      opens++;
+      const read = file.read.bind(file);
+      file.read = (...range) => {
+        runningMax = Math.max(runningMax, ++running);
+        return read(...range).finally(() => running--);
+      };
+      return file;
     },
   });
-  const { read, reads } = await restarted(80, bytes, 70_000, counting);
+  const { read, reads } = await restarted(80, bytes, 9_000, counting);
   opens = 0;
   expect(await read()).toEqual({ indexes: oddUpTo(80), nextOffset: 80 });
-  // 1, 1, 2, 4, and four times 8.
-  expect(opens).toBe(8);
+  // 1, 1, 2, and nine times 4.
+  expect([opens, runningMax]).toEqual([12, 4]);
   expect(Math.max(...reads.map(({ length }) => length))).toBeLessThan(3_000);
 });
 
@@ -108,6 +118,12 @@ test("a damaged entry ends the answer only if it is the group's own", async () =
   damage(7);
   expect(await read()).toEqual({ indexes: [1, 3, 5], nextOffset: 5 });
   expect((await read(0, BYTES_MAX, true)).indexes).toEqual(oddUpTo(20).filter((index) => index !== 7));
+});
+
+test('a file that ends early gives the entries that it has whole', async () => {
+  const { directory, read } = await restarted(20);
+  inflict(directory, ([path = '']) => truncateSync(path, positionOf(9) + 70));
+  expect(await read()).toEqual({ indexes: [1, 3, 5, 7], nextOffset: 7 });
 });
 
 test("an unreadable sector in another group's entry costs one failed read", async () => {
