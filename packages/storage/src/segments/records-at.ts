@@ -12,8 +12,8 @@ import { decodeSegmentRecord, RECORD_HEADER_BYTES, type SegmentRecord } from './
 const FIRST_READ_BYTES = 512;
 /** The records of a span begin within this many bytes. */
 const SPAN_BYTES = 64 * 1024;
-/** A longer step between two positions ends a span. This limits the bytes that are read in vain. */
-const STEP_BYTES_MAX = 8 * 1024;
+/** About so many bytes of other records end a span. This limits what is read in vain. */
+const GAP_BYTES_MAX = 8 * 1024;
 /**
  * Spans that are read at once. Their number doubles up to this, since a caller can stop early. The
  * journal shares the node's 8 threads with these reads.
@@ -41,7 +41,8 @@ export async function* recordsAt(
     let known: (SegmentRecord | null)[] = [null];
     if (lastBytes <= SMALL_RECORD_BYTES) {
       const endBytes = Math.max(FIRST_READ_BYTES, 2 * lastBytes);
-      known = await readSpans(files, segment, spansFrom(positions, next, spansMax), endBytes);
+      const spans = spansFrom(positions, next, spansMax, lastBytes + GAP_BYTES_MAX);
+      known = await readSpans(files, segment, spans, endBytes);
       spansMax = Math.min(SPANS_MAX, 2 * spansMax);
     }
     for (const inSpan of known) {
@@ -58,12 +59,12 @@ function bytesOf({ entry, description }: SegmentRecord): number {
   return RECORD_HEADER_BYTES + 4 * (description?.groups.length ?? 0) + entry.data.length;
 }
 
-function spansFrom(positions: readonly number[], first: number, spansMax: number): Span[] {
+function spansFrom(positions: readonly number[], first: number, spansMax: number, stepMax: number): Span[] {
   const spans: Span[] = [];
   let span: number[] = [];
   for (let at = first; at < positions.length; at++) {
     const position = positions[at] as number;
-    if (!continues(span, position)) {
+    if (!continues(span, position, stepMax)) {
       if (spans.length === spansMax) break;
       span = [];
       spans.push(span);
@@ -73,9 +74,9 @@ function spansFrom(positions: readonly number[], first: number, spansMax: number
   return spans;
 }
 
-function continues(span: Span, position: number): boolean {
+function continues(span: Span, position: number, stepMax: number): boolean {
   if (span.length === 0) return false;
-  return position - (span[0] as number) < SPAN_BYTES && position - (span.at(-1) as number) <= STEP_BYTES_MAX;
+  return position - (span[0] as number) < SPAN_BYTES && position - (span.at(-1) as number) <= stepMax;
 }
 
 /**

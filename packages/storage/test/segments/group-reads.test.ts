@@ -104,10 +104,10 @@ test.each([20, 1_000])('entries of %i bytes that lie far apart are read 4 at a t
   expect(Math.max(...reads.map(({ length }) => length))).toBeLessThan(3_000);
 });
 
-test('large entries are not read twice', async () => {
-  const { read, reads } = await restarted(10, 40_000);
+test.each([12_000, 40_000])('entries of %i bytes are not read twice', async (bytes) => {
+  const { read, reads } = await restarted(10, bytes);
   expect((await read()).indexes).toEqual(oddUpTo(10));
-  expect(reads.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(5 * 41_000);
+  expect(reads.reduce((sum, { length }) => sum + length, 0)).toBeLessThan(5 * (bytes + 1_000));
 });
 
 test("a damaged entry ends the answer only if it is the group's own", async () => {
