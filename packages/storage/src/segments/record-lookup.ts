@@ -186,7 +186,7 @@ async function readGroup(
     });
     const stored = positions?.filter((position) => position < written);
     // An index that can't be read counts as one damaged record.
-    for await (const record of stored ? recordsAt(shard.options.files, segment, stored) : [null]) {
+    for await (const record of stored ? recordsAt(shard, segment, stored) : [null]) {
       if (!record?.description?.groups.includes(group)) {
         if (!isKept(shard, segment)) break;
         if (skipsDamage) continue;

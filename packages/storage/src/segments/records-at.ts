@@ -7,6 +7,7 @@ import { ifUnreadable, reading } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import { hasPlaceFor, SEGMENT_SUFFIX, type Segment, scanSegment, segmentPath } from './segment.ts';
 import { decodeSegmentRecord, RECORD_HEADER_BYTES, type SegmentRecord } from './segment-format.ts';
+import type { ShardSegments } from './shard-segments.ts';
 
 /** The first read of a record. A larger record is then read with its exact size. */
 const FIRST_READ_BYTES = 512;
@@ -15,8 +16,8 @@ const SPAN_BYTES = 64 * 1024;
 /** About so many bytes of other records end a span. This limits what is read in vain. */
 const GAP_BYTES_MAX = 8 * 1024;
 /**
- * Spans that are read at once. Their number doubles up to this, since a caller can stop early. The
- * journal shares the node's 8 threads with these reads.
+ * Spans that one caller reads at once. Their number doubles up to this, since a caller can stop
+ * early. It is small, because all callers and the journal share the node's 8 threads.
  */
 const SPANS_MAX = 4;
 /** After a larger record, the next one is read alone: a span would seldom bring it whole. */
@@ -31,10 +32,11 @@ type Span = readonly number[];
  * Records in between are not checked. No file is open while the caller has a record.
  */
 export async function* recordsAt(
-  files: FileSystem,
+  shard: ShardSegments,
   segment: Segment,
   positions: readonly number[],
 ): AsyncGenerator<SegmentRecord | null> {
+  const { files } = shard.options;
   let lastBytes = Number.POSITIVE_INFINITY;
   let spansMax = 1;
   for (let next = 0; next < positions.length; ) {
@@ -42,7 +44,7 @@ export async function* recordsAt(
     if (lastBytes <= SMALL_RECORD_BYTES) {
       const endBytes = Math.max(FIRST_READ_BYTES, 2 * lastBytes);
       const spans = spansFrom(positions, next, spansMax, lastBytes + GAP_BYTES_MAX);
-      known = await readSpans(files, segment, spans, endBytes);
+      known = await readSpans(shard, segment, spans, endBytes);
       spansMax = Math.min(SPANS_MAX, 2 * spansMax);
     }
     for (const inSpan of known) {
@@ -59,12 +61,17 @@ function bytesOf({ entry, description }: SegmentRecord): number {
   return RECORD_HEADER_BYTES + 4 * (description?.groups.length ?? 0) + entry.data.length;
 }
 
-function spansFrom(positions: readonly number[], first: number, spansMax: number, stepMax: number): Span[] {
+function spansFrom(
+  positions: readonly number[],
+  first: number,
+  spansMax: number,
+  stepBytesMax: number,
+): Span[] {
   const spans: Span[] = [];
   let span: number[] = [];
   for (let at = first; at < positions.length; at++) {
     const position = positions[at] as number;
-    if (!continues(span, position, stepMax)) {
+    if (!continues(span, position, stepBytesMax)) {
       if (spans.length === spansMax) break;
       span = [];
       spans.push(span);
@@ -74,9 +81,9 @@ function spansFrom(positions: readonly number[], first: number, spansMax: number
   return spans;
 }
 
-function continues(span: Span, position: number, stepMax: number): boolean {
+function continues(span: Span, position: number, stepBytesMax: number): boolean {
   if (span.length === 0) return false;
-  return position - (span[0] as number) < SPAN_BYTES && position - (span.at(-1) as number) <= stepMax;
+  return position - (span[0] as number) < SPAN_BYTES && position - (span.at(-1) as number) <= stepBytesMax;
 }
 
 /**
@@ -84,12 +91,12 @@ function continues(span: Span, position: number, stepMax: number): boolean {
  * null if the read has not brought it whole and sound.
  */
 async function readSpans(
-  files: FileSystem,
+  shard: ShardSegments,
   segment: Segment,
   spans: readonly Span[],
   endBytes: number,
 ): Promise<(SegmentRecord | null)[]> {
-  const contents = await reading(files, segmentPath(segment, SEGMENT_SUFFIX), (file) =>
+  const contents = await reading(shard.options.files, segmentPath(segment, SEGMENT_SUFFIX), (file) =>
     Promise.all(
       spans.map((span) => {
         const start = span[0] as number;
@@ -98,10 +105,16 @@ async function readSpans(
       }),
     ),
   ).catch(ifUnreadable<Uint8Array[]>([]));
-  const { shard } = segment.index.head;
+  // A bad sector between the records would fail this span again and again, each time slowly.
+  if (contents.includes(NO_BYTES)) shard.suspected.add(segment);
+  const { head } = segment.index;
   return spans.flatMap((span, at) =>
     span.map((position) => {
-      const decoded = decodeSegmentRecord(contents[at] ?? NO_BYTES, position - (span[0] as number), shard);
+      const decoded = decodeSegmentRecord(
+        contents[at] ?? NO_BYTES,
+        position - (span[0] as number),
+        head.shard,
+      );
       return decoded.type === 'record' && hasPlaceFor(segment, decoded.record) ? decoded.record : null;
     }),
   );

@@ -61,8 +61,8 @@ export class ShardSegments {
   readonly options: ShardSegmentsOptions;
   /** In the order of the log, without a gap. Only the last one grows. */
   readonly segments: Segment[];
-  /** Segments whose seek points a read had to do without. `DamagedSegments` takes them out. */
-  readonly withDamagedIndex: Set<Segment> = new Set();
+  /** Segments in which a read met damage that it could avoid. `DamagedSegments` takes them out. */
+  readonly suspected: Set<Segment> = new Set();
   tail: SegmentTail;
   /** What compression has saved in the entries appended since the last image began. */
   savedBytes = 0;

@@ -54,7 +54,7 @@ async function restarted(last: number, ownBytes = 20, otherBytes = 20, wrap = (f
       expect(Buffer.from(entry.data)).toEqual(written[entry.index - 1]?.data);
     return { indexes: found.records.map(({ entry }) => entry.index), nextOffset: found.nextOffset };
   };
-  return { directory, read, reads };
+  return { directory, store, read, reads };
 }
 
 test.each([
@@ -126,7 +126,7 @@ test('a file that ends early gives the entries that it has whole', async () => {
   expect(await read()).toEqual({ indexes: [1, 3, 5, 7], nextOffset: 7 });
 });
 
-test("an unreadable sector in another group's entry costs one failed read", async () => {
+test("an unreadable sector in another group's entry costs one failed read, and is listed for repair", async () => {
   let bad = -1;
   let failures = 0;
   const withBadSector = (files: FileSystem): FileSystem => ({
@@ -143,9 +143,10 @@ test("an unreadable sector in another group's entry costs one failed read", asyn
       return file;
     },
   });
-  const { read } = await restarted(20, 20, 2_000, withBadSector);
+  const { store, read } = await restarted(20, 20, 2_000, withBadSector);
   // The middle of entry 16.
   bad = positionOf(16) + 7 * 1_980 + 1_000;
   expect(await read()).toEqual({ indexes: oddUpTo(20), nextOffset: 20 });
   expect(failures).toBe(1);
+  expect(store.statistics().damage.waiting).toBe(1);
 });
