@@ -114,8 +114,8 @@ export class ConsumerStreams implements StreamOwner {
   #passAt = Number.POSITIVE_INFINITY;
   /** The generation of the cluster that gave the leases. */
   #generation = 0;
-  /** True if the cluster relays a stream to the node that its `open` names. */
-  #relays = false;
+  /** `offered`: the cluster has the relay, but the streams are from before this was known. */
+  #relay: 'none' | 'offered' | 'used' = 'none';
   #started = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
@@ -284,7 +284,7 @@ export class ConsumerStreams implements StreamOwner {
           const { connection } = attempt;
           const found = await connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
           this.#cluster.view.setPartitions(topic, found.partitions.length);
-          this.#relays = await this.#askOffer(connection);
+          this.#relay = (await this.#askOffer(connection)) ? 'used' : 'none';
           if (this.#identity.steps) await requireSteps(connection);
         });
         break;
@@ -318,7 +318,7 @@ export class ConsumerStreams implements StreamOwner {
     if (!this.#cluster.closed) this.#openMissing();
     this.#report();
     const needsLevel = !this.#cluster.closed && this.#numbers.needsLevel;
-    if (needsLevel || (!this.#relays && this.#watch.troubled)) void this.#seekOffer();
+    if (needsLevel || (this.#relay === 'none' && this.#watch.troubled)) void this.#seekOffer();
     const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeoutMilliseconds);
     if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
@@ -336,18 +336,30 @@ export class ConsumerStreams implements StreamOwner {
     }
   }
 
-  /**
-   * Begins to use what the cluster has got since the consumer started. The relay needs new streams,
-   * so only a consumer in trouble changes to it.
-   */
+  /** Learns what the cluster offers now: it was upgraded, or the first question had no answer. */
   async #seekOffer(): Promise<void> {
-    const { troubled } = this.#watch;
+    const { generation } = this.#cluster.identity;
     const relays = await this.#askOffer(this.#cluster.pick().connection);
-    if (!troubled || !relays || this.#relays || this.#closed) return;
-    this.#relays = true;
+    if (!relays || this.#relay !== 'none' || generation !== this.#cluster.identity.generation) return;
+    this.#relay = 'offered';
+    this.#passWithin(0);
+  }
+
+  /**
+   * Ends all streams, so that the next ones name their nodes and are checked with pings. Unless the
+   * consumer is in trouble, they first get their answers.
+   */
+  #changeToRelay(): void {
+    const now = this.#cluster.clock.now();
+    for (const { stream } of this.#nodes) stream?.awaitAnswers();
+    const left = Math.max(0, ...[...this.#nodes].map((node) => this.#waitLeft(node, now)));
+    if (left > 0 && !this.#watch.troubled) {
+      this.#passWithin(left);
+      return;
+    }
+    this.#relay = 'used';
     for (const { stream } of this.#nodes) if (stream !== null) this.#retire(stream);
     this.#nodes.cancel();
-    this.#passWithin(0);
   }
 
   /** Learns the cluster's level. True if it relays; false also if the node gives no answer. */
@@ -368,6 +380,11 @@ export class ConsumerStreams implements StreamOwner {
     this.#failingOver.clear();
     void this.#find();
     return true;
+  }
+
+  /** True if each `open` names its node, and the cluster relays the stream to it. */
+  get #relays(): boolean {
+    return this.#relay === 'used';
   }
 
   /** The partitions that a stream is attached to. */
@@ -392,6 +409,8 @@ export class ConsumerStreams implements StreamOwner {
   }
 
   #openMissing(): void {
+    if (this.#relay === 'offered') this.#changeToRelay();
+    if (this.#relay === 'offered') return;
     const { view, clock } = this.#cluster;
     const { topic } = this.#identity;
     const wanted = new Map<NodeName, number>();

@@ -49,8 +49,8 @@ export class LeaseRegistry {
    *
    * If a group has two leases, only the one with the higher token is kept. A failure that was sent
    * is not sent again, because it could count twice. Its lease is not resumed, so the broker
-   * delivers the group again. A release counts nothing, so it can be sent again. With
-   * `hadNoEffect`, so can every row without an answer: the node has said that they had no effect.
+   * delivers the group again. A release counts nothing, so it can be sent again. `hadNoEffect`
+   * says that the node has ignored the rows without an answer, so all of them can be sent again.
    */
   detach(stream: LeaseStream, partition: number | null = null, hadNoEffect = false): Lease[] {
     const lost: Lease[] = [];

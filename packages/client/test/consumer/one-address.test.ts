@@ -38,6 +38,22 @@ function behind(endpoints = [DOOR]) {
       nodes: describe().nodes.map((node) => ({ ...node, address: DOOR })),
     });
   };
+  /** Puts a proxy before all streams. The result silences the streams that it has then. */
+  const holdStreams = () => {
+    const { consume } = transport;
+    const held: { isMute: boolean }[] = [];
+    transport.consume = (address, listener) => {
+      const proxy = { isMute: false };
+      held.push(proxy);
+      return consume(address, {
+        response: (bytes) => void (proxy.isMute || listener.response(bytes)),
+        ended: (error) => void (proxy.isMute || listener.ended(error)),
+      });
+    };
+    return () => {
+      for (const proxy of held) proxy.isMute = true;
+    };
+  };
   const start = () => {
     const member = scene.consumer();
     const handled: string[] = [];
@@ -45,7 +61,7 @@ function behind(endpoints = [DOOR]) {
     void member.run(({ value }) => void handled.push(`${value}`));
     return { member, handled, said };
   };
-  return { ...scene, dialled, faults, hide, advertiseDoor, start };
+  return { ...scene, dialled, faults, hide, advertiseDoor, holdStreams, start };
 }
 
 function reports({ events }: Consumer): readonly string[] {
@@ -113,24 +129,15 @@ describe('a consumer with one address', () => {
   });
 
   it('keeps quiet streams, but replaces those that a proxy holds open to a failed node', async () => {
-    const { clock, transport, publish, dialled, hide, start } = behind();
-    const { consume } = transport;
-    const held: { isMute: boolean }[] = [];
-    transport.consume = (address, listener) => {
-      const proxy = { isMute: false };
-      held.push(proxy);
-      return consume(address, {
-        response: (bytes) => void (proxy.isMute || listener.response(bytes)),
-        ended: (error) => void (proxy.isMute || listener.ended(error)),
-      });
-    };
+    const { clock, publish, dialled, hide, holdStreams, start } = behind();
+    const muteStreams = holdStreams();
     hide();
     const { handled } = start();
     await clock.pass(5_000);
     dialled.length = 0;
     await clock.pass(60_000);
     expect(dialled).toEqual([]);
-    for (const proxy of held) proxy.isMute = true;
+    muteStreams();
     await clock.pass(41_000);
     publish(30, 6);
     await clock.pass(500);
@@ -168,6 +175,76 @@ describe('a consumer with one address', () => {
     await clock.pass(1_000);
     expect(handled).toHaveLength(30);
     expect(said).toEqual(['connected', 'partial 1,2 NOT_LEADER', 'complete']);
+  });
+});
+
+describe.each([
+  ['its first question fails', null],
+  ['the first node is starting', 0],
+  ['the cluster is upgraded', 7],
+])('a consumer that learns of the relay late, because %s', (_, firstLevel) => {
+  /** The cluster offers the relay after 300 ms. */
+  function late() {
+    const scene = behind();
+    const { clock, broker, transport } = scene;
+    const { requestTypes, featureLevel } = broker;
+    if (firstLevel === null)
+      transport.onCall = (_, name) => {
+        if (name === 'GetCapabilities') throw new UnreachableError('DEADLINE', 'no answer');
+      };
+    else Object.assign(broker, { requestTypes: WITHOUT_RELAY, featureLevel: firstLevel });
+    clock.schedule(300, () => {
+      transport.onCall = () => {};
+      Object.assign(broker, { requestTypes, featureLevel });
+    });
+    return scene;
+  }
+
+  it('replaces the streams that a proxy holds open to a failed node', async () => {
+    const { clock, publish, holdStreams, start } = late();
+    const muteStreams = holdStreams();
+    const { handled } = start();
+    await clock.pass(70_000);
+    muteStreams();
+    await clock.pass(41_000);
+    publish(30, 6);
+    await clock.pass(500);
+    expect(handled).toHaveLength(30);
+  });
+
+  it('starts at once, and keeps its leases when it changes to the relay', async () => {
+    const { clock, subscriptions, consumer, publish } = late();
+    publish(6, 3);
+    const member = consumer();
+    const lost = losses(member);
+    const attempts: number[] = [];
+    void member.run(({ attempt }) => {
+      attempts.push(attempt);
+      return clock.sleep(40_000);
+    });
+    await clock.pass(200);
+    expect(attempts).toHaveLength(3);
+    await clock.pass(81_000);
+    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0, 1, 2, 3]);
+    expect([0, 1, 2].map((at) => subscriptions.settled(at, `g${at}`))).toEqual([2, 2, 2]);
+    expect(attempts).toEqual([1, 1, 1, 1, 1, 1]);
+    expect(lost).toEqual([]);
+  });
+
+  it('repeats no message when it changes to the relay while answers are on their way', async () => {
+    const { clock, subscriptions, consumer, publish } = late();
+    subscriptions.answerMilliseconds = 50;
+    const member = consumer();
+    const lost = losses(member);
+    let handled = 0;
+    void member.run(() => void handled++);
+    for (let round = 0; round < 2_400; round++) {
+      publish(3, 3);
+      await clock.pass(30);
+    }
+    await clock.pass(1_000);
+    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0, 1, 2, 3]);
+    expect([handled, lost]).toEqual([7_200, []]);
   });
 });
 
