@@ -139,8 +139,8 @@ export class DamagedSegments {
     if (segments === undefined) return { type: 'unknown' };
     const answer = await readRecords(segments, question);
     if (answer.type === 'damaged') this.mark(shard, answer.segment);
-    for (const segment of segments.suspected) {
-      segments.suspected.delete(segment);
+    for (const segment of segments.toCheck) {
+      segments.toCheck.delete(segment);
       this.mark(shard, segment);
     }
     return answer;

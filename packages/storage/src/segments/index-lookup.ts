@@ -25,7 +25,7 @@ export async function seekPointsOf(shard: ShardSegments, segment: Segment): Prom
     const bytes = await readBeforeGroups(files, segmentPath(segment, INDEX_SUFFIX));
     return bytes && seekPointsIn(bytes, index);
   });
-  if (points === null) shard.suspected.add(segment);
+  if (points === null) shard.toCheck.add(segment);
   return points ?? new SeekPoints();
 }
 

@@ -106,7 +106,7 @@ async function readSpans(
     ),
   ).catch(ifUnreadable<Uint8Array[]>([]));
   // A bad sector between the records would fail this span again and again, each time slowly.
-  if (contents.includes(NO_BYTES)) shard.suspected.add(segment);
+  if (contents.includes(NO_BYTES)) shard.toCheck.add(segment);
   const { head } = segment.index;
   return spans.flatMap((span, at) =>
     span.map((position) => {

@@ -61,8 +61,8 @@ export class ShardSegments {
   readonly options: ShardSegmentsOptions;
   /** In the order of the log, without a gap. Only the last one grows. */
   readonly segments: Segment[];
-  /** Segments in which a read met damage that it could avoid. `DamagedSegments` takes them out. */
-  readonly suspected: Set<Segment> = new Set();
+  /** Segments with damage that a read could work around. `DamagedSegments` takes them out. */
+  readonly toCheck: Set<Segment> = new Set();
   tail: SegmentTail;
   /** What compression has saved in the entries appended since the last image began. */
   savedBytes = 0;
