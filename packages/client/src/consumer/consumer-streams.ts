@@ -116,6 +116,8 @@ export class ConsumerStreams implements StreamOwner {
   #generation = 0;
   /** `offered`: the cluster has the relay, but the streams are from before this was known. */
   #relay: 'none' | 'offered' | 'used' = 'none';
+  /** The newest generation of the cluster that has offered the relay. */
+  #relayGeneration = -1;
   #started = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
@@ -253,7 +255,7 @@ export class ConsumerStreams implements StreamOwner {
     this.#nodes.noteState();
     // It is normal that an advertised address does not work from here. A relay comes next.
     const isAdvertised = !this.#cluster.view.endpoints.includes(node.dialled);
-    const fallsBack = this.#relays && isAdvertised && !node.heard && error instanceof UnreachableError;
+    const fallsBack = this.#usesRelay && isAdvertised && !node.heard && error instanceof UnreachableError;
     const pause = fallsBack && node.error === null ? 0 : node.backoff.failed();
     node.retryAt = this.#cluster.clock.now() + pause;
     const failure = toSeriatimError(
@@ -310,7 +312,7 @@ export class ConsumerStreams implements StreamOwner {
     this.#cancelPass = null;
     this.#passAt = Number.POSITIVE_INFINITY;
     if (this.#closed || this.#restartInNewCluster()) return;
-    if (this.#relays) this.#endSilent();
+    if (this.#usesRelay) this.#endSilent();
     if (this.#closed) return;
     if (!this.#cluster.closed) this.#openMissing();
     await this.#cluster.refresh(this.#identity.topic);
@@ -338,37 +340,39 @@ export class ConsumerStreams implements StreamOwner {
 
   /** Learns what the cluster offers now: it was upgraded, or the first question had no answer. */
   async #seekOffer(): Promise<void> {
-    const { generation } = this.#cluster.identity;
     const relays = await this.#askOffer(this.#cluster.pick().connection);
-    if (!relays || this.#relay !== 'none' || generation !== this.#cluster.identity.generation) return;
+    if (!relays || this.#relay !== 'none') return;
     this.#relay = 'offered';
     this.#passWithin(0);
   }
 
   /**
    * Ends all streams, so that the next ones name their nodes and are checked with pings. Unless the
-   * consumer is in trouble, they first get their answers.
+   * consumer is in trouble, they first get their answers. False while it waits for those.
    */
-  #changeToRelay(): void {
+  #changeToRelay(): boolean {
     const now = this.#cluster.clock.now();
     for (const { stream } of this.#nodes) stream?.awaitAnswers();
-    const left = Math.max(0, ...[...this.#nodes].map((node) => this.#waitLeft(node, now)));
+    const isFailover = this.#failingOver.size > 0;
+    const left = Math.max(0, ...[...this.#nodes].map(({ stream }) => waitLeft(stream, isFailover, now)));
     if (left > 0 && !this.#watch.troubled) {
       this.#passWithin(left);
-      return;
+      return false;
     }
     this.#relay = 'used';
-    for (const { stream } of this.#nodes) if (stream !== null) this.#retire(stream);
+    for (const node of this.#nodes) this.#retire(node);
     this.#nodes.cancel();
+    return true;
   }
 
-  /** Learns the cluster's level. True if it relays; false also if the node gives no answer. */
+  /** Learns the cluster's level. True if this answer or an earlier one says that it relays. */
   async #askOffer(connection: BrokerConnection): Promise<boolean> {
     const { generation } = this.#cluster.identity;
     const offer = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS).catch(() => null);
-    if (offer === null) return false;
-    this.#numbers.learn(offer.featureLevel, generation);
-    return offer.requestTypes.includes(REQUEST_TYPES.RELAY);
+    if (offer !== null) this.#numbers.learn(offer.featureLevel, generation);
+    if (offer?.requestTypes.includes(REQUEST_TYPES.RELAY))
+      this.#relayGeneration = Math.max(this.#relayGeneration, generation);
+    return this.#relayGeneration === this.#cluster.identity.generation;
   }
 
   /** Ends all leases in a new cluster, where they would settle other messages. True if it did. */
@@ -383,7 +387,7 @@ export class ConsumerStreams implements StreamOwner {
   }
 
   /** True if each `open` names its node, and the cluster relays the stream to it. */
-  get #relays(): boolean {
+  get #usesRelay(): boolean {
     return this.#relay === 'used';
   }
 
@@ -409,8 +413,7 @@ export class ConsumerStreams implements StreamOwner {
   }
 
   #openMissing(): void {
-    if (this.#relay === 'offered') this.#changeToRelay();
-    if (this.#relay === 'offered') return;
+    if (this.#relay === 'offered' && !this.#changeToRelay()) return;
     const { view, clock } = this.#cluster;
     const { topic } = this.#identity;
     const wanted = new Map<NodeName, number>();
@@ -425,29 +428,22 @@ export class ConsumerStreams implements StreamOwner {
     this.#nodes.share(wanted);
     const due = [...this.#nodes].filter((node) => wanted.has(node.name) && node.retryAt <= now);
     const isStuck = ({ heard, openedAt }: StreamNode): boolean =>
-      this.#relays && !heard && now - openedAt >= ANSWER_MILLISECONDS;
+      this.#usesRelay && !heard && now - openedAt >= ANSWER_MILLISECONDS;
     const opening = due.filter((node) => node.stream === null || again.has(node.name) || isStuck(node));
     for (const { stream } of opening) if (stream?.hasUnansweredRows) stream.awaitAnswers();
     const waiting = [...this.#nodes].filter(({ stream }) => stream !== null && stream.waitsSince !== null);
     for (const node of new Set([...opening, ...waiting])) {
-      const left = this.#waitLeft(node, now);
+      const isFailover = [...this.#failingOver].some((partition) => this.#leader(partition) === node.name);
+      const left = waitLeft(node.stream, isFailover, now);
       if (left > 0) this.#passWithin(left);
       else this.#open(node);
     }
   }
 
-  /** For how many more milliseconds the node's stream may wait for its answers. */
-  #waitLeft({ name, stream }: StreamNode, now: number): number {
-    if (stream === null || stream.waitsSince === null || !stream.hasUnansweredRows) return 0;
-    const isFailover = [...this.#failingOver].some((partition) => this.#leader(partition) === name);
-    const limit = isFailover ? FAILOVER_REPLACE_MILLISECONDS_MAX : REPLACE_MILLISECONDS_MAX;
-    return stream.waitsSince + limit - now;
-  }
-
   #leader(partition: number): NodeName | undefined {
     const { view } = this.#cluster;
     const { topic } = this.#identity;
-    return this.#relays ? view.leaderNode(topic, partition) : view.leader(topic, partition);
+    return this.#usesRelay ? view.leaderNode(topic, partition) : view.leader(topic, partition);
   }
 
   #open(node: StreamNode): void {
@@ -458,10 +454,7 @@ export class ConsumerStreams implements StreamOwner {
     const known = new Set(
       [...(before?.attached ?? [])].filter((partition) => !this.#awaiting.has(partition)),
     );
-    if (before !== null) {
-      for (const partition of before.attached) view.learnLeader(topic, partition, node.name);
-      this.#retire(before);
-    }
+    this.#retire(node);
     for (const partition of this.#unresumed)
       if (this.#leader(partition) === node.name) this.#unresumed.delete(partition);
     for (const lease of this.#leases.overdue(clock.now())) lease.expire();
@@ -491,7 +484,9 @@ export class ConsumerStreams implements StreamOwner {
       listener: this.#listener,
       owner: this,
     };
-    const unlisted = this.#relays ? this.#expectedElsewhere(node.name).filter((one) => !known.has(one)) : [];
+    const unlisted = this.#usesRelay
+      ? this.#expectedElsewhere(node.name).filter((one) => !known.has(one))
+      : [];
     const open = openOf(this.#identity, node.name, this.#numbers.next(), named, unlisted);
     node.stream = new NodeStream(options, open);
     for (const lease of named) lease.named = node.stream;
@@ -551,7 +546,10 @@ export class ConsumerStreams implements StreamOwner {
    * Ends a stream that another one replaces. Its leases and its unsent settlements wait for that
    * one. Sent now, these settlements would get no answer, and their outcome would be unknown.
    */
-  #retire(stream: NodeStream): void {
+  #retire({ name, stream }: StreamNode): void {
+    if (stream === null) return;
+    const { topic } = this.#identity;
+    for (const partition of stream.attached) this.#cluster.view.learnLeader(topic, partition, name);
     stream.cancel();
     this.#detachAll(stream);
   }
@@ -594,6 +592,13 @@ export class ConsumerStreams implements StreamOwner {
     this.#onLeft();
     this.#onLeft = null;
   }
+}
+
+/** For how many more milliseconds a stream may wait for its answers. */
+function waitLeft(stream: NodeStream | null, isFailover: boolean, now: number): number {
+  if (stream === null || stream.waitsSince === null || !stream.hasUnansweredRows) return 0;
+  const limit = isFailover ? FAILOVER_REPLACE_MILLISECONDS_MAX : REPLACE_MILLISECONDS_MAX;
+  return stream.waitsSince + limit - now;
 }
 
 /** A node that does not know steps would give an unclear error. */

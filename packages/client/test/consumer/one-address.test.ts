@@ -248,6 +248,53 @@ describe.each([
   });
 });
 
+describe('a consumer that changes to the relay', () => {
+  /** Its first question fails, so it changes when it asks again, after 5 s. */
+  async function beforeChange() {
+    const scene = behind();
+    scene.transport.onCall = (_, name) => {
+      if (name === 'GetCapabilities') throw new UnreachableError('DEADLINE', 'no answer');
+    };
+    const started = scene.start();
+    await scene.clock.pass(4_900);
+    scene.transport.onCall = () => {};
+    return { ...scene, ...started };
+  }
+
+  it('keeps its partitions although the node that it asks knows no leader', async () => {
+    const { clock, broker, subscriptions, member } = await beforeChange();
+    const all = broker.describe();
+    broker.describe = () => ({ ...all, partitions: all.partitions.map((one) => ({ ...one, leader: 0 })) });
+    await clock.pass(1_000);
+    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0, 1, 2, 3]);
+    expect(member.status).toEqual({ state: 'connected', missingPartitions: [] });
+  });
+
+  it('does not let missing answers hold up a fail-over', async () => {
+    const { clock, subscriptions, publish, member } = await beforeChange();
+    subscriptions.answerMilliseconds = 'never';
+    publish(1, 1);
+    await clock.pass(400);
+    expect(subscriptions.opens).toHaveLength(3);
+    subscriptions.breakNode('n:2');
+    await clock.pass(300);
+    expect(member.status).toEqual({ state: 'connected', missingPartitions: [] });
+  });
+
+  it('remembers the offer if a later question of its start has no answer', async () => {
+    const { clock, transport, subscriptions, consumer } = behind();
+    let questions = 0;
+    // Each attempt to start asks twice: for the relay, and for steps.
+    transport.onCall = (_, name) => {
+      if (name === 'GetCapabilities' && [2, 3].includes(++questions))
+        throw new UnreachableError('DEADLINE', 'no answer');
+    };
+    void consumer({ steps: true }).run(() => {});
+    await clock.pass(10_000);
+    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([1, 2, 3]);
+  });
+});
+
 describe('a consumer that misses a partition', () => {
   it('shows it in its status at once, and reports it only if it lasts', async () => {
     const { clock, subscriptions, start } = behind();
