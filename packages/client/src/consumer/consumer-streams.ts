@@ -360,12 +360,20 @@ export class ConsumerStreams implements StreamOwner {
       return false;
     }
     this.#relay = 'used';
-    for (const node of this.#nodes) this.#retire(node);
+    const { view } = this.#cluster;
+    const { topic } = this.#identity;
+    for (const { name, stream } of this.#nodes) {
+      if (stream === null) continue;
+      // A node that lags can have removed a leader from the view.
+      for (const partition of stream.attached)
+        if (view.leader(topic, partition) === undefined) view.learnLeader(topic, partition, name);
+      this.#retire(stream);
+    }
     this.#nodes.cancel();
     return true;
   }
 
-  /** Learns the cluster's level. True if this answer or an earlier one says that it relays. */
+  /** Learns the level. True if the current cluster has said that it relays, now or earlier. */
   async #askOffer(connection: BrokerConnection): Promise<boolean> {
     const { generation } = this.#cluster.identity;
     const offer = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS).catch(() => null);
@@ -454,7 +462,10 @@ export class ConsumerStreams implements StreamOwner {
     const known = new Set(
       [...(before?.attached ?? [])].filter((partition) => !this.#awaiting.has(partition)),
     );
-    this.#retire(node);
+    if (before !== null) {
+      for (const partition of before.attached) view.learnLeader(topic, partition, node.name);
+      this.#retire(before);
+    }
     for (const partition of this.#unresumed)
       if (this.#leader(partition) === node.name) this.#unresumed.delete(partition);
     for (const lease of this.#leases.overdue(clock.now())) lease.expire();
@@ -546,10 +557,7 @@ export class ConsumerStreams implements StreamOwner {
    * Ends a stream that another one replaces. Its leases and its unsent settlements wait for that
    * one. Sent now, these settlements would get no answer, and their outcome would be unknown.
    */
-  #retire({ name, stream }: StreamNode): void {
-    if (stream === null) return;
-    const { topic } = this.#identity;
-    for (const partition of stream.attached) this.#cluster.view.learnLeader(topic, partition, name);
+  #retire(stream: NodeStream): void {
     stream.cancel();
     this.#detachAll(stream);
   }

@@ -270,6 +270,19 @@ describe('a consumer that changes to the relay', () => {
     expect(member.status).toEqual({ state: 'connected', missingPartitions: [] });
   });
 
+  it('does not prefer a silent stream to the leader that the cluster names', async () => {
+    const { clock, broker, subscriptions, cluster } = await beforeChange();
+    const all = broker.describe();
+    const partitions = all.partitions.map((one) => ({ ...one, leader: 2, term: one.term + 1 }));
+    broker.describe = () => ({ ...all, partitions });
+    const { consume } = subscriptions;
+    subscriptions.consume = (address, listener) =>
+      address === 'n:2' ? SILENT : consume.call(subscriptions, address, listener);
+    await clock.pass(1_000);
+    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0]);
+    expect(cluster.view.leaderNode('t', 0)).toBe(2);
+  });
+
   it('does not let missing answers hold up a fail-over', async () => {
     const { clock, subscriptions, publish, member } = await beforeChange();
     subscriptions.answerMilliseconds = 'never';
