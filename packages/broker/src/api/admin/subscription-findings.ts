@@ -40,7 +40,7 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
     yield finding(
       6,
       `${has(one, stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
-      'Its handler may hang. Restart that consumer, and set handlerTimeoutMilliseconds. If handlers need that long, raise the lease time of the subscription.',
+      'Its handler may hang. Restart that consumer, and set handlerTimeout. If handlers need that long, raise the lease time of the subscription.',
     );
   }
   yield* backlogFindings(one);

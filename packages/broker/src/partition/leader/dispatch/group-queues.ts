@@ -6,10 +6,10 @@ import {
   FLAG_PAUSED,
   FLAG_POSTPONED,
   FLAG_REWOUND,
-  FLAG_SUSPECT,
   FLAG_WHOLE,
   FLAGS_BLOCKING,
   FLAGS_OF_POSTPONEMENT,
+  isSuspect,
 } from '../../state/subscription-rows.ts';
 import { ActiveGroup, type FirstPhase } from './active-group.ts';
 import { DelayHeap } from './collections/delay-heap.ts';
@@ -318,7 +318,7 @@ export class GroupQueues {
     if (this.delays.get(key) !== undefined) return;
     const group = this.active.get(key);
     if (group !== undefined) this.readOn(group);
-    else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key);
+    else if (isSuspect(flags)) this.suspects.push(key);
     else if (!atOnce && this.#needsAdmission(key)) this.dueRetries.push(key, rows.failures(rows.find(key)));
     else this.toRead.push(key);
   }
@@ -392,7 +392,7 @@ export class GroupQueues {
     const { key } = lease.group;
     const flags = progress.rows.flagsOf(key);
     lease.paused = (flags & FLAG_PAUSED) !== 0;
-    if ((flags & FLAG_SUSPECT) !== 0) {
+    if (isSuspect(flags)) {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
     }

@@ -14,7 +14,7 @@ export class Lease {
   readonly since: number;
   /** When the lease expires, in monotonic milliseconds. */
   deadline = 0;
-  /** When the lease began or last got an acknowledgement, in monotonic milliseconds. */
+  /** When the lease or its trial began, or its last acknowledgement came; monotonic milliseconds. */
   progressAt: number;
   /** The previous lease in the list of LeaseDeadlines. `after` is the next lease. */
   before: Lease | null = null;
@@ -52,6 +52,11 @@ export class Lease {
   /** True if the holder has left, for example with a broken stream, and might resume the lease. */
   get waiting(): boolean {
     return this.holder.left;
+  }
+
+  /** True if the head is a suspect that no handler of its holder has got yet. */
+  get awaitsTrial(): boolean {
+    return this.suspect === 'given' && this.holder.identity.announces;
   }
 }
 

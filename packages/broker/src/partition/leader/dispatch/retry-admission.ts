@@ -1,4 +1,4 @@
-import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
+import { isSuspect } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
@@ -136,8 +136,7 @@ export class RetryAdmission {
   #startNext(now: number): boolean {
     const { groups, progress, wake } = this.#options;
     const key = groups.dueRetries.shift();
-    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
-    const group = isSuspect ? null : groups.createFromRow(key);
+    const group = isSuspect(progress.rows.flagsOf(key)) ? null : groups.createFromRow(key);
     if (group === null) return false;
     // It must not use the credit that consumers keep for quiet groups.
     group.hadTurn = true;

@@ -25,6 +25,8 @@ import {
   FLAG_POSTPONED,
   FLAG_SUSPECT,
   FLAG_WHOLE,
+  FLAGS_OF_SUSPICION,
+  isSuspect,
 } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -34,6 +36,7 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { extendStreak, FAILURES_MAX, isLastFailure, pauseAfter } from './retry-policy.ts';
 import { storedReplies } from './step-replies.ts';
+import { flagsAfterDeath, flagsAfterSurvival } from './suspects.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -144,6 +147,7 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
+    if (!isCrash && keepsStreaks()) rows.setFlags(row, flagsAfterSurvival(rows.row(row)));
     const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
     const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
     if (keepsStreaks()) rows.streaks.set(key, streak);
@@ -169,7 +173,8 @@ export class Settlements {
    * because another suspect might have been the cause.
    */
   abandon({ group, suspect }: Lease, reason: string): void {
-    const { groups, progress } = this.#options;
+    const { groups, keepsStreaks, progress } = this.#options;
+    const { rows } = progress;
     const { key } = group;
     if (suspect === 'begun') {
       this.#fail(group, reason, this.#backoff(key), false, true);
@@ -177,9 +182,9 @@ export class Settlements {
     }
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
-    progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_SUSPECT);
+    rows.setFlags(row, keepsStreaks() ? flagsAfterDeath(rows.row(row)) : rows.flags(row) | FLAG_SUSPECT);
     progress.touch(key);
-    groups.wake(key);
+    groups.wake(key, true);
   }
 
   /** Parks a group whatever the poison policy says, because its head is not to blame. */
@@ -203,10 +208,10 @@ export class Settlements {
     const { key } = group;
     groups.leaveToIndex(group);
     // A suspect is read only when a consumer takes it.
-    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
+    const isSuspected = isSuspect(progress.rows.flagsOf(key));
     // When many busy groups wait, they are read faster in the normal queue, where they share reads.
     const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
-    const again = isSuspect || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
+    const again = isSuspected || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
     if (again !== null) {
       again.hadTurn = group.hadTurn;
       again.turnMessages = group.turnMessages;
@@ -219,8 +224,11 @@ export class Settlements {
 
   #begin(lease: Lease): null {
     const { group, holder, counter: tokenCounter } = lease;
-    const { state, tokenEpoch } = this.#options;
-    if (lease.suspect === 'given') lease.suspect = 'begun';
+    const { clock, state, tokenEpoch } = this.#options;
+    if (lease.suspect === 'given') {
+      lease.suspect = 'begun';
+      lease.progressAt = clock.now();
+    }
     const name = state.nameOf(group.key);
     holder.event({ type: 'begun', group: name, routeEpoch: group.routeEpoch, tokenEpoch, tokenCounter });
     return null;
@@ -334,11 +342,11 @@ export class Settlements {
     const { groups, progress, clock, limits } = this.#options;
     const { rows } = progress;
     const { key, lease } = group;
-    const isUnhandled = lease?.suspect === 'given' && lease.holder.identity.announces;
+    const isUnhandled = lease?.awaitsTrial === true;
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     const asksToKeep = postponesKeepingFailures(kind);
-    const cleared = asksToKeep ? 0 : FLAG_SUSPECT;
+    const cleared = asksToKeep ? 0 : FLAGS_OF_SUSPICION;
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
     // The failure of a whole task does not count, so the next attempt must not be one again.

@@ -31,6 +31,8 @@ const NO_HEAD: ShownHead = { message: new Uint8Array(0), removed: '' };
 const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
 const NEXT_IF_MANY_RETRY = 'Many groups are retrying, so its next attempt waits for its turn.';
+const NEXT_IF_SUSPECT =
+  'A consumer crashed while it had this message. To find the cause, its holder tries such messages in turn, and this one still waits.';
 const NEXT_IF_TIMER_IS_DUE =
   "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 
@@ -52,7 +54,7 @@ export async function explain(
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
   const postponed = state === GROUP_STATE_DELAYED && (row.flags & FLAG_POSTPONED) !== 0;
-  const otherwise = state === GROUP_STATE_READY ? nextIfReady(dispatcher, key) : nextOf(dispatcher, state);
+  const otherwise = nextOfGroup(dispatcher, key, state);
   const failingSinceMs = dispatcher.settings().retryForMilliseconds ? (row.streak?.since ?? 0) : 0;
   const next = postponed ? NEXT_IF_POSTPONED : otherwise;
   const { rows } = postponed ? dispatcher.progress : dispatcher.applied;
@@ -84,8 +86,10 @@ export async function explain(
   };
 }
 
-function nextIfReady(dispatcher: SubscriptionDispatcher, key: GroupKey): string {
+function nextOfGroup(dispatcher: SubscriptionDispatcher, key: GroupKey, state: number): string {
   const { consumers, groups, timers } = dispatcher;
+  if (state === GROUP_STATE_HELD && groups.active.get(key)?.lease?.awaitsTrial) return NEXT_IF_SUSPECT;
+  if (state !== GROUP_STATE_READY) return nextOf(dispatcher, state);
   if (timers?.waits(key) === true) return NEXT_IF_TIMER_IS_DUE;
   if (consumers.length > 0 && groups.dueRetries.has(key) && !groups.active.has(key))
     return NEXT_IF_MANY_RETRY;

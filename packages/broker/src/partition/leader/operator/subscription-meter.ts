@@ -145,7 +145,7 @@ export function stuckGroups({
   let count = 0;
   let longest: Lease | undefined;
   for (const lease of groups.leases.values()) {
-    if (now - lease.progressAt < limit) continue;
+    if (lease.awaitsTrial || now - lease.progressAt < limit) continue;
     count++;
     if (longest === undefined || lease.progressAt < longest.progressAt) longest = lease;
   }

@@ -1,8 +1,19 @@
 import { describe, expect, it } from 'vitest';
+import { RETRY_FOREVER } from '../../../../src/contracts/subscription.ts';
 import { SPREAD_MILLISECONDS } from '../../../../src/partition/leader/dispatch/suspects.ts';
 import type { Setup } from '../../setup.ts';
 import { type Delivered, FakeConsumer, groupOf } from './fake-consumer.ts';
-import { consumer, nextLeader, pass, pin, produce, progress, subscribed, turn } from './subscribed.ts';
+import {
+  consumer,
+  nextLeader,
+  pass,
+  pin,
+  produce,
+  progress,
+  restart,
+  subscribed,
+  turn,
+} from './subscribed.ts';
 
 /** Longer than a holder is waited for, and than a failed group waits. */
 const GONE_MILLISECONDS = 2_100;
@@ -140,6 +151,45 @@ describe('suspects that are tried together', () => {
       expect(parked(setup)).toEqual(['k']);
     },
   );
+});
+
+describe('a head whose consumer survives its failure', () => {
+  /** Each attempt has a new consumer, and a leader that knows only what is stored. */
+  async function attempts(ends: string, level = 10): Promise<string> {
+    const settings = { maxDeliveries: 100, retryForMilliseconds: level < 10 ? 0 : RETRY_FOREVER };
+    const setup = await subscribed(settings, {}, {}, { featureLevel: () => level });
+    await produce(setup, 'a1');
+    const seen: string[] = [];
+    for (const end of ends.split(' ')) {
+      await restart(setup);
+      await pass(setup, 30_000);
+      const one = await consumer(setup, `process-${seen.length}`);
+      const [head] = one.open;
+      seen.push(`${head.attempts}${head.suspect ? '!' : ''}`);
+      if (head.suspect) one.begin(head);
+      if (end === 'fail') one.nack(head, 10_000);
+      if (end === 'postpone') one.postpone(head, 10_000);
+      await progress(setup);
+      await die(setup, one);
+    }
+    return seen.join(' ');
+  }
+
+  // A number is an attempt, and "!" marks a suspect.
+  it.each([
+    ['is no suspect any more', 'die fail fail fail', '1 2! 3 4'],
+    ['is a suspect only after two deaths in a row', 'fail die die die fail', '1 2 3 3! 4!'],
+    ['is never blamed for deaths between its failures', 'fail die fail die fail fail', '1 2 3 4 4 5'],
+    ['is cleared of one crash', 'die die fail fail', '1 2! 3! 4'],
+    ['stays a suspect after two crashes', 'die die die fail fail', '1 2! 3! 4! 5!'],
+    ['starts afresh after a postponement', 'die fail postpone die fail', '1 2! 3 1 2!'],
+  ])('%s', async (_, ends, expected) => {
+    expect(await attempts(ends)).toBe(expected);
+  });
+
+  it('stays a suspect while nodes of an earlier release might lead', async () => {
+    expect(await attempts('fail die fail fail', 9)).toBe('1 2 3! 4!');
+  });
 });
 
 describe('a group that was handed out to a consumer', () => {

@@ -1,0 +1,72 @@
+/** Webhooks to customers whose receivers accept a call and never answer. */
+import type { ConsumedMessage } from '@seriatim/client';
+import { expect, it } from 'vitest';
+import { TestBroker } from '../../src/index.ts';
+
+const DEAD = Array.from({ length: 50 }, (_, at) => `dead-${at}`);
+
+async function setUp(broker: TestBroker, concurrency: number) {
+  const { cluster } = broker;
+  await cluster.admin.topics.create({ name: 't' });
+  await cluster.admin.subscriptions.create({ topic: 't', name: 's', retryFor: '3d' });
+  const producer = cluster.producer();
+  const down = new Set(DEAD);
+  const running = new Set<string>();
+  const delivered: string[] = [];
+  const call = async ({ group, signal }: ConsumedMessage): Promise<void> => {
+    if (!down.has(group)) return void delivered.push(group);
+    running.add(group);
+    await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+    running.delete(group);
+    throw new Error('no answer');
+  };
+  const start = () => {
+    const worker = cluster.consumer({ topic: 't', subscription: 's' });
+    worker.run(call, { concurrency, handlerTimeout: '10s' }).catch(() => {});
+    return worker;
+  };
+  const send = (groups: string[]) =>
+    Promise.all(groups.map((group) => producer.send('t', { group, value: '' })));
+  await send(DEAD);
+  return { down, running, delivered, start, send };
+}
+
+it.each([
+  ['their first attempt', '5s'],
+  ['a retry', '15s'],
+] as const)('a crash during %s does not make them wait for each other', async (_, crashAfter) => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { down, running, delivered, start } = await setUp(broker, 200);
+  const first = start();
+  await broker.advance(crashAfter);
+  expect(running.size).toBe(DEAD.length);
+  await broker.crashConsumer(first);
+  const second = start();
+  await broker.advance('25s');
+  const recovered = DEAD.filter((_, at) => at % 5 === 0);
+  for (const group of recovered) down.delete(group);
+  // The running attempt takes up to 10 s, and the pause after it up to 8 s.
+  await broker.advance('18s');
+  expect(delivered.sort()).toEqual(recovered.sort());
+  second.abort();
+});
+
+it('does not call a suspect stuck while it waits for its turn, and explains the wait', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { running, start } = await setUp(broker, 200);
+  for (let crashes = 0; crashes < 2; crashes++) {
+    const worker = start();
+    await broker.advance('1s');
+    await broker.crashConsumer(worker);
+  }
+  const worker = start();
+  await broker.advance('95s');
+  const { admin } = broker.cluster;
+  const { findings } = await admin.cluster.overview({ topic: 't', subscription: 's' });
+  expect(findings.filter(({ problem }) => problem.includes('stuck'))).toEqual([]);
+  const groups = await Promise.all(DEAD.map((group) => admin.groups.get('t', 's', group)));
+  const waiting = groups.filter(({ group, state }) => state === 'held' && !running.has(group));
+  expect(waiting.length).toBeGreaterThan(10);
+  for (const { next } of waiting) expect(next).toContain('A consumer crashed while it had this message');
+  worker.abort();
+});
