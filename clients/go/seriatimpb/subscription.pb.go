@@ -671,6 +671,11 @@ type ConsumeRequest struct {
 	Steps []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
 	// How many RECALLED events the consumer has obeyed since its last request.
 	RecallsObeyed uint32 `protobuf:"varint,20,opt,name=recalls_obeyed,json=recallsObeyed,proto3" json:"recalls_obeyed,omitempty"`
+	// Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
+	// is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
+	// retry would get this number or a higher one. 0: no limit. Each request states it anew. Send it
+	// only after an ATTACHED event with `limits_retries`.
+	RetriesBelow  uint64 `protobuf:"varint,21,opt,name=retries_below,json=retriesBelow,proto3" json:"retries_below,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -841,6 +846,13 @@ func (x *ConsumeRequest) GetSteps() []*Step {
 func (x *ConsumeRequest) GetRecallsObeyed() uint32 {
 	if x != nil {
 		return x.RecallsObeyed
+	}
+	return 0
+}
+
+func (x *ConsumeRequest) GetRetriesBelow() uint64 {
+	if x != nil {
+		return x.RetriesBelow
 	}
 	return 0
 }
@@ -1388,8 +1400,10 @@ type ConsumeEvent struct {
 	KnowsSharedTimers bool `protobuf:"varint,19,opt,name=knows_shared_timers,json=knowsSharedTimers,proto3" json:"knows_shared_timers,omitempty"`
 	// With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE.
 	PostponesWhole bool `protobuf:"varint,20,opt,name=postpones_whole,json=postponesWhole,proto3" json:"postpones_whole,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// With ATTACHED: the node knows `retries_below`.
+	LimitsRetries bool `protobuf:"varint,21,opt,name=limits_retries,json=limitsRetries,proto3" json:"limits_retries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeEvent) Reset() {
@@ -1558,6 +1572,13 @@ func (x *ConsumeEvent) GetKnowsSharedTimers() bool {
 func (x *ConsumeEvent) GetPostponesWhole() bool {
 	if x != nil {
 		return x.PostponesWhole
+	}
+	return false
+}
+
+func (x *ConsumeEvent) GetLimitsRetries() bool {
+	if x != nil {
+		return x.LimitsRetries
 	}
 	return false
 }
@@ -5920,7 +5941,7 @@ var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xd3\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xf8\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -5943,7 +5964,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
 	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
 	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\x12%\n" +
-	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\"\x97\x06\n" +
+	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\x12#\n" +
+	"\rretries_below\x18\x15 \x01(\x04R\fretriesBelow\"\x97\x06\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -5998,7 +6020,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
 	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\x12(\n" +
-	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\"\xc7\x05\n" +
+	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\"\xee\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -6025,7 +6047,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05parks\x18\x11 \x01(\bR\x05parks\x12%\n" +
 	"\x0ekeeps_failures\x18\x12 \x01(\bR\rkeepsFailures\x12.\n" +
 	"\x13knows_shared_timers\x18\x13 \x01(\bR\x11knowsSharedTimers\x12'\n" +
-	"\x0fpostpones_whole\x18\x14 \x01(\bR\x0epostponesWhole\"\xd5\x04\n" +
+	"\x0fpostpones_whole\x18\x14 \x01(\bR\x0epostponesWhole\x12%\n" +
+	"\x0elimits_retries\x18\x15 \x01(\bR\rlimitsRetries\"\xd5\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +

@@ -76,6 +76,8 @@ const OPTIONAL = new Set([
   'FetchResponse.history',
   'Effects.replies',
   'ConsumeRequest.recallsObeyed',
+  'ConsumeRequest.retriesBelow',
+  'ConsumeEvent.limitsRetries',
   'ConsumeOpen.streamNumber',
   'Step.listsNoTimers',
   'CreateSubscriptionRequest.steps',

@@ -26,6 +26,7 @@ export type { Decoded } from './method-definition.ts';
 export { postponeKind, postpones, postponesKeepingFailures, postponesWhole } from './postpone-kinds.ts';
 export * from './produce-stream-codec.ts';
 export { parsePosition, positionText, type ReadPosition } from './read-position.ts';
+export { countRetries } from './retry-runs.ts';
 export * from './sequence-gap.ts';
 export * from './server-handlers.ts';
 export * from './setting-names.ts';

@@ -49,6 +49,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       parks: fc.boolean(),
       keepsFailures: fc.boolean(),
       postponesWhole: fc.boolean(),
+      limitsRetries: fc.boolean(),
       knowsSharedTimers: fc.boolean(),
       leaderNode: fc.nat(),
       firstSequence: natural,

@@ -27,6 +27,7 @@ const NOTHING: ConsumeRequest = {
   taskMessages: 0,
   ping: false,
   recallsObeyed: 0,
+  retriesBelow: 0,
   steps: [],
   settleGroupMessages: [],
 };
@@ -101,6 +102,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     taskMessages: messages % 1025,
     ping: !announces,
     recallsObeyed: Number(announces),
+    retriesBelow: bytes,
     steps: rows
       .filter(({ kind }) => leave && kind === 0)
       .map(({ sequence, partition, reason }) => ({

@@ -129,6 +129,8 @@ export interface ConsumerSink {
    */
   readonly creditMessages: number;
   readonly creditBytes: number;
+  /** How many more groups it takes whose head had an earlier attempt. Missing: any number. */
+  readonly creditRetries?: number;
   /** True if the scan is to read past the backlog of busy groups to find quiet ones. */
   readonly seeksQuiet?: boolean;
   /** True if a quiet group may have one message, even without other credit. */

@@ -7,6 +7,8 @@ export interface CreditShares {
     readonly messages: number;
     /** More credit of each stream, which only quiet groups may use. */
     readonly reservedMessages?: number;
+    /** How many of the messages may be retries, over all streams. */
+    readonly retries?: () => number;
     readonly pace?: Pick<HandlerPace, 'seeksQuiet' | 'groupMessages' | 'taskMessages'>;
   };
   /** How many bytes may be on their way or in memory, over all streams. */
@@ -26,6 +28,8 @@ const TOP_UP_PART = 4;
 export class CreditAccount {
   /** True if the node of the current stream knows reserved credit and limits for groups. */
   takesTurns = false;
+  /** True if that node knows `retries_below`. */
+  limitsRetries = false;
   /** True if that node knows the size of tasks; null until it has attached a partition. */
   #fillsTasks: boolean | null = null;
   readonly #shares: CreditShares;
@@ -37,6 +41,8 @@ export class CreditAccount {
   #waitingFirst = 0;
   #reserved = 0;
   #seeksQuiet = false;
+  #retriesReceived = 0;
+  #retriesBelow = 0;
   /** True from {@link onDue} until the next {@link look}. */
   #told = false;
   /** Called when the node has to be told of another credit. */
@@ -61,6 +67,11 @@ export class CreditAccount {
     return this.#seeksQuiet;
   }
 
+  /** The number of the stream's first retry that the node is not to send; 0: no limit. */
+  get retriesBelow(): number {
+    return this.#retriesBelow;
+  }
+
   /** Messages that a new group gets at a time; 0: no limit. */
   get groupMessages(): number {
     return this.takesTurns ? (this.#shares.demand.pace?.groupMessages ?? 0) : 0;
@@ -74,6 +85,9 @@ export class CreditAccount {
   /** A new stream begins without credit. */
   reset(): void {
     this.takesTurns = false;
+    this.limitsRetries = false;
+    this.#retriesReceived = 0;
+    this.#retriesBelow = 0;
     this.#fillsTasks = null;
     this.#reserved = 0;
     this.#seeksQuiet = false;
@@ -88,7 +102,8 @@ export class CreditAccount {
     if (this.#wantsTasks) this.check();
   }
 
-  received(messages: number, bytes: number): void {
+  received(messages: number, bytes: number, retries = 0): void {
+    this.#retriesReceived += retries;
     this.#grantedMessages -= messages;
     this.#grantedBytes -= bytes;
     this.#waitingMessages += messages;
@@ -125,6 +140,7 @@ export class CreditAccount {
   get due(): boolean {
     const messages = this.#lackingMessages();
     if (this.#reserved !== this.#toReserve || this.#seeksQuiet !== this.#toSeek) return true;
+    if (this.#retriesBelow !== this.#toRetryBelow) return true;
     if (messages > 0 && this.#grantedMessages < this.#reserved) return true;
     const share = this.#share(this.#shares.demand.messages);
     if (messages !== 0 && Math.abs(messages) * TOP_UP_PART >= share) return true;
@@ -138,6 +154,7 @@ export class CreditAccount {
     const bytes = Math.max(0, this.#lackingBytes());
     this.#reserved = this.#toReserve;
     this.#seeksQuiet = this.#toSeek;
+    this.#retriesBelow = this.#toRetryBelow;
     this.#grantedMessages += messages;
     this.#grantedBytes += bytes;
     return { messages, bytes };
@@ -149,6 +166,13 @@ export class CreditAccount {
 
   get #toSeek(): boolean {
     return this.takesTurns && this.#shares.demand.pace?.seeksQuiet === true;
+  }
+
+  get #toRetryBelow(): number {
+    const wanted = this.#shares.demand.retries?.() ?? Number.POSITIVE_INFINITY;
+    return this.limitsRetries && Number.isFinite(wanted)
+      ? this.#retriesReceived + this.#share(wanted) + 1
+      : 0;
   }
 
   get #toReserve(): number {

@@ -76,6 +76,8 @@ export class Demand {
   #over = false;
   /** Called when the demand may have changed. */
   onChange: () => void = () => {};
+  /** How many of the messages may be retries. */
+  retries: () => number = () => Number.POSITIVE_INFINITY;
 
   /** It never wants more than `messagesMax`, apart from the messages reserved for quiet groups. */
   constructor(messagesMax: number, bytesMax: number = Number.POSITIVE_INFINITY) {

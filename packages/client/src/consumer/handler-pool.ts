@@ -14,6 +14,7 @@ import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.t
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
+import { RetryLimit } from './retry-limit.ts';
 import { ReturnedSignals } from './returned-signals.ts';
 import type { FinishedStep } from './steps/lease-steps.ts';
 import { OpenStep } from './steps/open-step.ts';
@@ -77,6 +78,8 @@ interface PooledGroup {
   calls: number;
   /** True while a handler works on it. */
   busy: boolean;
+  /** True while its current or next task is a retry. */
+  retries: boolean;
   /** The step of its current handler. It is null if the subscription has no steps. */
   step: OpenStep | StepChain | null;
 }
@@ -107,6 +110,7 @@ export class HandlerPool {
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
   readonly #ahead = new Ahead();
+  readonly #retryLimit = new RetryLimit();
   readonly #returned = new ReturnedSignals();
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
@@ -130,6 +134,8 @@ export class HandlerPool {
     this.#pace = intake.demand.pace;
     this.#pace.usePool(concurrency, messagesPerTask);
     this.#pace.onLook = (now) => this.#shed(now);
+    intake.demand.retries = () =>
+      this.#retryLimit.wanted(Math.min(concurrency, intake.slots), intake.takenAt);
     this.finished = new Promise((resolve) => {
       this.#resolve = resolve;
     });
@@ -166,10 +172,12 @@ export class HandlerPool {
         run.take(this.#intake.takenAt);
         continue;
       }
+      const isRetry = run.attempt > 1 && !delivery.suspect;
       const known = this.#groups.get(key);
       if (known !== undefined) {
         known.runs.push(run);
         if (known.busy) run.begin();
+        if (isRetry) this.#setRetries(known, true);
         continue;
       }
       const group = {
@@ -181,12 +189,19 @@ export class HandlerPool {
         milliseconds: -1,
         calls: this.#ahead.first(key),
         busy: false,
+        retries: false,
         step: null,
       };
       this.#groups.set(key, group);
+      this.#setRetries(group, isRetry);
       if (delivery.suspect) this.#first.unshift(group);
       else (delivery.first === true ? this.#first : this.#ready).push(group);
     }
+  }
+
+  #setRetries(group: PooledGroup, retries: boolean): void {
+    this.#retryLimit.active += Number(retries) - Number(group.retries);
+    group.retries = retries;
   }
 
   /** How many more handlers may run. */
@@ -331,7 +346,7 @@ export class HandlerPool {
   }
 
   #handled(group: PooledGroup, task: Task): void {
-    this.#measure(group, task);
+    this.#measure(group, task, false);
     if (group.step === null) {
       lastOf(task).handled();
       return;
@@ -360,7 +375,7 @@ export class HandlerPool {
   #failed(group: PooledGroup, task: Task, thrown: unknown): void {
     const error = unwrapped(thrown);
     group.step?.end();
-    this.#measure(group, task);
+    this.#measure(group, task, !isPostpone(error));
     const { ackTo } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     if (isPostpone(error)) {
@@ -381,7 +396,7 @@ export class HandlerPool {
   }
 
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */
-  #measure(group: PooledGroup, task: Task): void {
+  #measure(group: PooledGroup, task: Task, hasFailed: boolean): void {
     const { lease, messageBytes } = group.run as DeliveredRun;
     const ran = this.#intake.givesAhead && lease.ended ? begunOf(task, lease.ackTo) : task.length;
     this.#intake.demand.finished(ran);
@@ -394,6 +409,8 @@ export class HandlerPool {
         ? 1
         : this.#ahead.next(group.calls, calls, elapsed, trip, lease.steps !== null);
     this.#pace.ended(milliseconds);
+    if (hasFailed || group.retries) this.#retryLimit.ended(group.begunAt, this.#intake.takenAt);
+    this.#setRetries(group, false);
     // A pause of all handlers says nothing about this group.
     if (group.begunAt > this.#pace.pausedAt || lease.shed) {
       group.milliseconds = smoothed(group.milliseconds, milliseconds);
@@ -436,6 +453,7 @@ export class HandlerPool {
     if (group.runs.length > 0) this.#ready.push(group);
     else {
       this.#groups.delete(group.key);
+      this.#setRetries(group, false);
       this.#ahead.left(group.key, group.calls);
     }
     this.#pump();

@@ -7,6 +7,7 @@ import {
   CONSUME_EVENT_KIND_RECALLED,
   type ConsumeEvent,
   type ConsumeOpen,
+  countRetries,
   type DecodedConsumeResponse,
   decodeConsumeResponse,
   encodeConsumeRequest,
@@ -295,6 +296,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.keepsFailures) this.#keepsFailures = true;
     if (event.postponesWhole) this.#postponesWhole = true;
     if (event.knowsSharedTimers) this.#ledger.knowsSharedTimers = true;
+    if (event.limitsRetries) account.limitsRetries = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
@@ -398,7 +400,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const runs: DeliveredRun[] = [];
     const messages = response.messageStarts.length;
     this.#pingMilliseconds = Math.max(PING_MILLISECONDS_MIN, leaseMilliseconds);
-    account.received(messages, bytesOf(response, 0, messages));
+    account.received(messages, bytesOf(response, 0, messages), countRetries(response));
     let row = 0;
     for (let run = 0; run < runLengths.length; run++) {
       const counter = response.runTokenCounters[run] ?? 0;
@@ -475,7 +477,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const recallsObeyed = this.#recallsObeyed;
     if (open === null && settle.settleKinds.length + recallsObeyed === 0 && !isDue && !ping) return false;
     this.#recallsObeyed = 0;
-    const { reservedMessages, seeksQuiet, groupMessages, taskMessages } = account;
+    const { reservedMessages, seeksQuiet, groupMessages, taskMessages, retriesBelow } = account;
     this.#call.send(
       encodeConsumeRequest({
         open,
@@ -491,6 +493,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         leave: false,
         ping,
         recallsObeyed,
+        retriesBelow,
       }),
     );
     return true;

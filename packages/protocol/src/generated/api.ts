@@ -2366,6 +2366,13 @@ export interface ConsumeRequest {
   readonly steps: readonly Step[];
   /** How many RECALLED events the consumer has obeyed since its last request. */
   readonly recallsObeyed?: number;
+  /**
+   * Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
+   * is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
+   * retry would get this number or a higher one. 0: no limit. Each request states it anew. Send it
+   * only after an ATTACHED event with `limits_retries`.
+   */
+  readonly retriesBelow?: number;
 }
 
 /**
@@ -2609,6 +2616,8 @@ export interface ConsumeEvent {
   readonly knowsSharedTimers: boolean;
   /** With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE. */
   readonly postponesWhole: boolean;
+  /** With ATTACHED: the node knows `retries_below`. */
+  readonly limitsRetries?: boolean;
 }
 
 export interface CreateSubscriptionRequest {

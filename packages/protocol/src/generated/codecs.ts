@@ -538,6 +538,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(18, from.ping ? 1 : 0);
   if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
   writer.varintField(20, from.recallsObeyed ?? 0);
+  writer.varintField(21, from.retriesBelow ?? 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -562,6 +563,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let ping: boolean = false;
   const steps: Step[] = [];
   let recallsObeyed: number = 0;
+  let retriesBelow: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -585,10 +587,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 144: ping = reader.varint() !== 0; break;
       case 154: steps.push(readStep(innerReader(reader))); break;
       case 160: recallsObeyed = reader.varint(); break;
+      case 168: retriesBelow = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed, retriesBelow };
 }
 
 /** Appends the fields of ConsumeOpen. */
@@ -787,6 +790,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(18, from.keepsFailures ? 1 : 0);
   writer.varintField(19, from.knowsSharedTimers ? 1 : 0);
   writer.varintField(20, from.postponesWhole ? 1 : 0);
+  writer.varintField(21, from.limitsRetries ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -811,6 +815,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let keepsFailures: boolean = false;
   let knowsSharedTimers: boolean = false;
   let postponesWhole: boolean = false;
+  let limitsRetries: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -834,10 +839,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 144: keepsFailures = reader.varint() !== 0; break;
       case 152: knowsSharedTimers = reader.varint() !== 0; break;
       case 160: postponesWhole = reader.varint() !== 0; break;
+      case 168: limitsRetries = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures, knowsSharedTimers, postponesWhole };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks, keepsFailures, knowsSharedTimers, postponesWhole, limitsRetries };
 }
 
 /** Appends the fields of Step. */

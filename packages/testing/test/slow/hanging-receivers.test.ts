@@ -12,10 +12,12 @@ async function setUp(broker: TestBroker, concurrency: number) {
   const producer = cluster.producer();
   const down = new Set(DEAD);
   const running = new Set<string>();
+  const attempts: string[] = [];
   const delivered: string[] = [];
   const call = async ({ group, signal }: ConsumedMessage): Promise<void> => {
     if (!down.has(group)) return void delivered.push(group);
     running.add(group);
+    attempts.push(group);
     await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
     running.delete(group);
     throw new Error('no answer');
@@ -28,7 +30,7 @@ async function setUp(broker: TestBroker, concurrency: number) {
   const send = (groups: string[]) =>
     Promise.all(groups.map((group) => producer.send('t', { group, value: '' })));
   await send(DEAD);
-  return { down, running, delivered, start, send };
+  return { attempts, down, running, delivered, start, send };
 }
 
 it.each([
@@ -68,5 +70,24 @@ it('does not call a suspect stuck while it waits for its turn, and explains the 
   const waiting = groups.filter(({ group, state }) => state === 'held' && !running.has(group));
   expect(waiting.length).toBeGreaterThan(10);
   for (const { next } of waiting) expect(next).toContain('A consumer crashed while it had this message');
+  worker.abort();
+});
+
+it('keeps a quarter of the handlers for healthy customers, and retries each dead one', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { attempts, down, running, delivered, start, send } = await setUp(broker, 16);
+  const worker = start();
+  // Nothing shows that a first attempt will hang.
+  await broker.advance('45s');
+  attempts.length = 0;
+  for (let second = 1; second <= 90; second++) {
+    await send(['ann', 'ann', 'ann', 'ann', 'ann', 'bob']);
+    await broker.advance('1s');
+    expect([delivered.length, running.size]).toEqual([6 * second, 12]);
+  }
+  expect(new Set(attempts).size).toBe(DEAD.length);
+  down.clear();
+  await broker.advance('30s');
+  expect(delivered.filter((group) => DEAD.includes(group))).toHaveLength(DEAD.length);
   worker.abort();
 });

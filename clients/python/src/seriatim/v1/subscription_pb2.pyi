@@ -423,6 +423,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     PING_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
     RECALLS_OBEYED_FIELD_NUMBER: builtins.int
+    RETRIES_BELOW_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -467,6 +468,12 @@ class ConsumeRequest(google.protobuf.message.Message):
     """
     recalls_obeyed: builtins.int
     """How many RECALLED events the consumer has obeyed since its last request."""
+    retries_below: builtins.int
+    """Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
+    is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
+    retry would get this number or a higher one. 0: no limit. Each request states it anew. Send it
+    only after an ATTACHED event with `limits_retries`.
+    """
     @property
     def open(self) -> global___ConsumeOpen: ...
     @property
@@ -531,9 +538,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         ping: builtins.bool = ...,
         steps: collections.abc.Iterable[global___Step] | None = ...,
         recalls_obeyed: builtins.int = ...,
+        retries_below: builtins.int = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "retries_below", b"retries_below", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 
@@ -859,6 +867,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     KEEPS_FAILURES_FIELD_NUMBER: builtins.int
     KNOWS_SHARED_TIMERS_FIELD_NUMBER: builtins.int
     POSTPONES_WHOLE_FIELD_NUMBER: builtins.int
+    LIMITS_RETRIES_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
@@ -913,6 +922,8 @@ class ConsumeEvent(google.protobuf.message.Message):
     """
     postpones_whole: builtins.bool
     """With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE."""
+    limits_retries: builtins.bool
+    """With ATTACHED: the node knows `retries_below`."""
     def __init__(
         self,
         *,
@@ -936,8 +947,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         keeps_failures: builtins.bool = ...,
         knows_shared_timers: builtins.bool = ...,
         postpones_whole: builtins.bool = ...,
+        limits_retries: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "knows_shared_timers", b"knows_shared_timers", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "postpones_whole", b"postpones_whole", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "keeps_failures", b"keeps_failures", "kind", b"kind", "knows_shared_timers", b"knows_shared_timers", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "limits_retries", b"limits_retries", "parks", b"parks", "partition", b"partition", "postpones_whole", b"postpones_whole", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 

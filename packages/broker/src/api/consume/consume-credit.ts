@@ -31,7 +31,12 @@ export class ConsumeCredit {
   readonly #clock: Clock;
   /** In the order in which they get new credit. */
   readonly #takers = new Set<CreditTaker>();
+  /** The number of each taker's latest retry. */
+  readonly #lastRetries = new WeakMap<CreditTaker, number>();
   #messages = 0;
+  #retriesSent = 0;
+  /** As in the consumer's last request. */
+  #retriesBelow = 0;
   /** The highest values that the credit has had. */
   #messagesTop = 0;
   #bytesTop = 0;
@@ -47,6 +52,12 @@ export class ConsumeCredit {
   /** Messages that any group may take. */
   get messages(): number {
     return this.draining ? 0 : this.#messages - this.reservedMessages;
+  }
+
+  /** How many more retries the consumer takes. */
+  get retries(): number {
+    if (this.#retriesBelow === 0) return Number.POSITIVE_INFINITY;
+    return Math.max(0, this.#retriesBelow - 1 - this.#retriesSent);
   }
 
   /** True if a quiet group may have one message, even without other credit. */
@@ -72,7 +83,10 @@ export class ConsumeCredit {
 
   /** Applies a request. Throws INVALID_REQUEST if too much credit is unused. */
   grant(request: ConsumeRequest): void {
+    const { retries } = this;
+    this.#retriesBelow = request.retriesBelow ?? 0;
     const more =
+      this.retries > retries ||
       request.creditMessages > 0 ||
       request.creditBytes > 0 ||
       request.reservedMessages !== this.reservedMessages ||
@@ -110,6 +124,12 @@ export class ConsumeCredit {
     if (this.#takers.delete(taker)) this.#takers.add(taker);
   }
 
+  spendRetries(taker: CreditTaker, retries: number): void {
+    if (retries === 0) return;
+    this.#retriesSent += retries;
+    this.#lastRetries.set(taker, this.#retriesSent);
+  }
+
   /**
    * Offers each partition an equal portion. The one that has waited longest chooses first. When all
    * had their chance, those that used their portion may have the rest.
@@ -119,7 +139,7 @@ export class ConsumeCredit {
     const portion = shared
       ? Math.ceil(Math.max(1, this.messages) / this.#takers.size)
       : Number.POSITIVE_INFINITY;
-    for (const taker of this.#takers) {
+    for (const taker of this.#inTurn()) {
       taker.portion = portion;
       taker.creditGranted();
     }
@@ -133,6 +153,13 @@ export class ConsumeCredit {
         taker.portion = Number.POSITIVE_INFINITY;
       }
     });
+  }
+
+  /** Scarce retries go round too. A partition with much other work would always be the last. */
+  #inTurn(): Iterable<CreditTaker> {
+    if (this.#retriesBelow === 0 || this.retries === 0) return this.#takers;
+    const last = (taker: CreditTaker): number => this.#lastRetries.get(taker) ?? 0;
+    return [...this.#takers].sort((a, b) => last(a) - last(b));
   }
 
   /**

@@ -196,6 +196,7 @@ export class ConsumeSession implements ConsumerStream {
       keepsFailures: true,
       knowsSharedTimers: true,
       postponesWhole: true,
+      limitsRetries: true,
     });
   }
 

@@ -1,4 +1,4 @@
-import { type ErrorCode, type RefusalError, withReachableGroups } from '@seriatim/protocol';
+import { countRetries, type ErrorCode, type RefusalError, withReachableGroups } from '@seriatim/protocol';
 import type {
   Attachment,
   ConsumerEvent,
@@ -88,6 +88,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   }
   get creditBytes(): number {
     return this.#stream.credit.bytes;
+  }
+  get creditRetries(): number {
+    return this.#stream.credit.retries;
   }
   get seeksQuiet(): boolean {
     return this.#stream.credit.seeksQuiet;
@@ -203,6 +206,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   deliver(delivery: Delivery): void {
     const sent = forAllReleases(withSmallPartsJoined(delivery));
     this.#stream.credit.spend(this, sent.messages, sent.bodyBytes);
+    this.#stream.credit.spendRetries(this, countRetries(sent));
     this.#stream.deliver(this.#partition.partition, sent);
   }
 

@@ -28,3 +28,28 @@ it('lets each partition come last in turn when the credit divides evenly', async
   expect(served).toHaveLength(9);
   expect(last.toSorted()).toEqual([0, 1, 2]);
 });
+
+it('gives scarce retries to each partition in turn, also to one that always has other work', async () => {
+  const clock = new ManualClock();
+  const credit = new ConsumeCredit(clock);
+  const retried: number[] = [];
+  const takers = [0, 1, 2].map((partition) => {
+    const retry = (): void => {
+      if (credit.retries === 0) return;
+      retried.push(partition);
+      credit.spend(taker, 1, 0);
+      credit.spendRetries(taker, 1);
+    };
+    const taker: CreditTaker = { portion: 0, creditGranted: () => clock.soon(retry) };
+    credit.join(taker);
+    return taker;
+  });
+  credit.grant({ ...NOTHING, creditMessages: 100, creditBytes: 1_000, retriesBelow: 1 });
+  await clock.pass(1);
+  for (let retriesBelow = 2; retriesBelow <= 7; retriesBelow++) {
+    credit.spend(takers[0], 1, 0);
+    credit.grant({ ...NOTHING, retriesBelow });
+    await clock.pass(1);
+  }
+  expect(retried).toEqual([1, 2, 0, 1, 2, 0]);
+});

@@ -45,6 +45,8 @@ export class GroupQueues {
   readonly suspects: KeyQueue = new KeyQueue();
   /** Retrying groups whose pause is over, and that wait for RetryAdmission. */
   readonly dueRetries: DueRetries = new DueRetries();
+  /** Retries whose turn came at a consumer that took no more of them. They go before `ready`. */
+  readonly declined: KeyQueue = new KeyQueue();
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();

@@ -106,8 +106,8 @@ export class RetryAdmission {
   /** Returns true while the other groups have much work. */
   #noteLoad(now: number, waitingRetries: number): boolean {
     const { groups, partitionCount, progress, state, window } = this.#options;
-    const othersWait =
-      window.end < state.nextOffset || groups.ready.length + groups.toRead.length > waitingRetries;
+    const queued = groups.ready.length + groups.declined.length + groups.toRead.length;
+    const othersWait = window.end < state.nextOffset || queued > waitingRetries;
     let perSecond = 0;
     if (now - this.#sample.at >= SAMPLE_MILLISECONDS) {
       perSecond = (1_000 * partitionCount() * (progress.done - this.#sample.done)) / (now - this.#sample.at);

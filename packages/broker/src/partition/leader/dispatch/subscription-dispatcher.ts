@@ -443,7 +443,7 @@ export class SubscriptionDispatcher {
         this.#states?.isDelayed(group.key) ||
         this.timers?.waits(group.key) ||
         this.#context.isStuck(group.key);
-      if (isHeld || waits || waitsForSteps) groups.dropReadAhead(group);
+      if (isHeld || waits || waitsForSteps || groups.declined.has(group.key)) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

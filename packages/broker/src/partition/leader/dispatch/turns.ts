@@ -37,6 +37,8 @@ export class Turns {
   readonly #builder = new DeliveryBuilder();
   /** Selects the consumer that is served next, round-robin. */
   #next = 0;
+  /** How many more retries the current delivery may have. */
+  #retriesLeft = 0;
 
   constructor(options: TurnsOptions) {
     this.#options = options;
@@ -48,14 +50,14 @@ export class Turns {
    * more (see Pace). Returns false if nothing was delivered.
    */
   round(consumers: readonly LeaseHolder[]): boolean {
-    const { ready, suspects, wanting } = this.#groups;
+    const { declined, ready, suspects, wanting } = this.#groups;
     let delivered = false;
-    if (ready.length + suspects.length > 0) {
+    if (this.#unheld > 0) {
       let willing = 0;
       for (const consumer of consumers) if (consumer.hasCredit) willing++;
-      const share = Math.ceil(ready.length / Math.max(1, willing));
+      const share = Math.ceil((ready.length + declined.length) / Math.max(1, willing));
       const suspectsShare = Math.ceil(suspects.length / Math.max(1, willing));
-      for (let left = consumers.length; left > 0 && ready.length + suspects.length > 0; left--) {
+      for (let left = consumers.length; left > 0 && this.#unheld > 0; left--) {
         const consumer = consumers[this.#next++ % consumers.length];
         if (consumer?.hasCredit !== true) continue;
         this.#groups.grantSuspects(consumer, suspectsShare);
@@ -67,6 +69,12 @@ export class Turns {
       else if (consumer.hasCredit && this.#deliver(consumer, 0)) delivered = true;
     }
     return this.#useReserves(consumers) || delivered;
+  }
+
+  /** How many groups wait for a holder. */
+  get #unheld(): number {
+    const { declined, ready, suspects } = this.#groups;
+    return ready.length + suspects.length + declined.length;
   }
 
   /**
@@ -84,6 +92,7 @@ export class Turns {
     for (const { consumer, milliseconds } of busy) {
       while (milliseconds <= most && consumer.hasReserve && ready.quietLength > 0) {
         this.#builder.begin(1, 1);
+        this.#retriesLeft = consumer.creditRetries;
         if (this.#lease(ready.shift(true), consumer, 1)) this.#builder.markQuiet();
         if (this.#send(consumer)) delivered = true;
       }
@@ -98,12 +107,13 @@ export class Turns {
     const task = sink.taskMessages || 1;
     const bytesMax = this.#options.readLimits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
     builder.begin(sink.creditMessages, Math.min(sink.creditBytes, bytesMax), task);
+    this.#retriesLeft = consumer.creditRetries;
     // Suspects come first: no other consumer can get them, so they must not wait for other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
     // New groups come next and share the credit, because the consumer handles groups in parallel.
     const most = Math.ceil(sink.creditMessages / GROUPS_TOGETHER);
-    let given = 0;
-    for (let quiet = true; given < share && !builder.full && ready.length > 0; ) {
+    let given = this.#leaseDeclined(consumer, share, most);
+    for (let quiet = given === 0; given < share && !builder.full && ready.length > 0; ) {
       quiet &&= ready.nextIsQuiet;
       if (!this.#lease(ready.shift(), consumer, most)) continue;
       if (quiet) builder.markQuiet();
@@ -120,10 +130,37 @@ export class Turns {
     return this.#send(consumer);
   }
 
-  /** Leases a group and adds up to `most` messages. Returns false if it is no longer ready. */
+  /** Leases up to `share` retries that were declined before. Returns their number. */
+  #leaseDeclined(consumer: LeaseHolder, share: number, most: number): number {
+    const { active, declined } = this.#groups;
+    let given = 0;
+    let left = Math.min(share, this.#retriesLeft);
+    while (left > 0 && declined.length > 0 && !this.#builder.full) {
+      const key = declined.shift();
+      if (this.#lease(key, consumer, most)) {
+        given++;
+        left--;
+        continue;
+      }
+      // If its read-ahead was dropped, it is read again. A read of all such groups would be wasted.
+      this.#groups.offerAgain(key);
+      if (active.get(key)?.phase === 'reading') left--;
+    }
+    return given;
+  }
+
+  /**
+   * Leases a group and adds up to `most` messages. Returns false if it is no longer ready, or if
+   * the consumer declines it.
+   */
   #lease(key: GroupKey, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;
+    const isRetry = this.#attempts(group, group.settled + 1) > 1;
+    if (isRetry && this.#retriesLeft <= 0) {
+      this.#groups.declined.push(key);
+      return false;
+    }
     const stored = this.#stateFor(group);
     if (stored === undefined) {
       group.queued = false;
@@ -134,8 +171,10 @@ export class Turns {
       timers === null || stored === null
         ? this.#groups.grantLease(group, consumer)
         : timers.grantLease(group, consumer, stored);
-    if (lease !== null) this.#take(lease, most);
-    return lease !== null;
+    if (lease === null) return false;
+    if (isRetry) this.#retriesLeft--;
+    this.#take(lease, most);
+    return true;
   }
 
   /** Returns false if the delivery is empty. */

@@ -5,6 +5,7 @@
 
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
 import {
+  countRetries,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
@@ -42,6 +43,7 @@ export interface Delivered {
 export class FakeConsumer implements ConsumerSink {
   creditMessages = 1_000;
   creditBytes = 1_000_000;
+  creditRetries = Number.POSITIVE_INFINITY;
   /** As the client library does. */
   announces = true;
   groupMessagesMax = 0;
@@ -94,6 +96,7 @@ export class FakeConsumer implements ConsumerSink {
   deliver(delivery: Delivery): void {
     this.creditMessages -= delivery.messages;
     this.creditBytes -= delivery.bodyBytes;
+    this.creditRetries -= countRetries(delivery);
     const found = contents(delivery.body);
     const messages: Delivered[] = [];
     delivery.runLengths.forEach((length, run) => {
