@@ -673,8 +673,9 @@ type ConsumeRequest struct {
 	RecallsObeyed uint32 `protobuf:"varint,20,opt,name=recalls_obeyed,json=recallsObeyed,proto3" json:"recalls_obeyed,omitempty"`
 	// Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
 	// is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
-	// retry would get this number or a higher one. 0: no limit. Each request states it anew. Send it
-	// only after an ATTACHED event with `limits_retries`.
+	// retry would get this number or a higher one. 0: no limit. Each request states it anew. It
+	// counts only for a subscription with `retry_for_ms`. Send it only after an ATTACHED event with
+	// `limits_retries`.
 	RetriesBelow  uint64 `protobuf:"varint,21,opt,name=retries_below,json=retriesBelow,proto3" json:"retries_below,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1108,8 +1109,8 @@ type ConsumeResponse struct {
 	RunRouteEpochs []uint64 `protobuf:"varint,5,rep,packed,name=run_route_epochs,json=runRouteEpochs,proto3" json:"run_route_epochs,omitempty"`
 	// The broker's time stamp of each run, milliseconds since 1970-01-01 UTC.
 	RunTimestampsMs []int64 `protobuf:"varint,6,rep,packed,name=run_timestamps_ms,json=runTimestampsMs,proto3" json:"run_timestamps_ms,omitempty"`
-	// Attempt of each run's first message: 1 plus its failures, plus 1 if it is a suspect. The
-	// attempt of the other messages is 1.
+	// Attempt of each run's first message: 1 plus its failures and excused deaths (see README.md),
+	// plus 1 if it is a suspect. The attempt of the other messages is 1.
 	RunAttempts []uint32 `protobuf:"varint,7,rep,packed,name=run_attempts,json=runAttempts,proto3" json:"run_attempts,omitempty"`
 	// Token counter of each run's lease. The epoch of all these tokens is `token_epoch`.
 	RunTokenCounters []uint64 `protobuf:"varint,8,rep,packed,name=run_token_counters,json=runTokenCounters,proto3" json:"run_token_counters,omitempty"`

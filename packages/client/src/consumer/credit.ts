@@ -99,7 +99,7 @@ export class CreditAccount {
   /** The node has attached a partition. */
   attached(fillsTasks: boolean): void {
     this.#fillsTasks = fillsTasks;
-    if (this.#wantsTasks) this.check();
+    if (this.#wantsTasks || Number.isFinite(this.#wantedRetries)) this.check();
   }
 
   received(messages: number, bytes: number, retries = 0): void {
@@ -168,11 +168,13 @@ export class CreditAccount {
     return this.takesTurns && this.#shares.demand.pace?.seeksQuiet === true;
   }
 
+  get #wantedRetries(): number {
+    return this.#shares.demand.retries?.() ?? Number.POSITIVE_INFINITY;
+  }
+
   get #toRetryBelow(): number {
-    const wanted = this.#shares.demand.retries?.() ?? Number.POSITIVE_INFINITY;
-    return this.limitsRetries && Number.isFinite(wanted)
-      ? this.#retriesReceived + this.#share(wanted) + 1
-      : 0;
+    const wanted = this.limitsRetries ? this.#wantedRetries : Number.POSITIVE_INFINITY;
+    return Number.isFinite(wanted) ? this.#retriesReceived + this.#share(wanted) + 1 : 0;
   }
 
   get #toReserve(): number {
@@ -186,6 +188,8 @@ export class CreditAccount {
   #lackingMessages(): number {
     // The node would spread early credit over many groups, and their first tasks would be small.
     if (this.#fillsTasks === null && this.#wantsTasks) return 0;
+    // Or it would spend early credit on retries, because it can't be told their limit yet.
+    if (this.#fillsTasks === null && Number.isFinite(this.#wantedRetries)) return 0;
     const free = this.#share(this.#shares.demand.messages) - this.#waitingMessages;
     return Math.max(0, free) + Math.max(0, this.#toReserve - this.#waitingFirst) - this.#grantedMessages;
   }

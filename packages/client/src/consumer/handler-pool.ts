@@ -78,8 +78,8 @@ interface PooledGroup {
   calls: number;
   /** True while a handler works on it. */
   busy: boolean;
-  /** True while its current or next task is a retry. */
-  retries: boolean;
+  /** True while its current or next task begins with an attempt above 1. */
+  isRetry: boolean;
   /** The step of its current handler. It is null if the subscription has no steps. */
   step: OpenStep | StepChain | null;
 }
@@ -110,7 +110,7 @@ export class HandlerPool {
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
   readonly #ahead = new Ahead();
-  readonly #retryLimit = new RetryLimit();
+  readonly #retryLimit: RetryLimit;
   readonly #returned = new ReturnedSignals();
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
@@ -134,8 +134,8 @@ export class HandlerPool {
     this.#pace = intake.demand.pace;
     this.#pace.usePool(concurrency, messagesPerTask);
     this.#pace.onLook = (now) => this.#shed(now);
-    intake.demand.retries = () =>
-      this.#retryLimit.wanted(Math.min(concurrency, intake.slots), intake.takenAt);
+    this.#retryLimit = new RetryLimit(clock);
+    intake.demand.retries = () => this.#retryLimit.wanted(Math.min(concurrency, intake.slots));
     this.finished = new Promise((resolve) => {
       this.#resolve = resolve;
     });
@@ -172,12 +172,10 @@ export class HandlerPool {
         run.take(this.#intake.takenAt);
         continue;
       }
-      const isRetry = run.attempt > 1 && !delivery.suspect;
       const known = this.#groups.get(key);
       if (known !== undefined) {
         known.runs.push(run);
         if (known.busy) run.begin();
-        if (isRetry) this.#setRetries(known, true);
         continue;
       }
       const group = {
@@ -189,19 +187,21 @@ export class HandlerPool {
         milliseconds: -1,
         calls: this.#ahead.first(key),
         busy: false,
-        retries: false,
+        isRetry: false,
         step: null,
       };
       this.#groups.set(key, group);
-      this.#setRetries(group, isRetry);
+      this.#setRetry(group, run.attempt > 1);
       if (delivery.suspect) this.#first.unshift(group);
       else (delivery.first === true ? this.#first : this.#ready).push(group);
     }
   }
 
-  #setRetries(group: PooledGroup, retries: boolean): void {
-    this.#retryLimit.active += Number(retries) - Number(group.retries);
-    group.retries = retries;
+  #setRetry(group: PooledGroup, isRetry: boolean): void {
+    if (isRetry === group.isRetry) return;
+    group.isRetry = isRetry;
+    if (isRetry) this.#retryLimit.came();
+    else this.#retryLimit.left();
   }
 
   /** How many more handlers may run. */
@@ -249,6 +249,7 @@ export class HandlerPool {
       if ((isOver || group.run?.lease.shed === true) && left < TURN_TASKS) break;
       const first = next(group, now);
       if (first === null) break;
+      this.#setRetry(group, first.attempt > 1);
       const taken: Task = [first];
       // A crash counts against each suspect that is being tried, so it must reveal its real cause.
       const calls = this.#suspects.tries ? 1 : group.calls;
@@ -409,8 +410,9 @@ export class HandlerPool {
         ? 1
         : this.#ahead.next(group.calls, calls, elapsed, trip, lease.steps !== null);
     this.#pace.ended(milliseconds);
-    if (hasFailed || group.retries) this.#retryLimit.ended(group.begunAt, this.#intake.takenAt);
-    this.#setRetries(group, false);
+    const foretellsRetries = hasFailed || group.isRetry;
+    this.#setRetry(group, false);
+    if (foretellsRetries) this.#retryLimit.ended(elapsed);
     // A pause of all handlers says nothing about this group.
     if (group.begunAt > this.#pace.pausedAt || lease.shed) {
       group.milliseconds = smoothed(group.milliseconds, milliseconds);
@@ -453,7 +455,7 @@ export class HandlerPool {
     if (group.runs.length > 0) this.#ready.push(group);
     else {
       this.#groups.delete(group.key);
-      this.#setRetries(group, false);
+      this.#setRetry(group, false);
       this.#ahead.left(group.key, group.calls);
     }
     this.#pump();

@@ -1,7 +1,11 @@
+import type { ClientClock } from '../contracts/ports.ts';
+
 /** A failure or a retry that takes this long is slow. */
 const SLOW_MILLISECONDS = 1_000;
-/** The limit lasts this long after a slow one. A mean would hide a few among many quick ones. */
+/** The limit lasts at least this long after a slow one, which a mean would hide among quick ones. */
 const LIMITED_MILLISECONDS = 60_000;
+/** After this time without a new retry, one more may come, because the others might never end. */
+const STALL_MILLISECONDS = 60_000;
 /** One in so many handlers stays free of retries. */
 const FREE_PART = 4;
 
@@ -11,18 +15,40 @@ const FREE_PART = 4;
  * Times are monotonic milliseconds.
  */
 export class RetryLimit {
+  readonly #clock: Pick<ClientClock, 'now'>;
   /** How many retries run, or wait for a handler. */
-  active = 0;
-  #until = Number.NEGATIVE_INFINITY;
+  #active = 0;
+  #cameAt = 0;
+  /** When the last slow attempt ended; null: there is no limit. */
+  #slowAt: number | null = null;
 
-  /** How many more retries to ask for, if the application has so many handlers. */
-  wanted(handlers: number, now: number): number {
-    if (handlers < 2 || now >= this.#until) return Number.POSITIVE_INFINITY;
-    return Math.max(0, handlers - Math.ceil(handlers / FREE_PART) - this.active);
+  constructor(clock: Pick<ClientClock, 'now'>) {
+    this.#clock = clock;
   }
 
-  /** Notes the end of a retry, or of a first attempt that failed. */
-  ended(begunAt: number, now: number): void {
-    if (now - begunAt >= SLOW_MILLISECONDS) this.#until = now + LIMITED_MILLISECONDS;
+  /** How many more retries to ask for, if the application has so many handlers. */
+  wanted(handlers: number): number {
+    if (this.#slowAt === null || handlers < 2) return Number.POSITIVE_INFINITY;
+    const free = handlers - Math.ceil(handlers / FREE_PART) - this.#active;
+    const isStalled = this.#clock.now() - this.#cameAt >= STALL_MILLISECONDS;
+    return Math.max(free, isStalled ? 1 : 0);
+  }
+
+  /** A retry has arrived. */
+  came(): void {
+    this.#active++;
+    this.#cameAt = this.#clock.now();
+  }
+
+  /** A retry is over, whether a handler has got it or not. */
+  left(): void {
+    this.#active--;
+  }
+
+  /** Notes the end of a retry, or of a first attempt that failed. Call it after {@link left}. */
+  ended(milliseconds: number): void {
+    const now = this.#clock.now();
+    if (milliseconds >= SLOW_MILLISECONDS) this.#slowAt = now;
+    else if (this.#active === 0 && now - (this.#slowAt ?? now) >= LIMITED_MILLISECONDS) this.#slowAt = null;
   }
 }

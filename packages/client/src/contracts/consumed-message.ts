@@ -40,8 +40,8 @@ export interface ConsumedMessage extends StoredMessage {
    * If a consumer crashes or its lease expires, the first unsettled message of each of its groups
    * becomes a *suspect*. That counts no failure. Each further crash counts one for the suspects
    * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
-   * so only the message that causes the crashes parks its group. After an ordinary failure, it
-   * takes two crashes in a row to make the message a suspect.
+   * so only the message that causes the crashes parks its group. With `retryFor`, a message that
+   * also fails without a crash is excused for up to three crashes.
    */
   readonly attempt: number;
   /**

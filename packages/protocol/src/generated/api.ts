@@ -2369,8 +2369,9 @@ export interface ConsumeRequest {
   /**
    * Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
    * is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
-   * retry would get this number or a higher one. 0: no limit. Each request states it anew. Send it
-   * only after an ATTACHED event with `limits_retries`.
+   * retry would get this number or a higher one. 0: no limit. Each request states it anew. It
+   * counts only for a subscription with `retry_for_ms`. Send it only after an ATTACHED event with
+   * `limits_retries`.
    */
   readonly retriesBelow?: number;
 }
@@ -2479,8 +2480,8 @@ export interface ConsumeResponse {
   /** The broker's time stamp of each run, milliseconds since 1970-01-01 UTC. */
   readonly runTimestampsMs: readonly number[];
   /**
-   * Attempt of each run's first message: 1 plus its failures, plus 1 if it is a suspect. The
-   * attempt of the other messages is 1.
+   * Attempt of each run's first message: 1 plus its failures and excused deaths (see README.md),
+   * plus 1 if it is a suspect. The attempt of the other messages is 1.
    */
   readonly runAttempts: readonly number[];
   /** Token counter of each run's lease. The epoch of all these tokens is `token_epoch`. */

@@ -69,7 +69,8 @@ it('does not call a suspect stuck while it waits for its turn, and explains the 
   const groups = await Promise.all(DEAD.map((group) => admin.groups.get('t', 's', group)));
   const waiting = groups.filter(({ group, state }) => state === 'held' && !running.has(group));
   expect(waiting.length).toBeGreaterThan(10);
-  for (const { next } of waiting) expect(next).toContain('A consumer crashed while it had this message');
+  for (const { next } of waiting)
+    expect(next).toContain('A consumer crashed or hung while it had this message');
   worker.abort();
 });
 

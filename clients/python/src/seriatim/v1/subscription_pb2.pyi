@@ -471,8 +471,9 @@ class ConsumeRequest(google.protobuf.message.Message):
     retries_below: builtins.int
     """Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
     is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
-    retry would get this number or a higher one. 0: no limit. Each request states it anew. Send it
-    only after an ATTACHED event with `limits_retries`.
+    retry would get this number or a higher one. 0: no limit. Each request states it anew. It
+    counts only for a subscription with `retry_for_ms`. Send it only after an ATTACHED event with
+    `limits_retries`.
     """
     @property
     def open(self) -> global___ConsumeOpen: ...
@@ -765,8 +766,8 @@ class ConsumeResponse(google.protobuf.message.Message):
 
     @property
     def run_attempts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
-        """Attempt of each run's first message: 1 plus its failures, plus 1 if it is a suspect. The
-        attempt of the other messages is 1.
+        """Attempt of each run's first message: 1 plus its failures and excused deaths (see README.md),
+        plus 1 if it is a suspect. The attempt of the other messages is 1.
         """
 
     @property

@@ -85,8 +85,9 @@ export class ConsumeCredit {
   grant(request: ConsumeRequest): void {
     const { retries } = this;
     this.#retriesBelow = request.retriesBelow ?? 0;
+    const hasMoreRetries = this.retries > retries;
     const more =
-      this.retries > retries ||
+      hasMoreRetries ||
       request.creditMessages > 0 ||
       request.creditBytes > 0 ||
       request.reservedMessages !== this.reservedMessages ||
@@ -110,7 +111,7 @@ export class ConsumeCredit {
       );
     }
     this.#noteBusy();
-    if (more && !request.leave) this.offer();
+    if (more && !request.leave) this.offer(hasMoreRetries ? this.#byLastRetry() : this.#takers);
   }
 
   /** The bytes become negative after a message that is larger than the rest. Grants repay that. */
@@ -134,12 +135,12 @@ export class ConsumeCredit {
    * Offers each partition an equal portion. The one that has waited longest chooses first. When all
    * had their chance, those that used their portion may have the rest.
    */
-  offer(): void {
+  offer(inOrder: Iterable<CreditTaker> = this.#takers): void {
     const shared = this.#takers.size > 1;
     const portion = shared
       ? Math.ceil(Math.max(1, this.messages) / this.#takers.size)
       : Number.POSITIVE_INFINITY;
-    for (const taker of this.#inTurn()) {
+    for (const taker of inOrder) {
       taker.portion = portion;
       taker.creditGranted();
     }
@@ -155,9 +156,11 @@ export class ConsumeCredit {
     });
   }
 
-  /** Scarce retries go round too. A partition with much other work would always be the last. */
-  #inTurn(): Iterable<CreditTaker> {
-    if (this.#retriesBelow === 0 || this.retries === 0) return this.#takers;
+  /**
+   * The takers, beginning with the one whose last retry is the oldest. In the usual order, one with
+   * much other work would always come too late for a retry.
+   */
+  #byLastRetry(): CreditTaker[] {
     const last = (taker: CreditTaker): number => this.#lastRetries.get(taker) ?? 0;
     return [...this.#takers].sort((a, b) => last(a) - last(b));
   }

@@ -17,8 +17,8 @@ export const FLAG_REPLACED = 16;
 /** The group was rewound, and no consumer got it since. Earlier leases are lost. */
 export const FLAG_REWOUND = 32;
 /**
- * A holder died or hung while it had the head, which counts as one attempt. The head is delivered
- * alone now, to find out whether it is the cause, unless it is cleared or spared.
+ * A holder died or hung while it had the head. The head is delivered alone now, to find out whether
+ * it is the cause.
  */
 export const FLAG_SUSPECT = 64;
 /** A consumer postponed the head, and no consumer got it since. Needs feature level 8. */
@@ -30,25 +30,17 @@ export const FLAG_POSTPONED = 128;
 export const FLAG_TIMER_AHEAD = 256;
 /** The postponed task comes again as a whole. Needs feature level 10. Commands use the bit 512. */
 export const FLAG_WHOLE = 1024;
-/** A consumer has since survived an attempt at the suspected head. Needs feature level 10. */
-export const FLAG_CLEARED = 2048;
-/**
- * A consumer had survived the attempt before the last death, so only a further death makes the head
- * a suspect. Needs feature level 10.
- */
-export const FLAG_SPARED = 4096;
-
-/** Flags that say whether the head might have killed a consumer. */
-export const FLAGS_OF_SUSPICION: number = FLAG_SUSPECT | FLAG_CLEARED | FLAG_SPARED;
-
-export const isSuspect = (flags: number): boolean => (flags & FLAGS_OF_SUSPICION) === FLAG_SUSPECT;
+/** The unit of a count in two bits: deaths of holders that the head is not suspected of. */
+export const ONE_EXCUSE = 2048;
+/** The bits of that count. If both are set, the head has no excuse left. Needs feature level 10. */
+export const FLAGS_OF_EXCUSES: number = 3 * ONE_EXCUSE;
 
 /** Flags that end with a postponement. */
 export const FLAGS_OF_POSTPONEMENT: number = FLAG_POSTPONED | FLAG_WHOLE;
 
 /** Flags that belong to the head. They are cleared when the head is settled. */
 export const FLAGS_OF_HEAD: number =
-  FLAG_REPLACED | FLAGS_OF_SUSPICION | FLAGS_OF_POSTPONEMENT | FLAG_TIMER_AHEAD;
+  FLAG_REPLACED | FLAG_SUSPECT | FLAGS_OF_EXCUSES | FLAGS_OF_POSTPONEMENT | FLAG_TIMER_AHEAD;
 
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
@@ -255,7 +247,9 @@ export class SubscriptionRows {
 
   /** How often the head was delivered without success, as far as that is known. */
   tries(row: number): number {
-    return this.failures(row) + ((this.flags(row) & FLAG_SUSPECT) === 0 ? 0 : 1);
+    const flags = this.flags(row);
+    const deaths = (flags & FLAGS_OF_EXCUSES) / ONE_EXCUSE + ((flags & FLAG_SUSPECT) === 0 ? 0 : 1);
+    return this.failures(row) + deaths;
   }
 
   /**

@@ -53,3 +53,25 @@ it('gives scarce retries to each partition in turn, also to one that always has 
   }
   expect(retried).toEqual([1, 2, 0, 1, 2, 0]);
 });
+
+it('shares scarce messages equally while retries are limited', async () => {
+  const clock = new ManualClock();
+  const credit = new ConsumeCredit(clock);
+  const served: number[] = [];
+  const takers = [0, 1].map((partition) => {
+    const take = (): void => {
+      if (credit.messages <= 0) return;
+      served.push(partition);
+      credit.spend(taker, 1, 0);
+    };
+    const taker: CreditTaker = { portion: 0, creditGranted: () => clock.soon(take) };
+    credit.join(taker);
+    return taker;
+  });
+  credit.spendRetries(takers[1], 1);
+  for (let left = 4; left > 0; left--) {
+    credit.grant({ ...NOTHING, creditMessages: 1, creditBytes: 1_000, retriesBelow: 13 });
+    await clock.pass(1);
+  }
+  expect(served).toEqual([0, 1, 0, 1]);
+});

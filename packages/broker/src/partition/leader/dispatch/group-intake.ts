@@ -3,9 +3,9 @@ import { UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
   FLAG_BEHIND,
   FLAG_REPLACED,
+  FLAG_SUSPECT,
   FLAG_TIMER_AHEAD,
   FLAGS_BLOCKING,
-  isSuspect,
 } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
@@ -156,7 +156,7 @@ export class GroupIntake {
     }
     const flags = rows.flags(row);
     if ((flags & FLAG_BEHIND) !== 0 || run.offset + run.count <= rows.next(row)) return null;
-    if ((flags & FLAGS_BLOCKING) !== 0 || isSuspect(flags)) {
+    if ((flags & (FLAGS_BLOCKING | FLAG_SUSPECT)) !== 0) {
       // If there is a gap before the run, the scan has counted it.
       const settled = Math.max(rows.settled(row), run.sequence - 1);
       rows.setPosition(row, run.routeEpoch, settled, Math.max(rows.next(row), run.offset));

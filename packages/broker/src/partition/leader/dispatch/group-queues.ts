@@ -6,10 +6,10 @@ import {
   FLAG_PAUSED,
   FLAG_POSTPONED,
   FLAG_REWOUND,
+  FLAG_SUSPECT,
   FLAG_WHOLE,
   FLAGS_BLOCKING,
   FLAGS_OF_POSTPONEMENT,
-  isSuspect,
 } from '../../state/subscription-rows.ts';
 import { ActiveGroup, type FirstPhase } from './active-group.ts';
 import { DelayHeap } from './collections/delay-heap.ts';
@@ -45,8 +45,8 @@ export class GroupQueues {
   readonly suspects: KeyQueue = new KeyQueue();
   /** Retrying groups whose pause is over, and that wait for RetryAdmission. */
   readonly dueRetries: DueRetries = new DueRetries();
-  /** Retries whose turn came at a consumer that took no more of them. They go before `ready`. */
-  readonly declined: KeyQueue = new KeyQueue();
+  /** Retries whose turn came at a consumer that took no more of them, in their order. */
+  readonly declined: Set<GroupKey> = new Set();
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
@@ -152,6 +152,7 @@ export class GroupQueues {
     group.returned = false;
     // If the group is still in the queue of ready groups, this makes Turns skip it there.
     group.queued = false;
+    if (this.declined.size > 0) this.declined.delete(group.key);
     holder.pace.took(clock.now());
     this.leases.set(lease.counter, lease);
     this.#readRow(lease);
@@ -320,7 +321,7 @@ export class GroupQueues {
     if (this.delays.get(key) !== undefined) return;
     const group = this.active.get(key);
     if (group !== undefined) this.readOn(group);
-    else if (isSuspect(flags)) this.suspects.push(key);
+    else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key);
     else if (!atOnce && this.#needsAdmission(key)) this.dueRetries.push(key, rows.failures(rows.find(key)));
     else this.toRead.push(key);
   }
@@ -394,7 +395,7 @@ export class GroupQueues {
     const { key } = lease.group;
     const flags = progress.rows.flagsOf(key);
     lease.paused = (flags & FLAG_PAUSED) !== 0;
-    if (isSuspect(flags)) {
+    if ((flags & FLAG_SUSPECT) !== 0) {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
     }

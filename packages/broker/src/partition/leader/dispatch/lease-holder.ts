@@ -67,11 +67,6 @@ export abstract class LeaseHolder {
     return this.#phase === 'active' && sink.writable && sink.creditMessages > 0 && sink.creditBytes > 0;
   }
 
-  /** How many more groups it takes whose head had an earlier attempt. */
-  get creditRetries(): number {
-    return this.sink.creditRetries ?? Number.POSITIVE_INFINITY;
-  }
-
   /** True if the consumer can take a message of a quiet group now, even without other credit. */
   get hasReserve(): boolean {
     return this.#phase === 'active' && this.sink.writable && this.sink.hasReserve === true;

@@ -5,7 +5,7 @@ import { ONE_ENTRY } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
-import { isSuspect } from '../../state/subscription-rows.ts';
+import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
 import { orElse, succeeds } from '../term/refusals.ts';
 import { Walk } from '../term/walk.ts';
 import type { ActiveGroup } from './active-group.ts';
@@ -333,7 +333,7 @@ export class RecordScan {
     const known = groups.active.get(key);
     if (known !== undefined) return known.catchUp && !groups.isBlocked(key) ? known : null;
     // The head became a suspect while the group was queued. A suspect is read only once leased.
-    if (isSuspect(progress.rows.flagsOf(key))) return null;
+    if ((progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0) return null;
     return groups.createFromRow(key);
   }
 

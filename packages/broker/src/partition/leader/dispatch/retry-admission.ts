@@ -1,4 +1,4 @@
-import { isSuspect } from '../../state/subscription-rows.ts';
+import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupQueues } from './group-queues.ts';
@@ -106,7 +106,7 @@ export class RetryAdmission {
   /** Returns true while the other groups have much work. */
   #noteLoad(now: number, waitingRetries: number): boolean {
     const { groups, partitionCount, progress, state, window } = this.#options;
-    const queued = groups.ready.length + groups.declined.length + groups.toRead.length;
+    const queued = groups.ready.length + groups.declined.size + groups.toRead.length;
     const othersWait = window.end < state.nextOffset || queued > waitingRetries;
     let perSecond = 0;
     if (now - this.#sample.at >= SAMPLE_MILLISECONDS) {
@@ -136,7 +136,8 @@ export class RetryAdmission {
   #startNext(now: number): boolean {
     const { groups, progress, wake } = this.#options;
     const key = groups.dueRetries.shift();
-    const group = isSuspect(progress.rows.flagsOf(key)) ? null : groups.createFromRow(key);
+    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
+    const group = isSuspect ? null : groups.createFromRow(key);
     if (group === null) return false;
     // It must not use the credit that consumers keep for quiet groups.
     group.hadTurn = true;

@@ -25,8 +25,7 @@ import {
   FLAG_POSTPONED,
   FLAG_SUSPECT,
   FLAG_WHOLE,
-  FLAGS_OF_SUSPICION,
-  isSuspect,
+  FLAGS_OF_EXCUSES,
 } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -36,7 +35,7 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { extendStreak, FAILURES_MAX, isLastFailure, pauseAfter } from './retry-policy.ts';
 import { storedReplies } from './step-replies.ts';
-import { flagsAfterDeath, flagsAfterSurvival } from './suspects.ts';
+import { excused } from './suspects.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -147,7 +146,7 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
-    if (!isCrash && keepsStreaks()) rows.setFlags(row, flagsAfterSurvival(rows.row(row)));
+    if (!isCrash && settings().retryForMilliseconds) rows.setFlags(row, excused(rows.flags(row)));
     const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
     const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
     if (keepsStreaks()) rows.streaks.set(key, streak);
@@ -173,7 +172,7 @@ export class Settlements {
    * because another suspect might have been the cause.
    */
   abandon({ group, suspect }: Lease, reason: string): void {
-    const { groups, keepsStreaks, progress } = this.#options;
+    const { groups, progress, settings } = this.#options;
     const { rows } = progress;
     const { key } = group;
     if (suspect === 'begun') {
@@ -182,7 +181,9 @@ export class Settlements {
     }
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
-    rows.setFlags(row, keepsStreaks() ? flagsAfterDeath(rows.row(row)) : rows.flags(row) | FLAG_SUSPECT);
+    const flags = rows.flags(row) | FLAG_SUSPECT;
+    const hasFailedHarmlessly = rows.failures(row) > 0 && flags !== rows.flags(row);
+    rows.setFlags(row, hasFailedHarmlessly && settings().retryForMilliseconds ? excused(flags) : flags);
     progress.touch(key);
     groups.wake(key, true);
   }
@@ -208,10 +209,10 @@ export class Settlements {
     const { key } = group;
     groups.leaveToIndex(group);
     // A suspect is read only when a consumer takes it.
-    const isSuspected = isSuspect(progress.rows.flagsOf(key));
+    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
     // When many busy groups wait, they are read faster in the normal queue, where they share reads.
     const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
-    const again = isSuspected || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
+    const again = isSuspect || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
     if (again !== null) {
       again.hadTurn = group.hadTurn;
       again.turnMessages = group.turnMessages;
@@ -346,7 +347,7 @@ export class Settlements {
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     const asksToKeep = postponesKeepingFailures(kind);
-    const cleared = asksToKeep ? 0 : FLAGS_OF_SUSPICION;
+    const cleared = asksToKeep ? 0 : FLAG_SUSPECT | FLAGS_OF_EXCUSES;
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
     // The failure of a whole task does not count, so the next attempt must not be one again.

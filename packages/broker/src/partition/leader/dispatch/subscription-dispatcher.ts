@@ -11,7 +11,7 @@ import type { SubscriptionView } from '../../../contracts/subscription.ts';
 import { Trigger } from '../../../runtime/tasks/trigger.ts';
 import type { Time } from '../../../runtime/time.ts';
 import type { LogReader } from '../../read/log-reader.ts';
-import type { GroupKey } from '../../state/group-key.ts';
+import { type GroupKey, NO_KEY } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { Totals } from '../../state/subscription-command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
@@ -86,6 +86,7 @@ export interface OperatorCommand {
  * - turn: The messages that a group delivers under one lease, before it queues again.
  * - quiet: A group with few unsettled messages that has had no turn since it was last empty.
  * - busy: A group that is not quiet. Quiet groups are delivered before busy groups.
+ * - declined: A group whose head had an earlier attempt, and that waits for a consumer who takes it.
  * - reserve: Credit that a consumer keeps for quiet groups, and that busy groups cannot use.
  * - generation: A subscription's life from one reset to the next. A reset ends all leases.
  * - session: The id of one consumer. It stays the same when the consumer reconnects.
@@ -436,6 +437,7 @@ export class SubscriptionDispatcher {
     if (groups.readAheadBytes < this.#readLimits.readAheadBytesMax) return false;
     if (!this.#consumers.some((consumer) => consumer.hasCredit)) return false;
     const before = groups.readAheadBytes;
+    const [nextRetry = NO_KEY] = groups.declined;
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
@@ -443,9 +445,13 @@ export class SubscriptionDispatcher {
         this.#states?.isDelayed(group.key) ||
         this.timers?.waits(group.key) ||
         this.#context.isStuck(group.key);
-      if (isHeld || waits || waitsForSteps || groups.declined.has(group.key)) groups.dropReadAhead(group);
+      const isDeclined = group.key !== nextRetry && groups.declined.has(group.key);
+      if (isHeld || waits || waitsForSteps || isDeclined) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
+    // It goes last: while it is read again, another partition can take the consumer's next retry.
+    const retry = groups.readAheadBytes === before ? groups.active.get(nextRetry) : undefined;
+    if (retry !== undefined) groups.dropReadAhead(retry);
     return groups.readAheadBytes < before;
   }
 

@@ -1,21 +1,18 @@
 /**
  * A suspect is a head that was unsettled when its holder died or hung. Any of these heads might be
  * the cause, so none of them counts a failure yet. The group then delivers only its head, until the
- * head is settled or cleared. If a consumer dies again, only the suspects that it was handling
- * count a failure.
+ * head is settled. If a consumer dies again, only the suspects that it was handling count a
+ * failure.
+ *
+ * Consumers try suspects with failures one at a time. In a long outage, one death would thus leave
+ * one handler for all groups that time out. So with `retryFor`, a head that fails without killing
+ * its holder is excused for up to three deaths. After that, it is a suspect like any other.
  */
 
 import { crc32 } from '@seriatim/bytes';
-import {
-  FLAG_CLEARED,
-  FLAG_SPARED,
-  FLAG_SUSPECT,
-  FLAGS_OF_SUSPICION,
-  type Row,
-} from '../../state/subscription-rows.ts';
+import { FLAG_SUSPECT, FLAGS_OF_EXCUSES, ONE_EXCUSE } from '../../state/subscription-rows.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
-import { CRASHES_MIN } from './retry-policy.ts';
 
 /**
  * The most suspects that one consumer holds at a time. A consumer that does not announce which
@@ -29,24 +26,10 @@ const SUSPECTS_MAX = 64;
  */
 export const SPREAD_MILLISECONDS = 5_000;
 
-/**
- * The row's flags after its holder died or hung, and no failure counts. Consumers try suspects with
- * failures one at a time, so one death would queue up all groups that time out in an outage. Such a
- * head gets another ordinary attempt first.
- */
-export function flagsAfterDeath({ flags, failures }: Row): number {
-  const suspicion = flags & FLAGS_OF_SUSPICION;
-  const wasSurvived = suspicion === 0 ? failures > 0 : (suspicion & FLAG_CLEARED) !== 0;
-  return (flags & ~suspicion) | FLAG_SUSPECT | (wasSurvived ? FLAG_SPARED : 0);
-}
-
-/**
- * The row's flags after its holder has reported a failure. A head that has caused crashes stays a
- * suspect, because it might kill only some of its consumers.
- */
-export function flagsAfterSurvival({ flags, streak }: Row): number {
-  if ((flags & FLAG_SUSPECT) === 0 || (streak?.crashes ?? 0) >= CRASHES_MIN) return flags;
-  return (flags & ~FLAG_SPARED) | FLAG_CLEARED;
+/** Ends the suspicion in a row's flags, if the head has an excuse left. Its attempt stays. */
+export function excused(flags: number): number {
+  if ((flags & FLAG_SUSPECT) === 0 || (flags & FLAGS_OF_EXCUSES) === FLAGS_OF_EXCUSES) return flags;
+  return (flags & ~FLAG_SUSPECT) + ONE_EXCUSE;
 }
 
 /** Sets when a new consumer can get its first suspect. Returns the milliseconds until then. */

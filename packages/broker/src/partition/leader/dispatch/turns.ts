@@ -26,7 +26,7 @@ export interface TurnsOptions extends Pick<DispatchContext, 'applied' | 'pool' |
   readonly readLimits: Pick<ReadLimits, 'deliveryBytesMax'>;
   readonly progress: UncommittedProgress;
   /** Null for a subscription without steps. */
-  readonly states: Pick<StateLoader, 'stateOf'> | null;
+  readonly states: Pick<StateLoader, 'isReading' | 'stateOf'> | null;
   readonly timers: TimerTurns | null;
 }
 
@@ -55,7 +55,7 @@ export class Turns {
     if (this.#unheld > 0) {
       let willing = 0;
       for (const consumer of consumers) if (consumer.hasCredit) willing++;
-      const share = Math.ceil((ready.length + declined.length) / Math.max(1, willing));
+      const share = Math.ceil((ready.length + declined.size) / Math.max(1, willing));
       const suspectsShare = Math.ceil(suspects.length / Math.max(1, willing));
       for (let left = consumers.length; left > 0 && this.#unheld > 0; left--) {
         const consumer = consumers[this.#next++ % consumers.length];
@@ -74,7 +74,7 @@ export class Turns {
   /** How many groups wait for a holder. */
   get #unheld(): number {
     const { declined, ready, suspects } = this.#groups;
-    return ready.length + suspects.length + declined.length;
+    return ready.length + suspects.length + declined.size;
   }
 
   /**
@@ -92,7 +92,7 @@ export class Turns {
     for (const { consumer, milliseconds } of busy) {
       while (milliseconds <= most && consumer.hasReserve && ready.quietLength > 0) {
         this.#builder.begin(1, 1);
-        this.#retriesLeft = consumer.creditRetries;
+        this.#retriesLeft = this.#retriesFor(consumer);
         if (this.#lease(ready.shift(true), consumer, 1)) this.#builder.markQuiet();
         if (this.#send(consumer)) delivered = true;
       }
@@ -107,12 +107,13 @@ export class Turns {
     const task = sink.taskMessages || 1;
     const bytesMax = this.#options.readLimits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
     builder.begin(sink.creditMessages, Math.min(sink.creditBytes, bytesMax), task);
-    this.#retriesLeft = consumer.creditRetries;
+    this.#retriesLeft = this.#retriesFor(consumer);
     // Suspects come first: no other consumer can get them, so they must not wait for other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
     // New groups come next and share the credit, because the consumer handles groups in parallel.
     const most = Math.ceil(sink.creditMessages / GROUPS_TOGETHER);
-    let given = this.#leaseDeclined(consumer, share, most);
+    let given = this.#groups.declined.size === 0 ? 0 : this.#leaseDeclined(consumer, share, most);
+    // Only the first runs of a delivery can be marked as quiet.
     for (let quiet = given === 0; given < share && !builder.full && ready.length > 0; ) {
       quiet &&= ready.nextIsQuiet;
       if (!this.#lease(ready.shift(), consumer, most)) continue;
@@ -130,21 +131,28 @@ export class Turns {
     return this.#send(consumer);
   }
 
-  /** Leases up to `share` retries that were declined before. Returns their number. */
+  /** Only with `retryFor`, because other subscriptions keep the exact pauses of their retries. */
+  #retriesFor({ sink }: LeaseHolder): number {
+    const limit = this.#options.settings().retryForMilliseconds ? sink.creditRetries : undefined;
+    return limit ?? Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * Leases up to `share` retries that were declined before, and returns their number. One whose
+   * head or state must be read first keeps its place, and counts for the share.
+   */
   #leaseDeclined(consumer: LeaseHolder, share: number, most: number): number {
     const { active, declined } = this.#groups;
     let given = 0;
     let left = Math.min(share, this.#retriesLeft);
-    while (left > 0 && declined.length > 0 && !this.#builder.full) {
-      const key = declined.shift();
-      if (this.#lease(key, consumer, most)) {
-        given++;
-        left--;
-        continue;
-      }
-      // If its read-ahead was dropped, it is read again. A read of all such groups would be wasted.
-      this.#groups.offerAgain(key);
-      if (active.get(key)?.phase === 'reading') left--;
+    for (const key of declined) {
+      if (left === 0 || this.#builder.full) break;
+      const group = active.get(key);
+      if (group !== undefined) this.#groups.readOn(group);
+      const isLeased = this.#lease(key, consumer, most);
+      if (isLeased) given++;
+      if (isLeased || group?.phase === 'reading' || this.#options.states?.isReading(key)) left--;
+      else declined.delete(key);
     }
     return given;
   }
@@ -158,7 +166,9 @@ export class Turns {
     if (group === undefined || group.lease !== null || !group.queued) return false;
     const isRetry = this.#attempts(group, group.settled + 1) > 1;
     if (isRetry && this.#retriesLeft <= 0) {
-      this.#groups.declined.push(key);
+      this.#groups.declined.add(key);
+      // Otherwise StateLoader would read no other states until this group is leased.
+      group.returned = false;
       return false;
     }
     const stored = this.#stateFor(group);

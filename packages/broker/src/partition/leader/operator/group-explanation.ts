@@ -32,7 +32,7 @@ const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
 const NEXT_IF_MANY_RETRY = 'Many groups are retrying, so its next attempt waits for its turn.';
 const NEXT_IF_SUSPECT =
-  'A consumer crashed while it had this message. To find the cause, its holder tries such messages in turn, and this one still waits.';
+  'A consumer crashed or hung while it had this message. To find the cause, its holder tries such messages in turn, and this one still waits.';
 const NEXT_IF_TIMER_IS_DUE =
   "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 

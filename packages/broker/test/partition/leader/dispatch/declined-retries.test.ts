@@ -5,9 +5,9 @@ import type { SubscriptionLimits } from '../../../../src/partition/leader/dispat
 import { consumer, pass, produce, subscribed, turn } from './subscribed.ts';
 
 /** The heads of a, b and c have failed, and are due in this order. The consumer takes no retries. */
-async function declining(limits: Partial<SubscriptionLimits> = {}) {
-  const setup = await subscribed({}, limits);
-  await produce(setup, 'a1 b1 c1');
+async function declining(limits: Partial<SubscriptionLimits> = {}, retryForMilliseconds = 60_000) {
+  const setup = await subscribed({ retryForMilliseconds }, limits, {}, { featureLevel: () => 10 });
+  for (const word of ['a1', 'b1', 'c1']) await produce(setup, word);
   const one = await consumer(setup, 'one');
   one.creditRetries = 0;
   for (const [at, message] of [...one.open].entries()) one.nack(message, 100 * (at + 1));
@@ -53,4 +53,9 @@ it('gets the next retry if an operator has paused the first, and that one when i
   expect(await allow(1)).toEqual(['b:1']);
   await act('resume');
   expect(await allow(2)).toEqual(['b:1', 'c:1', 'a:1']);
+});
+
+it('gets all retries of a subscription without retryFor', async () => {
+  const { open } = await declining({}, 0);
+  expect(open()).toEqual(['a:1', 'b:1', 'c:1']);
 });

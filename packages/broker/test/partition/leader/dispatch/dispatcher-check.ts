@@ -7,7 +7,11 @@ import type { ActiveGroup } from '../../../../src/partition/leader/dispatch/acti
 import { NO_RUN, type RunList } from '../../../../src/partition/leader/dispatch/collections/run-pool.ts';
 import type { SubscriptionDispatcher } from '../../../../src/partition/leader/dispatch/subscription-dispatcher.ts';
 import { knownRow } from '../../../../src/partition/leader/operator/group-standing.ts';
-import { FLAG_BEHIND, FLAGS_BLOCKING, isSuspect } from '../../../../src/partition/state/subscription-rows.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_SUSPECT,
+  FLAGS_BLOCKING,
+} from '../../../../src/partition/state/subscription-rows.ts';
 
 /** A record as stored, of the group with this key. */
 export interface KnownRecord {
@@ -96,7 +100,7 @@ function mayRest(dispatcher: SubscriptionDispatcher, key: number): boolean {
   if (row >= 0 && (progress.rows.flags(row) & FLAGS_BLOCKING) !== 0) return true;
   // Each consumer has as many suspects as it may.
   const full = dispatcher.consumers.every((one) => !one.hasCredit || one.suspects.size >= one.suspectsMax);
-  if (row >= 0 && isSuspect(progress.rows.flags(row)) && full) return true;
+  if (row >= 0 && (progress.rows.flags(row) & FLAG_SUSPECT) !== 0 && full) return true;
   if (groups.delays.get(key) !== undefined || recovery.waitsUntil(key) > 0) return true;
   const group: ActiveGroup | undefined = groups.active.get(key);
   if (group === undefined || group.lease === null) return false;

@@ -97,12 +97,11 @@ it('counts from now if a wrong clock has stamped the first failure', async () =>
 it('counts only crashes for maxDeliveries, also through a restart', async () => {
   const { setup, attempt } = await setUp(RETRY_FOREVER);
   for (let left = 3; left > 0; left--) await attempt();
-  // After a failure that its consumer survived, two crashes only make the head a suspect.
-  for (let left = 2; left > 0; left--) await attempt('crash');
+  // The head is excused for three crashes, and the fourth only makes it a suspect.
+  for (let left = 4; left > 0; left--) await attempt('crash');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
   await restart(setup);
   expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
-  for (let left = 2; left > 0; left--) await attempt('crash');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
 });
 

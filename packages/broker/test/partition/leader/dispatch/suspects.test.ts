@@ -155,9 +155,9 @@ describe('suspects that are tried together', () => {
 
 describe('a head whose consumer survives its failure', () => {
   /** Each attempt has a new consumer, and a leader that knows only what is stored. */
-  async function attempts(ends: string, level = 10): Promise<string> {
-    const settings = { maxDeliveries: 100, retryForMilliseconds: level < 10 ? 0 : RETRY_FOREVER };
-    const setup = await subscribed(settings, {}, {}, { featureLevel: () => level });
+  async function attempts(ends: string, retryForMilliseconds = RETRY_FOREVER): Promise<string> {
+    const settings = { maxDeliveries: 100, retryForMilliseconds };
+    const setup = await subscribed(settings, {}, {}, { featureLevel: () => 10 });
     await produce(setup, 'a1');
     const seen: string[] = [];
     for (const end of ends.split(' ')) {
@@ -178,17 +178,17 @@ describe('a head whose consumer survives its failure', () => {
   // A number is an attempt, and "!" marks a suspect.
   it.each([
     ['is no suspect any more', 'die fail fail fail', '1 2! 3 4'],
-    ['is a suspect only after two deaths in a row', 'fail die die die fail', '1 2 3 3! 4!'],
-    ['is never blamed for deaths between its failures', 'fail die fail die fail fail', '1 2 3 4 4 5'],
-    ['is cleared of one crash', 'die die fail fail', '1 2! 3! 4'],
-    ['stays a suspect after two crashes', 'die die die fail fail', '1 2! 3! 4! 5!'],
+    ['is excused for three deaths', 'fail die die die die fail fail', '1 2 3 4 5 6! 7!'],
+    ['is found if it kills only some', 'die fail die fail die fail die fail die', '1 2! 3 4 5 6 7 8! 9!'],
+    ['is excused after it has counted a crash', 'die die fail fail', '1 2! 3! 4'],
+    ['is not excused for crashes alone', 'die die die die', '1 2! 3! 4!'],
     ['starts afresh after a postponement', 'die fail postpone die fail', '1 2! 3 1 2!'],
   ])('%s', async (_, ends, expected) => {
     expect(await attempts(ends)).toBe(expected);
   });
 
-  it('stays a suspect while nodes of an earlier release might lead', async () => {
-    expect(await attempts('fail die fail fail', 9)).toBe('1 2 3! 4!');
+  it('stays a suspect without retryFor', async () => {
+    expect(await attempts('fail die fail fail', 0)).toBe('1 2 3! 4!');
   });
 });
 
