@@ -895,7 +895,7 @@ type ConsumeOpen struct {
 	ResumeSettledSequences []uint64 `protobuf:"varint,13,rep,packed,name=resume_settled_sequences,json=resumeSettledSequences,proto3" json:"resume_settled_sequences,omitempty"`
 	// This consumer sends BEGIN before it handles a suspect. If it dies, only the suspects that it
 	// was handling count a failure. It handles a suspect with an attempt above 2 alone, over all its
-	// streams. It may handle other suspects together.
+	// streams, unless it is in `together_runs`. It may handle other suspects together.
 	Announces bool `protobuf:"varint,14,opt,name=announces,proto3" json:"announces,omitempty"`
 	// This consumer counts `credit_bytes` exactly. For others the broker restores all bytes whenever
 	// the credit of messages is back at its highest value.
@@ -1156,8 +1156,11 @@ type ConsumeResponse struct {
 	// On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
 	// false at feature level 9, which can't share a timer. Below that level, every timer is shared.
 	CanShareTimers bool `protobuf:"varint,23,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Those of `suspect_runs` that need not be handled alone, whatever their attempt is, because none
+	// of their failures was a death. Only with `retry_for_ms`.
+	TogetherRuns  []uint32 `protobuf:"varint,24,rep,packed,name=together_runs,json=togetherRuns,proto3" json:"together_runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse) Reset() {
@@ -1349,6 +1352,13 @@ func (x *ConsumeResponse) GetCanShareTimers() bool {
 		return x.CanShareTimers
 	}
 	return false
+}
+
+func (x *ConsumeResponse) GetTogetherRuns() []uint32 {
+	if x != nil {
+		return x.TogetherRuns
+	}
+	return nil
 }
 
 type ConsumeEvent struct {
@@ -5989,7 +5999,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
 	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
-	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xfd\x06\n" +
+	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xa2\a\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -6021,7 +6031,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
 	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\x12(\n" +
-	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\"\xee\x05\n" +
+	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\x12#\n" +
+	"\rtogether_runs\x18\x18 \x03(\rR\ftogetherRuns\"\xee\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +

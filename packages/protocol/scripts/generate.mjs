@@ -78,6 +78,7 @@ const OPTIONAL = new Set([
   'ConsumeRequest.recallsObeyed',
   'ConsumeRequest.retriesBelow',
   'ConsumeEvent.limitsRetries',
+  'ConsumeResponse.togetherRuns',
   'ConsumeOpen.streamNumber',
   'Step.listsNoTimers',
   'CreateSubscriptionRequest.steps',

@@ -188,7 +188,7 @@ export class CreditAccount {
   #lackingMessages(): number {
     // The node would spread early credit over many groups, and their first tasks would be small.
     if (this.#fillsTasks === null && this.#wantsTasks) return 0;
-    // Or it would spend early credit on retries, because it can't be told their limit yet.
+    // The node would spend early credit on retries, because it can't be told their limit yet.
     if (this.#fillsTasks === null && Number.isFinite(this.#wantedRetries)) return 0;
     const free = this.#share(this.#shares.demand.messages) - this.#waitingMessages;
     return Math.max(0, free) + Math.max(0, this.#toReserve - this.#waitingFirst) - this.#grantedMessages;

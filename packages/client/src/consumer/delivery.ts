@@ -432,6 +432,8 @@ export interface Delivery {
    * {@link SuspectGate}.
    */
   readonly suspect: boolean;
+  /** The suspect needs no trial alone, whatever its attempt is. */
+  readonly together?: boolean;
   /** The runs are of quiet groups, and go before those that wait already. */
   readonly first?: boolean;
 }

@@ -325,7 +325,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   /** Delivers each suspect separately, because it waits for its turn. Quiet groups may go first. */
   #deliver(
-    { partition, suspectRuns, quietRuns }: DecodedConsumeResponse,
+    { partition, suspectRuns, togetherRuns, quietRuns }: DecodedConsumeResponse,
     runs: readonly DeliveredRun[],
   ): void {
     const { listener, account, clock } = this.#options;
@@ -336,8 +336,15 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (others.length > first.length)
       listener.delivered({ partition, runs: others.slice(first.length), suspect: false });
     if (suspectRuns.length === 0) return;
-    for (const run of runs)
-      if (!others.includes(run)) listener.delivered({ partition, runs: [run], suspect: true });
+    runs.forEach((run, at) => {
+      if (others.includes(run)) return;
+      listener.delivered({
+        partition,
+        runs: [run],
+        suspect: true,
+        together: togetherRuns?.includes(at) === true,
+      });
+    });
   }
 
   /** Returns what `read` gives. If the bytes are invalid, it ends the stream and returns null. */

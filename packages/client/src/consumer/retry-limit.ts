@@ -2,7 +2,7 @@ import type { ClientClock } from '../contracts/ports.ts';
 
 /** A failure or a retry that takes this long is slow. */
 const SLOW_MILLISECONDS = 1_000;
-/** The limit lasts at least this long after a slow one, which a mean would hide among quick ones. */
+/** The limit lasts at least this long after a slow one. */
 const LIMITED_MILLISECONDS = 60_000;
 /** After this time without a new retry, one more may come, because the others might never end. */
 const STALL_MILLISECONDS = 60_000;

@@ -56,7 +56,7 @@ export class SuspectGate {
       return;
     }
     this.#kept.set(run.lease, delivery);
-    (run.attempt <= FIRST_TRIAL ? this.#first : this.#again).push(delivery);
+    (run.attempt <= FIRST_TRIAL || delivery.together ? this.#first : this.#again).push(delivery);
     this.#next();
   }
 

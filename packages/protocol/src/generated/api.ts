@@ -2423,7 +2423,7 @@ export interface ConsumeOpen {
   /**
    * This consumer sends BEGIN before it handles a suspect. If it dies, only the suspects that it
    * was handling count a failure. It handles a suspect with an attempt above 2 alone, over all its
-   * streams. It may handle other suspects together.
+   * streams, unless it is in `together_runs`. It may handle other suspects together.
    */
   readonly announces: boolean;
   /**
@@ -2550,6 +2550,11 @@ export interface ConsumeResponse {
    * false at feature level 9, which can't share a timer. Below that level, every timer is shared.
    */
   readonly canShareTimers: boolean;
+  /**
+   * Those of `suspect_runs` that need not be handled alone, whatever their attempt is, because none
+   * of their failures was a death. Only with `retry_for_ms`.
+   */
+  readonly togetherRuns?: readonly number[];
 }
 
 export interface ConsumeEvent {

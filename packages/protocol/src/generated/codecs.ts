@@ -693,6 +693,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.varintField(21, from.timerKeeping ?? 0);
   writer.varintField(22, from.canReply ? 1 : 0);
   writer.varintField(23, from.canShareTimers ? 1 : 0);
+  writer.packedField(24, from.togetherRuns ?? NONE);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -722,6 +723,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   let timerKeeping: number = 0;
   let canReply: boolean = false;
   let canShareTimers: boolean = false;
+  const togetherRuns: number[] = [];
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -756,10 +758,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 168: timerKeeping = reader.varint(); break;
       case 176: canReply = reader.varint() !== 0; break;
       case 184: canShareTimers = reader.varint() !== 0; break;
+      case 194: case 192: reader.repeated(tag & 7, togetherRuns); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, togetherRuns, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

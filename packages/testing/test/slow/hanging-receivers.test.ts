@@ -92,3 +92,30 @@ it('keeps a quarter of the handlers for healthy customers, and retries each dead
   expect(delivered.filter((group) => DEAD.includes(group))).toHaveLength(DEAD.length);
   worker.abort();
 });
+
+it('parks only a message that fails once and then kills, not the slow one beside it', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { cluster } = broker;
+  const { groups, subscriptions, topics } = cluster.admin;
+  await topics.create({ name: 't' });
+  await subscriptions.create({ topic: 't', name: 's', retryFor: '3d', maxDeliveries: 2 });
+  for (const group of ['killer', 'slow']) await cluster.producer().send('t', { group, value: '' });
+  const stateOf = async (group: string) => (await groups.get('t', 's', group)).state;
+  let deaths = 0;
+  let kills = false;
+  const handle = async ({ group, attempt }: ConsumedMessage): Promise<void> => {
+    if (group === 'slow') return cluster.sleep(5_000);
+    if (attempt === 1) throw new Error('not yet');
+    kills = true;
+    await new Promise(() => {});
+  };
+  for (; (await stateOf('killer')) !== 'parked'; deaths++) {
+    const worker = cluster.consumer({ topic: 't', subscription: 's' });
+    worker.run(handle).catch(() => {});
+    for (kills = false; !kills; ) await broker.advance('100ms');
+    await broker.crashConsumer(worker);
+    await broker.advance('30s');
+  }
+  expect(deaths).toBe(3);
+  expect(await stateOf('slow')).not.toBe('parked');
+});

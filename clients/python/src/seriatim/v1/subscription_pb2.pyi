@@ -593,7 +593,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     announces: builtins.bool
     """This consumer sends BEGIN before it handles a suspect. If it dies, only the suspects that it
     was handling count a failure. It handles a suspect with an attempt above 2 alone, over all its
-    streams. It may handle other suspects together.
+    streams, unless it is in `together_runs`. It may handle other suspects together.
     """
     exact_bytes: builtins.bool
     """This consumer counts `credit_bytes` exactly. For others the broker restores all bytes whenever
@@ -716,6 +716,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     TIMER_KEEPING_FIELD_NUMBER: builtins.int
     CAN_REPLY_FIELD_NUMBER: builtins.int
     CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
+    TOGETHER_RUNS_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -813,6 +814,12 @@ class ConsumeResponse(google.protobuf.message.Message):
         for `credit_bytes`.
         """
 
+    @property
+    def together_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Those of `suspect_runs` that need not be handled alone, whatever their attempt is, because none
+        of their failures was a death. Only with `retry_for_ms`.
+        """
+
     def __init__(
         self,
         *,
@@ -839,8 +846,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         timer_keeping: global___TimerKeeping.ValueType = ...,
         can_reply: builtins.bool = ...,
         can_share_timers: builtins.bool = ...,
+        together_runs: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "together_runs", b"together_runs", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 

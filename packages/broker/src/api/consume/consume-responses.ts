@@ -70,6 +70,7 @@ export class ConsumeResponses {
       runAttempts: delivery.runAttempts,
       runTokenCounters: delivery.runTokenCounters,
       suspectRuns: delivery.suspectRuns,
+      togetherRuns: delivery.togetherRuns,
       quietRuns: delivery.quietRuns,
       stateRuns: delivery.stateRuns,
       states: delivery.states,

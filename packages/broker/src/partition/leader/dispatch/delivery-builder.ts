@@ -58,10 +58,16 @@ export class DeliveryBuilder {
     return count;
   }
 
-  add(pool: RunPool, run: number, { group, counter, suspect }: Lease, attempts: number): void {
+  add(
+    pool: RunPool,
+    run: number,
+    { group, counter, suspect, isTriedTogether }: Lease,
+    attempts: number,
+  ): void {
     const draft = this.#draft;
     const count = pool.count[run] as number;
     if (suspect !== 'no') draft.suspectRuns.push(draft.runLengths.length);
+    if (suspect !== 'no' && isTriedTogether) draft.togetherRuns.push(draft.runLengths.length);
     draft.runLengths.push(count);
     draft.runOffsets.push(pool.offset[run] as number);
     draft.runSequences.push(pool.sequence[run] as number);
@@ -124,6 +130,7 @@ function emptyDelivery(): Draft {
     runAttempts: [],
     runTokenCounters: [],
     suspectRuns: [],
+    togetherRuns: [],
     quietRuns: 0,
     stateRuns: [],
     states: [],

@@ -12,6 +12,7 @@ import {
   FLAGS_OF_POSTPONEMENT,
 } from '../../state/subscription-rows.ts';
 import { ActiveGroup, type FirstPhase } from './active-group.ts';
+import { DeclinedRetries } from './collections/declined-retries.ts';
 import { DelayHeap } from './collections/delay-heap.ts';
 import { DueRetries } from './collections/due-retries.ts';
 import { KeyQueue } from './collections/queues.ts';
@@ -21,6 +22,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import { isAheadCounter, Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import { hasExcuse } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 export interface GroupQueuesOptions
@@ -45,8 +47,8 @@ export class GroupQueues {
   readonly suspects: KeyQueue = new KeyQueue();
   /** Retrying groups whose pause is over, and that wait for RetryAdmission. */
   readonly dueRetries: DueRetries = new DueRetries();
-  /** Retries whose turn came at a consumer that took no more of them, in their order. */
-  readonly declined: Set<GroupKey> = new Set();
+  /** Retries whose turn came at a consumer that took no more of them. */
+  readonly declined: DeclinedRetries = new DeclinedRetries();
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
@@ -398,6 +400,8 @@ export class GroupQueues {
     if ((flags & FLAG_SUSPECT) !== 0) {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
+      const crashes = progress.rows.streaks.get(key)?.crashes ?? 0;
+      lease.isTriedTogether = crashes === 0 && hasExcuse(this.#options.settings(), flags);
     }
     // A failed head comes alone, so that an operator can resolve it during the attempt.
     if (progress.rows.retrying > 0 && progress.rows.isRetryingKey(key) && handlesSingly(lease.holder))

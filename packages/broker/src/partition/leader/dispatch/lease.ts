@@ -21,6 +21,8 @@ export class Lease {
   after: Lease | null = null;
   /** `given`: the head is a suspect, and is delivered alone. `begun`: its handler has started. */
   suspect: 'no' | 'given' | 'begun' = 'no';
+  /** True if its holder may try the suspect beside others, although it has failed before. */
+  isTriedTogether = false;
   /** True if the group is paused. The holder can settle its messages, but gets no more. */
   paused = false;
   /**

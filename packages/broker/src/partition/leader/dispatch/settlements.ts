@@ -35,7 +35,7 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { extendStreak, FAILURES_MAX, isLastFailure, pauseAfter } from './retry-policy.ts';
 import { storedReplies } from './step-replies.ts';
-import { excused } from './suspects.ts';
+import { excused, hasExcuse } from './suspects.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -146,7 +146,7 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
-    if (!isCrash && settings().retryForMilliseconds) rows.setFlags(row, excused(rows.flags(row)));
+    if (!isCrash && hasExcuse(settings(), rows.flags(row))) rows.setFlags(row, excused(rows.flags(row)));
     const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
     const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
     if (keepsStreaks()) rows.streaks.set(key, streak);
@@ -172,8 +172,7 @@ export class Settlements {
    * because another suspect might have been the cause.
    */
   abandon({ group, suspect }: Lease, reason: string): void {
-    const { groups, progress, settings } = this.#options;
-    const { rows } = progress;
+    const { groups, progress } = this.#options;
     const { key } = group;
     if (suspect === 'begun') {
       this.#fail(group, reason, this.#backoff(key), false, true);
@@ -181,11 +180,9 @@ export class Settlements {
     }
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
-    const flags = rows.flags(row) | FLAG_SUSPECT;
-    const hasFailedHarmlessly = rows.failures(row) > 0 && flags !== rows.flags(row);
-    rows.setFlags(row, hasFailedHarmlessly && settings().retryForMilliseconds ? excused(flags) : flags);
+    progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_SUSPECT);
     progress.touch(key);
-    groups.wake(key, true);
+    groups.wake(key);
   }
 
   /** Parks a group whatever the poison policy says, because its head is not to blame. */

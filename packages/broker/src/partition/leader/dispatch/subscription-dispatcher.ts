@@ -449,7 +449,7 @@ export class SubscriptionDispatcher {
       if (isHeld || waits || waitsForSteps || isDeclined) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
-    // It goes last: while it is read again, another partition can take the consumer's next retry.
+    // The next retry is dropped last, because another partition can take its turn during a read.
     const retry = groups.readAheadBytes === before ? groups.active.get(nextRetry) : undefined;
     if (retry !== undefined) groups.dropReadAhead(retry);
     return groups.readAheadBytes < before;

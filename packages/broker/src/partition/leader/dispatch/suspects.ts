@@ -5,11 +5,13 @@
  * failure.
  *
  * Consumers try suspects with failures one at a time. In a long outage, one death would thus leave
- * one handler for all groups that time out. So with `retryFor`, a head that fails without killing
- * its holder is excused for up to three deaths. After that, it is a suspect like any other.
+ * one handler for all groups that time out. So with `retryFor`, a suspect is tried together with
+ * others until it has counted a crash, and is *excused* if its holder survives a failure. A head has
+ * three excuses, so that one which kills only some of its holders is still found.
  */
 
 import { crc32 } from '@seriatim/bytes';
+import type { SubscriptionSettings } from '../../../contracts/subscription.ts';
 import { FLAG_SUSPECT, FLAGS_OF_EXCUSES, ONE_EXCUSE } from '../../state/subscription-rows.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
@@ -26,11 +28,14 @@ const SUSPECTS_MAX = 64;
  */
 export const SPREAD_MILLISECONDS = 5_000;
 
-/** Ends the suspicion in a row's flags, if the head has an excuse left. Its attempt stays. */
-export function excused(flags: number): number {
-  if ((flags & FLAG_SUSPECT) === 0 || (flags & FLAGS_OF_EXCUSES) === FLAGS_OF_EXCUSES) return flags;
-  return (flags & ~FLAG_SUSPECT) + ONE_EXCUSE;
+/** True if a head with these flags is a suspect that a survived failure would excuse. */
+export function hasExcuse({ retryForMilliseconds }: SubscriptionSettings, flags: number): boolean {
+  if (!retryForMilliseconds || (flags & FLAG_SUSPECT) === 0) return false;
+  return (flags & FLAGS_OF_EXCUSES) !== FLAGS_OF_EXCUSES;
 }
+
+/** The flags of a suspect that is excused. The death still counts for its attempt. */
+export const excused = (flags: number): number => (flags & ~FLAG_SUSPECT) + ONE_EXCUSE;
 
 /** Sets when a new consumer can get its first suspect. Returns the milliseconds until then. */
 export function admitLater(consumer: LeaseHolder, partition: number, now: number): number {

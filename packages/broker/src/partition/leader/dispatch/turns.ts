@@ -51,13 +51,15 @@ export class Turns {
    */
   round(consumers: readonly LeaseHolder[]): boolean {
     const { declined, ready, suspects, wanting } = this.#groups;
+    const isRetryWanted = declined.size > 0 && consumers.some((one) => this.#retriesFor(one) > 0);
+    const available = (): number => ready.length + (isRetryWanted ? declined.size : 0);
     let delivered = false;
-    if (this.#unheld > 0) {
+    if (available() + suspects.length > 0) {
       let willing = 0;
       for (const consumer of consumers) if (consumer.hasCredit) willing++;
-      const share = Math.ceil((ready.length + declined.size) / Math.max(1, willing));
+      const share = Math.ceil(available() / Math.max(1, willing));
       const suspectsShare = Math.ceil(suspects.length / Math.max(1, willing));
-      for (let left = consumers.length; left > 0 && this.#unheld > 0; left--) {
+      for (let left = consumers.length; left > 0 && available() + suspects.length > 0; left--) {
         const consumer = consumers[this.#next++ % consumers.length];
         if (consumer?.hasCredit !== true) continue;
         this.#groups.grantSuspects(consumer, suspectsShare);
@@ -69,12 +71,6 @@ export class Turns {
       else if (consumer.hasCredit && this.#deliver(consumer, 0)) delivered = true;
     }
     return this.#useReserves(consumers) || delivered;
-  }
-
-  /** How many groups wait for a holder. */
-  get #unheld(): number {
-    const { declined, ready, suspects } = this.#groups;
-    return ready.length + suspects.length + declined.size;
   }
 
   /**
@@ -139,7 +135,7 @@ export class Turns {
 
   /**
    * Leases up to `share` retries that were declined before, and returns their number. One whose
-   * head or state must be read first keeps its place, and counts for the share.
+   * head or state must be read first keeps its place, but does not hold up the others.
    */
   #leaseDeclined(consumer: LeaseHolder, share: number, most: number): number {
     const { active, declined } = this.#groups;
@@ -147,14 +143,20 @@ export class Turns {
     let left = Math.min(share, this.#retriesLeft);
     for (const key of declined) {
       if (left === 0 || this.#builder.full) break;
+      if (this.#isBeingRead(key)) continue;
       const group = active.get(key);
       if (group !== undefined) this.#groups.readOn(group);
       const isLeased = this.#lease(key, consumer, most);
       if (isLeased) given++;
-      if (isLeased || group?.phase === 'reading' || this.#options.states?.isReading(key)) left--;
+      // A read that begins here counts too, or all these groups would be read at once.
+      if (isLeased || this.#isBeingRead(key)) left--;
       else declined.delete(key);
     }
     return given;
+  }
+
+  #isBeingRead(key: GroupKey): boolean {
+    return this.#groups.active.get(key)?.phase === 'reading' || this.#options.states?.isReading(key) === true;
   }
 
   /**
@@ -164,9 +166,10 @@ export class Turns {
   #lease(key: GroupKey, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;
-    const isRetry = this.#attempts(group, group.settled + 1) > 1;
+    const attempt = this.#attempts(group, group.settled + 1);
+    const isRetry = attempt > 1;
     if (isRetry && this.#retriesLeft <= 0) {
-      this.#groups.declined.add(key);
+      this.#groups.declined.add(key, attempt - 1);
       // Otherwise StateLoader would read no other states until this group is leased.
       group.returned = false;
       return false;

@@ -91,8 +91,8 @@ function nextOfGroup(dispatcher: SubscriptionDispatcher, key: GroupKey, state: n
   if (state === GROUP_STATE_HELD && groups.active.get(key)?.lease?.awaitsTrial) return NEXT_IF_SUSPECT;
   if (state !== GROUP_STATE_READY) return nextOf(dispatcher, state);
   if (timers?.waits(key) === true) return NEXT_IF_TIMER_IS_DUE;
-  if (consumers.length > 0 && groups.dueRetries.has(key) && !groups.active.has(key))
-    return NEXT_IF_MANY_RETRY;
+  const waitsAsRetry = groups.active.has(key) ? groups.declined.has(key) : groups.dueRetries.has(key);
+  if (consumers.length > 0 && waitsAsRetry) return NEXT_IF_MANY_RETRY;
   return nextOf(dispatcher, GROUP_STATE_READY);
 }
 

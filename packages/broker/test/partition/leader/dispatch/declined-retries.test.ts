@@ -19,7 +19,7 @@ async function declining(limits: Partial<SubscriptionLimits> = {}, retryForMilli
     await turn(setup);
     return open();
   };
-  return { setup, open, allow };
+  return { setup, one, open, allow };
 }
 
 it.each([
@@ -58,4 +58,21 @@ it('gets the next retry if an operator has paused the first, and that one when i
 it('gets all retries of a subscription without retryFor', async () => {
   const { open } = await declining({}, 0);
   expect(open()).toEqual(['a:1', 'b:1', 'c:1']);
+});
+
+it('gets a head with one failure before those that have failed often', async () => {
+  const { setup, one, allow } = await declining();
+  for (let round = 0; round < 2; round++) {
+    await allow(3);
+    for (const message of one.open) one.nack(message);
+    await turn(setup);
+  }
+  await produce(setup, 'x1');
+  one.nack(one.open[0]);
+  await turn(setup);
+  const { administration } = setup.partition;
+  const asked = administration.explain(1 as SubscriptionId, 'x', setup.clock.time + 1_000);
+  await turn(setup);
+  expect((await asked).next).toContain('Many groups are retrying');
+  expect((await allow(2)).sort()).toEqual(['a:1', 'x:1']);
 });

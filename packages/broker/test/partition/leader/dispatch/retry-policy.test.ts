@@ -97,11 +97,13 @@ it('counts from now if a wrong clock has stamped the first failure', async () =>
 it('counts only crashes for maxDeliveries, also through a restart', async () => {
   const { setup, attempt } = await setUp(RETRY_FOREVER);
   for (let left = 3; left > 0; left--) await attempt();
-  // The head is excused for three crashes, and the fourth only makes it a suspect.
-  for (let left = 4; left > 0; left--) await attempt('crash');
+  // The first crash only makes the head a suspect.
+  await attempt('crash');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
   await restart(setup);
   expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
+  // That failure has excused it.
+  await attempt('crash');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
 });
 

@@ -165,7 +165,7 @@ describe('a head whose consumer survives its failure', () => {
       await pass(setup, 30_000);
       const one = await consumer(setup, `process-${seen.length}`);
       const [head] = one.open;
-      seen.push(`${head.attempts}${head.suspect ? '!' : ''}`);
+      seen.push(`${head.attempts}${head.together ? '?' : head.suspect ? '!' : ''}`);
       if (head.suspect) one.begin(head);
       if (end === 'fail') one.nack(head, 10_000);
       if (end === 'postpone') one.postpone(head, 10_000);
@@ -175,14 +175,13 @@ describe('a head whose consumer survives its failure', () => {
     return seen.join(' ');
   }
 
-  // A number is an attempt, and "!" marks a suspect.
+  // A number is an attempt. "?" marks a suspect that is tried together, and "!" any other.
   it.each([
-    ['is no suspect any more', 'die fail fail fail', '1 2! 3 4'],
-    ['is excused for three deaths', 'fail die die die die fail fail', '1 2 3 4 5 6! 7!'],
-    ['is found if it kills only some', 'die fail die fail die fail die fail die', '1 2! 3 4 5 6 7 8! 9!'],
-    ['is excused after it has counted a crash', 'die die fail fail', '1 2! 3! 4'],
-    ['is not excused for crashes alone', 'die die die die', '1 2! 3! 4!'],
-    ['starts afresh after a postponement', 'die fail postpone die fail', '1 2! 3 1 2!'],
+    ['is no suspect any more', 'die fail fail fail', '1 2? 3 4'],
+    ['is tried together until it counts a crash', 'fail die die die', '1 2 3? 4!'],
+    ['is excused three times', 'die fail die fail die fail die fail die', '1 2? 3 4? 5 6? 7 8! 9!'],
+    ['is excused after a crash, but then tried alone', 'die die fail die fail', '1 2? 3! 4 5!'],
+    ['starts afresh after a postponement', 'die fail postpone die fail', '1 2? 3 1 2?'],
   ])('%s', async (_, ends, expected) => {
     expect(await attempts(ends)).toBe(expected);
   });

@@ -1,7 +1,7 @@
 import type { GroupKey } from '../../../state/group-key.ts';
 import { KeyQueue } from './queues.ts';
 
-const FEW_FAILURES_MAX = 2;
+export const FEW_FAILURES_MAX = 2;
 
 /**
  * Queues the groups that wait for their next attempt. Heads with few failures get every second
