@@ -63,7 +63,9 @@ export async function explain(
   const blocked =
     state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
   const outlook =
-    blocked || failingSinceMs === 0 ? next : `${next} ${endOfRetries(dispatcher, failingSinceMs)}`;
+    blocked || failingSinceMs === 0
+      ? next
+      : `${next} ${endOfRetries(dispatcher, failingSinceMs)}${crashNote(row)}`;
   return {
     routeEpoch: row.routeEpoch,
     state,
@@ -103,6 +105,12 @@ function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince:
   const result =
     poisonPolicy === POISON_POLICY_SKIP ? 'it goes to the dead-letter topic' : 'the group is parked';
   return `If the message ${left > 0 ? `still fails in ${about(left)}` : 'fails again'}, ${result}.`;
+}
+
+/** Crashes have their own limit, so the time of the retries would mislead. */
+function crashNote({ streak }: Row): string {
+  if (!streak?.crashes) return '';
+  return ` Its consumer has died or hung ${count(streak.crashes, 'time')} while handling it; more of that ends the retries sooner.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */
@@ -176,6 +184,6 @@ export function nextOf(dispatcher: SubscriptionDispatcher, state: number): strin
     default:
       return consumers === 0
         ? 'No consumer is attached to this partition; the first one that comes gets the group.'
-        : `One of ${consumers} consumers gets it as soon as it asks for more messages.`;
+        : `${consumers === 1 ? 'The consumer' : `One of ${consumers} consumers`} gets it as soon as it asks for more messages.`;
   }
 }

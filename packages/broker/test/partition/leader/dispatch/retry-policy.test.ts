@@ -99,7 +99,13 @@ it('counts only crashes for maxDeliveries, also through a restart', async () => 
   for (let left = 3; left > 0; left--) await attempt();
   // The first crash only makes the head a suspect.
   await attempt('crash');
-  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
+  expect(await attempt('crash')).toMatchObject({
+    state: GROUP_STATE_DELAYED,
+    failures: 4,
+    next: expect.stringContaining(
+      'died or hung 1 time while handling it; more of that ends the retries sooner',
+    ),
+  });
   await restart(setup);
   expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
   // That failure has excused it.
