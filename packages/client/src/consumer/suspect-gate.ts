@@ -20,6 +20,8 @@ export class SuspectGate {
   readonly #intake: Intake;
   readonly #first: Delivery[] = [];
   readonly #again: Delivery[] = [];
+  /** Suspects with failures that may be tried together. They take turns with `#again`. */
+  readonly #together: Delivery[] = [];
   /** Suspects that the application has not got yet, by their lease. */
   readonly #kept = new Map<Lease, Delivery>();
   #trials = 0;
@@ -56,17 +58,23 @@ export class SuspectGate {
       return;
     }
     this.#kept.set(run.lease, delivery);
-    (run.attempt <= FIRST_TRIAL || delivery.together ? this.#first : this.#again).push(delivery);
+    if (run.attempt <= FIRST_TRIAL) this.#first.push(delivery);
+    else (delivery.together ? this.#together : this.#again).push(delivery);
     this.#next();
   }
 
   #next(): void {
     while (!this.#intake.over) {
+      if (this.#again.length === 0) this.#admitTogether();
       const first = !this.#alone && this.#trials < TOGETHER_MAX ? this.#first.shift() : undefined;
       const delivery = first ?? (this.#trials === 0 ? this.#again.shift() : undefined);
       if (delivery === undefined) return;
       this.#try(delivery, first === undefined);
     }
+  }
+
+  #admitTogether(): void {
+    for (const delivery of this.#together.splice(0)) this.#first.push(delivery);
   }
 
   #try(delivery: Delivery, alone: boolean): void {
@@ -85,6 +93,7 @@ export class SuspectGate {
         this.#drop(lease);
         this.#trials--;
         this.#alone = false;
+        if (alone) this.#admitTogether();
         this.#next();
       },
     });

@@ -40,9 +40,8 @@ export interface ConsumedMessage extends StoredMessage {
    * If a consumer crashes or its lease expires, the first unsettled message of each of its groups
    * becomes a *suspect*. That counts no failure. Each further crash counts one for the suspects
    * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
-   * so only the message that causes the crashes parks its group. With `retryFor`, only a failure
-   * by a crash sets a suspect apart, and a failure without one ends the suspicion, up to three
-   * times.
+   * so only the message that causes the crashes parks its group. With `retryFor`, ordinary
+   * failures don't set a suspect apart in its first three suspicions, and each ends the suspicion.
    */
   readonly attempt: number;
   /**

@@ -24,7 +24,7 @@ function setUp() {
     begin: ({ group }) => void announced.push(group),
   };
   /** A suspect comes: the only message of its group. */
-  const suspect = (group: string, attempt = 3): Lease => {
+  const suspect = (group: string, attempt = 3, together = false): Lease => {
     const columns = {
       ...{ partition: 0, runLengths: [1], runOffsets: [0], runSequences: [1], runRouteEpochs: [1] },
       ...{
@@ -43,7 +43,7 @@ function setUp() {
     account.received(1, MESSAGE.length);
     const run = new DeliveredRun(lease, response, 0, 0, account);
     lease.came(run);
-    gate.add({ partition: 0, runs: [run], suspect: true });
+    gate.add({ partition: 0, runs: [run], suspect: true, together });
     return lease;
   };
   /**
@@ -91,6 +91,21 @@ describe('suspects', () => {
     expect(announced).toEqual(['a', 'b']);
     b.trial?.begun();
     expect(take()).toBe('b');
+  });
+
+  it('that keep coming to be tried together take turns with those that are tried alone', () => {
+    const { suspect, announced } = setUp();
+    const a = suspect('a', 9, true);
+    const alone = [suspect('x'), suspect('y')];
+    const later = [suspect('b', 9, true), suspect('c', 9, true)];
+    a.ack(1);
+    expect(announced).toEqual(['a', 'x']);
+    alone[0].ack(1);
+    suspect('d', 9, true);
+    expect(announced).toEqual(['a', 'x', 'b', 'c']);
+    for (const one of later) one.ack(1);
+    alone[1].ack(1);
+    expect(announced).toEqual(['a', 'x', 'b', 'c', 'y', 'd']);
   });
 
   it('are announced again where their lease goes on, and not handed out twice', () => {

@@ -400,8 +400,7 @@ export class GroupQueues {
     if ((flags & FLAG_SUSPECT) !== 0) {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
-      const crashes = progress.rows.streaks.get(key)?.crashes ?? 0;
-      lease.isTriedTogether = crashes === 0 && hasExcuse(this.#options.settings(), flags);
+      lease.isTriedTogether = hasExcuse(this.#options.settings(), progress.rows.row(progress.rows.find(key)));
     }
     // A failed head comes alone, so that an operator can resolve it during the attempt.
     if (progress.rows.retrying > 0 && progress.rows.isRetryingKey(key) && handlesSingly(lease.holder))

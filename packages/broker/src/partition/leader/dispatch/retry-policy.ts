@@ -25,13 +25,18 @@ export function extendStreak(clock: Time, before: Streak | undefined, isCrash: b
   return { since: since === 0 || isFuture(clock, since) ? clock.wallTime() : since, crashes };
 }
 
+/** After so many crashes, the poison policy applies. */
+export const crashesMax = ({ maxDeliveries }: SubscriptionSettings): number =>
+  Math.max(maxDeliveries, CRASHES_MIN);
+
 /** True if the poison policy applies after this failure. */
 export function isLastFailure(
   clock: Time,
-  { maxDeliveries, retryForMilliseconds }: SubscriptionSettings,
+  settings: SubscriptionSettings,
   { failures, streak, isCrash }: Failure,
 ): boolean {
-  const countMax = Math.max(maxDeliveries, isCrash ? CRASHES_MIN : 1);
+  const { maxDeliveries, retryForMilliseconds } = settings;
+  const countMax = isCrash ? crashesMax(settings) : Math.max(maxDeliveries, 1);
   if (!retryForMilliseconds) return failures >= countMax;
   if (isCrash && streak.crashes >= countMax) return true;
   if (retryForMilliseconds === RETRY_FOREVER || streak.since === 0) return false;

@@ -146,7 +146,7 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
-    if (!isCrash && hasExcuse(settings(), rows.flags(row))) rows.setFlags(row, excused(rows.flags(row)));
+    if (!isCrash && hasExcuse(settings(), rows.row(row))) rows.setFlags(row, excused(rows.flags(row)));
     const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
     const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
     if (keepsStreaks()) rows.streaks.set(key, streak);

@@ -5,14 +5,14 @@
  * failure.
  *
  * Consumers try suspects with failures one at a time. In a long outage, one death would thus leave
- * one handler for all groups that time out. So with `retryFor`, a suspect is tried together with
- * others until it has counted a crash, and is *excused* if its holder survives a failure. A head has
+ * one handler for all groups that time out. So with `retryFor`, a suspect that has counted no crash
+ * is tried together with others, and is *excused* if its holder survives a failure. A head has
  * three excuses, so that one which kills only some of its holders is still found.
  */
 
 import { crc32 } from '@seriatim/bytes';
 import type { SubscriptionSettings } from '../../../contracts/subscription.ts';
-import { FLAG_SUSPECT, FLAGS_OF_EXCUSES, ONE_EXCUSE } from '../../state/subscription-rows.ts';
+import { FLAG_SUSPECT, FLAGS_OF_EXCUSES, ONE_EXCUSE, type Row } from '../../state/subscription-rows.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 
@@ -28,9 +28,9 @@ const SUSPECTS_MAX = 64;
  */
 export const SPREAD_MILLISECONDS = 5_000;
 
-/** True if a head with these flags is a suspect that a survived failure would excuse. */
-export function hasExcuse({ retryForMilliseconds }: SubscriptionSettings, flags: number): boolean {
-  if (!retryForMilliseconds || (flags & FLAG_SUSPECT) === 0) return false;
+/** True if the row's head is a suspect that a survived failure would excuse. */
+export function hasExcuse({ retryForMilliseconds }: SubscriptionSettings, { flags, streak }: Row): boolean {
+  if (!retryForMilliseconds || (flags & FLAG_SUSPECT) === 0 || streak?.crashes) return false;
   return (flags & FLAGS_OF_EXCUSES) !== FLAGS_OF_EXCUSES;
 }
 

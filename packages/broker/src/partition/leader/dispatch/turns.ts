@@ -148,7 +148,7 @@ export class Turns {
       if (group !== undefined) this.#groups.readOn(group);
       const isLeased = this.#lease(key, consumer, most);
       if (isLeased) given++;
-      // A read that begins here counts too, or all these groups would be read at once.
+      // A read that begins here counts too, so that one round does not read all these groups.
       if (isLeased || this.#isBeingRead(key)) left--;
       else declined.delete(key);
     }

@@ -17,6 +17,7 @@ import { delayTime, monotonicOf, timeAgo } from '../../../contracts/node-time.ts
 import { type GroupExplanation, RETRY_FOREVER } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
+import { crashesMax } from '../dispatch/retry-policy.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { orElse } from '../term/refusals.ts';
 import { isHeadGone, pauseReasonOf, standingOf, stateOf } from './group-standing.ts';
@@ -65,7 +66,7 @@ export async function explain(
   const outlook =
     blocked || failingSinceMs === 0
       ? next
-      : `${next} ${endOfRetries(dispatcher, failingSinceMs)}${crashNote(row)}`;
+      : `${next} ${endOfRetries(dispatcher, failingSinceMs)}${crashNote(dispatcher, row)}`;
   return {
     routeEpoch: row.routeEpoch,
     state,
@@ -108,9 +109,9 @@ function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince:
 }
 
 /** Crashes have their own limit, so the time of the retries would mislead. */
-function crashNote({ streak }: Row): string {
+function crashNote({ settings }: SubscriptionDispatcher, { streak }: Row): string {
   if (!streak?.crashes) return '';
-  return ` Its consumer has died or hung ${count(streak.crashes, 'time')} while handling it; more of that ends the retries sooner.`;
+  return ` Its consumer has died or hung ${count(streak.crashes, 'time')} while handling it. After ${crashesMax(settings())} times, the retries end.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */

@@ -99,18 +99,18 @@ it('counts only crashes for maxDeliveries, also through a restart', async () => 
   for (let left = 3; left > 0; left--) await attempt();
   // The first crash only makes the head a suspect.
   await attempt('crash');
-  expect(await attempt('crash')).toMatchObject({
-    state: GROUP_STATE_DELAYED,
-    failures: 4,
-    next: expect.stringContaining(
-      'died or hung 1 time while handling it; more of that ends the retries sooner',
-    ),
-  });
+  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
   await restart(setup);
   expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
-  // That failure has excused it.
-  await attempt('crash');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
+});
+
+it('explains that crashes end the retries before their time', async () => {
+  const { attempt } = await setUp(HOUR);
+  await attempt('crash');
+  expect((await attempt('crash')).next).toContain(
+    'hung 1 time while handling it. After 2 times, the retries end',
+  );
 });
 
 it('counts the crashes between postponements that keep the failures, and only those', async () => {

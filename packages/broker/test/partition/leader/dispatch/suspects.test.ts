@@ -180,7 +180,7 @@ describe('a head whose consumer survives its failure', () => {
     ['is no suspect any more', 'die fail fail fail', '1 2? 3 4'],
     ['is tried together until it counts a crash', 'fail die die die', '1 2 3? 4!'],
     ['is excused three times', 'die fail die fail die fail die fail die', '1 2? 3 4? 5 6? 7 8! 9!'],
-    ['is excused after a crash, but then tried alone', 'die die fail die fail', '1 2? 3! 4 5!'],
+    ['stays a suspect once it has counted a crash', 'die die fail fail', '1 2? 3! 4!'],
     ['starts afresh after a postponement', 'die fail postpone die fail', '1 2? 3 1 2?'],
   ])('%s', async (_, ends, expected) => {
     expect(await attempts(ends)).toBe(expected);
