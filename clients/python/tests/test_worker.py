@@ -1,4 +1,5 @@
 import asyncio
+import os
 import signal
 import threading
 import time
@@ -317,6 +318,29 @@ def test_a_second_ctrl_c_ends_a_program_whose_handler_hangs(node, program, run):
     assert stream.next().stop
     child.send_signal(signal.SIGINT)
     assert child.wait(WAIT / 2) == -signal.SIGINT
+
+
+# A signal that another thread takes does not wake the loop. Nor does one that comes just before the
+# loop sleeps, but a test can't choose that moment.
+SIGNALS_ITS_THREAD = """
+import os, threading
+def handle(task):
+    print(flush=True)
+    while number := os.read(0, 1):
+        signal.pthread_kill(threading.get_ident(), number[0])
+asyncio.run(Worker(client, "t", "s", handle).run_async())
+"""
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_notices_signals_that_do_not_wake_the_loop(node, program, number):
+    child, stream = program(SIGNALS_ITS_THREAD), node.stream()
+    stream.give(1, "g", b"a")
+    child.stdout.readline()
+    os.write(child.stdin.fileno(), bytes([number]))
+    assert stream.next().stop
+    os.write(child.stdin.fileno(), bytes([number]))
+    assert child.wait(WAIT / 2) == -number
 
 
 FORKS = f"""

@@ -22,7 +22,7 @@ from ._time import Duration, seconds_of
 from ._worker_status import WorkerState, WorkerStatus
 from ._working.job import Setup
 from ._working.session import Session
-from ._working.signals import stop_on_signals
+from ._working.signals import stop_on_signals, waking
 from .v1.work_pb2 import WorkOpen
 
 if TYPE_CHECKING:
@@ -161,14 +161,15 @@ class Worker:
 
     async def _await_end(self) -> None:
         ended = asyncio.wrap_future(self._ended)
-        try:
-            await asyncio.shield(ended)
-        except asyncio.CancelledError:
-            self.stop()
-            await ended
-            raise
-        finally:
-            self.stop(0)
+        with waking(ended.get_loop()):
+            try:
+                await asyncio.shield(ended)
+            except asyncio.CancelledError:
+                self.stop()
+                await ended
+                raise
+            finally:
+                self.stop(0)
 
     def _wait_for_stream(self, after: int, seconds: float) -> None:
         """Waits for a connected stream whose number is above `after`."""
