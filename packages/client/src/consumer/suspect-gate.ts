@@ -11,16 +11,18 @@ const FIRST_TRIAL = 2;
  * Hands suspects to the application, over all partitions. A suspect is a message that may have
  * killed the consumer that had it before. Each is taken only after its broker has noted that its
  * handling begins. So if this process dies, the broker knows which ones it was handling. Suspects
- * are tried together the first time. Those that were being handled when a consumer died again are
- * tried alone. Everything else flows beside them.
+ * are tried together the first time, or if their broker says so. The others are tried alone.
+ * Everything else flows beside them.
  */
 export class SuspectGate {
   /** `pass` skips the trial, so a crash counts no failure. `clear` also ends the suspicion. */
   policy: 'try' | 'pass' | 'clear' = 'try';
   readonly #intake: Intake;
+  /** Suspects that are tried together, before the next trial alone. */
   readonly #first: Delivery[] = [];
+  /** Suspects that are tried alone. */
   readonly #again: Delivery[] = [];
-  /** Suspects with failures that may be tried together. They take turns with `#again`. */
+  /** Suspects that join `#first` after the next trial alone, because they can keep coming. */
   readonly #together: Delivery[] = [];
   /** Suspects that the application has not got yet, by their lease. */
   readonly #kept = new Map<Lease, Delivery>();
@@ -58,9 +60,11 @@ export class SuspectGate {
       return;
     }
     this.#kept.set(run.lease, delivery);
-    if (run.attempt <= FIRST_TRIAL) this.#first.push(delivery);
-    else (delivery.together ? this.#together : this.#again).push(delivery);
+    if (delivery.together) this.#together.push(delivery);
+    else (run.attempt <= FIRST_TRIAL ? this.#first : this.#again).push(delivery);
     this.#next();
+    // It can wait for long while handlers are free, so it must not use up their credit.
+    if (this.#again.at(-1) === delivery || this.#together.at(-1) === delivery) run.begin();
   }
 
   #next(): void {

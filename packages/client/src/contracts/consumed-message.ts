@@ -40,8 +40,9 @@ export interface ConsumedMessage extends StoredMessage {
    * If a consumer crashes or its lease expires, the first unsettled message of each of its groups
    * becomes a *suspect*. That counts no failure. Each further crash counts one for the suspects
    * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
-   * so only the message that causes the crashes parks its group. With `retryFor`, ordinary
-   * failures don't set a suspect apart in its first three suspicions, and each ends the suspicion.
+   * so only the message that causes the crashes parks its group. With `retryFor`, a suspect
+   * that has counted no crash is tried with others, and an ordinary failure ends its suspicion.
+   * That happens at most `maxDeliveries - 2` times for a message, and at most three times.
    */
   readonly attempt: number;
   /**

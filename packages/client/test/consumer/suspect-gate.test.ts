@@ -93,19 +93,30 @@ describe('suspects', () => {
     expect(take()).toBe('b');
   });
 
-  it('that keep coming to be tried together take turns with those that are tried alone', () => {
-    const { suspect, announced } = setUp();
-    const a = suspect('a', 9, true);
-    const alone = [suspect('x'), suspect('y')];
-    const later = [suspect('b', 9, true), suspect('c', 9, true)];
-    a.ack(1);
-    expect(announced).toEqual(['a', 'x']);
-    alone[0].ack(1);
-    suspect('d', 9, true);
-    expect(announced).toEqual(['a', 'x', 'b', 'c']);
-    for (const one of later) one.ack(1);
-    alone[1].ack(1);
-    expect(announced).toEqual(['a', 'x', 'b', 'c', 'y', 'd']);
+  it.each([2, 9])(
+    'that keep coming together with attempt %i take turns with those tried alone',
+    (attempt) => {
+      const { suspect, announced } = setUp();
+      const a = suspect('a', attempt, true);
+      const alone = [suspect('x'), suspect('y')];
+      const later = [suspect('b', attempt, true), suspect('c', attempt, true)];
+      a.ack(1);
+      expect(announced).toEqual(['a', 'x']);
+      alone[0].ack(1);
+      suspect('d', attempt, true);
+      expect(announced).toEqual(['a', 'x', 'b', 'c']);
+      for (const one of later) one.ack(1);
+      alone[1].ack(1);
+      expect(announced).toEqual(['a', 'x', 'b', 'c', 'y', 'd']);
+    },
+  );
+
+  it('leave their credit to other groups while they wait for a trial alone to end', () => {
+    const { suspect, account } = setUp();
+    suspect('tried');
+    suspect('alone');
+    suspect('together', 9, true);
+    expect(account.grant().messages).toBe(2);
   });
 
   it('are announced again where their lease goes on, and not handed out twice', () => {
@@ -137,7 +148,7 @@ describe('suspects', () => {
     const [a, b, c] = [suspect('a'), suspect('b'), suspect('c')];
     b.end('LEASE_LOST');
     a.end('LEASE_LOST');
-    expect([announced, account.grant().messages]).toEqual([['a', 'c'], 2]);
+    expect([announced, account.grant()]).toEqual([['a', 'c'], { messages: 3, bytes: 2 * MESSAGE.length }]);
     c.trial?.begun();
     expect(take()).toBe('c');
   });

@@ -22,9 +22,9 @@ async function setUp(broker: TestBroker, concurrency: number) {
     running.delete(group);
     throw new Error('no answer');
   };
-  const start = () => {
+  const start = (handlers = concurrency) => {
     const worker = cluster.consumer({ topic: 't', subscription: 's' });
-    worker.run(call, { concurrency, handlerTimeout: '10s' }).catch(() => {});
+    worker.run(call, { concurrency: handlers, handlerTimeout: '10s' }).catch(() => {});
     return worker;
   };
   const send = (groups: string[]) =>
@@ -74,6 +74,24 @@ it('does not call a suspect stuck while it waits for its turn, and explains the 
   worker.abort();
 });
 
+it('serves healthy customers while more suspects wait for their turn than it has handlers', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { delivered, start, send } = await setUp(broker, 16);
+  for (let crashes = 0; crashes < 2; crashes++) {
+    const worker = start(200);
+    await broker.advance('1s');
+    await broker.crashConsumer(worker);
+  }
+  const worker = start();
+  await broker.advance('45s');
+  for (let second = 1; second <= 30; second++) {
+    await send(Array.from({ length: 60 }, (_, at) => `healthy-${at % 3}`));
+    await broker.advance('1s');
+    expect(delivered.length).toBe(60 * second);
+  }
+  worker.abort();
+});
+
 it('keeps a quarter of the handlers for healthy customers, and retries each dead one', async () => {
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
   const { attempts, down, running, delivered, start, send } = await setUp(broker, 16);
@@ -93,29 +111,34 @@ it('keeps a quarter of the handlers for healthy customers, and retries each dead
   worker.abort();
 });
 
-it('parks only a message that fails once and then kills, not the slow one beside it', async () => {
+it.each([
+  ['fails once and then kills', 2, 3],
+  ['fails once and then kills', 5, 6],
+  ['kills and fails in turn', 2, 3],
+  ['kills and fails in turn', 3, 5],
+  ['kills and fails in turn', 5, 9],
+])('parks only a message that %s, with maxDeliveries %i', async (kind, maxDeliveries, deathsExpected) => {
+  const killsAt = (attempt: number) => (kind.endsWith('in turn') ? attempt % 2 === 1 : attempt > 1);
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
   const { cluster } = broker;
   const { groups, subscriptions, topics } = cluster.admin;
   await topics.create({ name: 't' });
-  await subscriptions.create({ topic: 't', name: 's', retryFor: '3d', maxDeliveries: 2 });
+  await subscriptions.create({ topic: 't', name: 's', retryFor: '3d', maxDeliveries });
   for (const group of ['killer', 'slow']) await cluster.producer().send('t', { group, value: '' });
   const stateOf = async (group: string) => (await groups.get('t', 's', group)).state;
   let deaths = 0;
   let kills = false;
   const handle = async ({ group, attempt }: ConsumedMessage): Promise<void> => {
-    if (group === 'slow') return cluster.sleep(5_000);
-    if (attempt === 1) throw new Error('not yet');
-    kills = true;
+    if (group === 'killer' && !killsAt(attempt)) throw new Error('not yet');
+    kills ||= group === 'killer';
     await new Promise(() => {});
   };
   for (; (await stateOf('killer')) !== 'parked'; deaths++) {
     const worker = cluster.consumer({ topic: 't', subscription: 's' });
-    worker.run(handle).catch(() => {});
-    for (kills = false; !kills; ) await broker.advance('100ms');
+    worker.run(handle, { handlerTimeout: '10s' }).catch(() => {});
+    for (kills = false; !kills && (await stateOf('killer')) !== 'parked'; ) await broker.advance('100ms');
     await broker.crashConsumer(worker);
-    await broker.advance('30s');
   }
-  expect(deaths).toBe(3);
+  expect(deaths).toBe(deathsExpected);
   expect(await stateOf('slow')).not.toBe('parked');
 });

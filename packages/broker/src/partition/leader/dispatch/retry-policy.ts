@@ -8,7 +8,7 @@ import type { Streak } from '../../state/subscription-rows.ts';
 /** The count of failures stops here, so that the attempt fits a signed 32-bit number. */
 export const FAILURES_MAX = 2_000_000_000;
 /** One crash proves nothing, because another suspect might have been the cause. */
-const CRASHES_MIN = 2;
+export const CRASHES_MIN = 2;
 
 /** A failure of a head. The count and the streak include it. */
 interface Failure {

@@ -7,7 +7,7 @@
  * Consumers try suspects with failures one at a time. In a long outage, one death would thus leave
  * one handler for all groups that time out. So with `retryFor`, a suspect that has counted no crash
  * is tried together with others, and is *excused* if its holder survives a failure. A head has
- * three excuses, so that one which kills only some of its holders is still found.
+ * few excuses, so that one which kills only some of its holders is still found.
  */
 
 import { crc32 } from '@seriatim/bytes';
@@ -15,6 +15,7 @@ import type { SubscriptionSettings } from '../../../contracts/subscription.ts';
 import { FLAG_SUSPECT, FLAGS_OF_EXCUSES, ONE_EXCUSE, type Row } from '../../state/subscription-rows.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import { CRASHES_MIN, crashesMax } from './retry-policy.ts';
 
 /**
  * The most suspects that one consumer holds at a time. A consumer that does not announce which
@@ -29,10 +30,17 @@ const SUSPECTS_MAX = 64;
 export const SPREAD_MILLISECONDS = 5_000;
 
 /** True if the row's head is a suspect that a survived failure would excuse. */
-export function hasExcuse({ retryForMilliseconds }: SubscriptionSettings, { flags, streak }: Row): boolean {
-  if (!retryForMilliseconds || (flags & FLAG_SUSPECT) === 0 || streak?.crashes) return false;
-  return (flags & FLAGS_OF_EXCUSES) !== FLAGS_OF_EXCUSES;
+export function hasExcuse(settings: SubscriptionSettings, { flags, streak }: Row): boolean {
+  if (!settings.retryForMilliseconds || (flags & FLAG_SUSPECT) === 0 || streak?.crashes) return false;
+  return (flags & FLAGS_OF_EXCUSES) / ONE_EXCUSE < excusesMax(settings);
 }
+
+/**
+ * After each excuse, a head can kill the holder of another suspect, which then counts a crash. It
+ * can do that once more in a trial together. These crashes must not end the other head's retries.
+ */
+const excusesMax = (settings: SubscriptionSettings): number =>
+  Math.min(FLAGS_OF_EXCUSES / ONE_EXCUSE, crashesMax(settings) - CRASHES_MIN);
 
 /** The flags of a suspect that is excused. The death still counts for its attempt. */
 export const excused = (flags: number): number => (flags & ~FLAG_SUSPECT) + ONE_EXCUSE;

@@ -111,7 +111,8 @@ function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince:
 /** Crashes have their own limit, so the time of the retries would mislead. */
 function crashNote({ settings }: SubscriptionDispatcher, { streak }: Row): string {
   if (!streak?.crashes) return '';
-  return ` Its consumer has died or hung ${count(streak.crashes, 'time')} while handling it. After ${crashesMax(settings())} times, the retries end.`;
+  const left = Math.max(1, crashesMax(settings()) - streak.crashes);
+  return ` Its consumer has died or hung ${count(streak.crashes, 'time')} while handling it. After ${left} more, the retries end.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */

@@ -109,7 +109,7 @@ it('explains that crashes end the retries before their time', async () => {
   const { attempt } = await setUp(HOUR);
   await attempt('crash');
   expect((await attempt('crash')).next).toContain(
-    'hung 1 time while handling it. After 2 times, the retries end',
+    'hung 1 time while handling it. After 1 more, the retries end',
   );
 });
 
