@@ -122,7 +122,7 @@ export class DeliveredRun {
     this.#account.wentFirst(this.length);
   }
 
-  /** Its messages no longer wait for a handler: their group has its turn, or waits for a trial. */
+  /** Its group has its turn, so the messages no longer wait for a handler. */
   begin(): void {
     if (this.#waits) this.#account.released(this.#endWait(), 0);
   }

@@ -60,11 +60,22 @@ export class SuspectGate {
       return;
     }
     this.#kept.set(run.lease, delivery);
-    if (delivery.together) this.#together.push(delivery);
-    else (run.attempt <= FIRST_TRIAL ? this.#first : this.#again).push(delivery);
+    if (delivery.together || run.attempt <= FIRST_TRIAL) this.#together.push(delivery);
+    else this.#lineUp(delivery, run.lease);
     this.#next();
-    // It can wait for long while handlers are free, so it must not use up their credit.
-    if (this.#again.at(-1) === delivery || this.#together.at(-1) === delivery) run.begin();
+  }
+
+  /** The line can be long while handlers are free, so it must not use up their credit. */
+  #lineUp(delivery: Delivery, lease: Lease): void {
+    lease.isLinedUp = true;
+    lease.freeMessageCredit();
+    // A suspect whose lease has ended comes again, and its earlier copies would add up.
+    for (const waiting of this.#again.splice(0)) {
+      const [run] = waiting.runs;
+      if (run?.left === 0) this.#drop(run.lease);
+      else this.#again.push(waiting);
+    }
+    this.#again.push(delivery);
   }
 
   #next(): void {
@@ -107,6 +118,7 @@ export class SuspectGate {
     const delivery = this.#kept.get(lease);
     if (delivery === undefined) return;
     this.#kept.delete(lease);
+    lease.isLinedUp = false;
     this.#intake.putFirst(delivery);
   }
 

@@ -20,7 +20,7 @@ function setUp() {
   const look = (...times: number[]): void => {
     for (const now of times) keeper.look(now, 0);
   };
-  return { pace: demand.pace, arrive, look };
+  return { demand, pace: demand.pace, arrive, look };
 }
 
 it('frees the credit of a quiet group that it gives back, except while the handlers hang', () => {
@@ -37,6 +37,15 @@ it('frees the credit of a quiet group that it gives back, except while the handl
   expect(givesBack(2, 400)).toEqual({ ended: true, freed: 0 });
   pace.began(false);
   expect(givesBack(3, 500)).toEqual({ ended: true, freed: 1 });
+});
+
+it('does not count suspects that wait to be tried alone against other groups', () => {
+  const { demand, arrive, look } = setUp();
+  vi.spyOn(demand, 'waitingMax', 'get').mockReturnValue(1);
+  const leases = [1, 2, 3].map(arrive);
+  leases[0].isLinedUp = true;
+  look(0, 10);
+  expect(leases.map(({ ended }) => ended)).toEqual([false, false, true]);
 });
 
 it('keeps a group that comes again, if it is among the last 1,024 that were given back', () => {

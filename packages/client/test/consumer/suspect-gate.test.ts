@@ -93,30 +93,33 @@ describe('suspects', () => {
     expect(take()).toBe('b');
   });
 
-  it.each([2, 9])(
-    'that keep coming together with attempt %i take turns with those tried alone',
-    (attempt) => {
-      const { suspect, announced } = setUp();
-      const a = suspect('a', attempt, true);
-      const alone = [suspect('x'), suspect('y')];
-      const later = [suspect('b', attempt, true), suspect('c', attempt, true)];
-      a.ack(1);
-      expect(announced).toEqual(['a', 'x']);
-      alone[0].ack(1);
-      suspect('d', attempt, true);
-      expect(announced).toEqual(['a', 'x', 'b', 'c']);
-      for (const one of later) one.ack(1);
-      alone[1].ack(1);
-      expect(announced).toEqual(['a', 'x', 'b', 'c', 'y', 'd']);
-    },
-  );
+  it.each([
+    [2, false],
+    [2, true],
+    [9, true],
+  ])('of attempt %i (together: %s) take turns with those tried alone', (attempt, together) => {
+    const { suspect, announced } = setUp();
+    const a = suspect('a', attempt, together);
+    const alone = [suspect('x'), suspect('y')];
+    const later = [suspect('b', attempt, together), suspect('c', attempt, together)];
+    a.ack(1);
+    expect(announced).toEqual(['a', 'x']);
+    alone[0].ack(1);
+    suspect('d', attempt, together);
+    expect(announced).toEqual(['a', 'x', 'b', 'c']);
+    for (const one of later) one.ack(1);
+    alone[1].ack(1);
+    expect(announced).toEqual(['a', 'x', 'b', 'c', 'y', 'd']);
+  });
 
-  it('leave their credit to other groups while they wait for a trial alone to end', () => {
+  it('that wait to be tried alone hold no credit for messages, and none for bytes after their lease', () => {
     const { suspect, account } = setUp();
     suspect('tried');
-    suspect('alone');
-    suspect('together', 9, true);
-    expect(account.grant().messages).toBe(2);
+    const lost = suspect('waits');
+    expect(account.grant()).toEqual({ messages: 2, bytes: 0 });
+    lost.end('LEASE_LOST');
+    suspect('waits');
+    expect(account.grant()).toEqual({ messages: 1, bytes: MESSAGE.length });
   });
 
   it('are announced again where their lease goes on, and not handed out twice', () => {

@@ -67,7 +67,7 @@ it('does not call a suspect stuck while it waits for its turn, and explains the 
   const { findings } = await admin.cluster.overview({ topic: 't', subscription: 's' });
   expect(findings.filter(({ problem }) => problem.includes('stuck'))).toEqual([]);
   const groups = await Promise.all(DEAD.map((group) => admin.groups.get('t', 's', group)));
-  const waiting = groups.filter(({ group, state }) => state === 'held' && !running.has(group));
+  const waiting = groups.filter(({ group, state }) => state !== 'delayed' && !running.has(group));
   expect(waiting.length).toBeGreaterThan(10);
   for (const { next } of waiting)
     expect(next).toContain('A consumer crashed or hung while it had this message');
@@ -90,6 +90,24 @@ it('serves healthy customers while more suspects wait for their turn than it has
     expect(delivered.length).toBe(60 * second);
   }
   worker.abort();
+});
+
+it('shares the suspects that are tried alone with workers that come later', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { running, start } = await setUp(broker, 16);
+  for (let crashes = 0; crashes < 2; crashes++) {
+    const worker = start(200);
+    await broker.advance('1s');
+    await broker.crashConsumer(worker);
+  }
+  const workers = [start()];
+  await broker.advance('45s');
+  workers.push(start(), start());
+  await broker.advance('1s');
+  const { groups } = broker.cluster.admin;
+  const tried = await Promise.all([...running].map((group) => groups.get('t', 's', group)));
+  expect(tried.filter(({ next }) => next.includes('died or hung 1 time'))).toHaveLength(3);
+  for (const worker of workers) worker.abort();
 });
 
 it('keeps a quarter of the handlers for healthy customers, and retries each dead one', async () => {

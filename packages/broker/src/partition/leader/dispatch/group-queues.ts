@@ -18,11 +18,12 @@ import { DueRetries } from './collections/due-retries.ts';
 import { KeyQueue } from './collections/queues.ts';
 import { ReadyGroups } from './collections/ready-groups.ts';
 import { NO_RUN } from './collections/run-pool.ts';
+import { SuspectQueue } from './collections/suspect-queue.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import { isAheadCounter, Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
-import { hasExcuse } from './suspects.ts';
+import { hasExcuse, isTriedAlone, takesAlone } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 export interface GroupQueuesOptions
@@ -43,8 +44,7 @@ export class GroupQueues {
   readonly ready: ReadyGroups = new ReadyGroups();
   /** Groups that wait for a read through their index. Resumed and returned groups come first. */
   readonly toRead: KeyQueue = new KeyQueue();
-  /** Groups whose head is a suspect and that have no holder, in the order of their arrival. */
-  readonly suspects: KeyQueue = new KeyQueue();
+  readonly suspects: SuspectQueue = new SuspectQueue((key) => this.#isTriedAlone(key));
   /** Retrying groups whose pause is over, and that wait for RetryAdmission. */
   readonly dueRetries: DueRetries = new DueRetries();
   /** Retries whose turn came at a consumer that took no more of them. */
@@ -165,15 +165,15 @@ export class GroupQueues {
 
   /**
    * Leases up to `share` groups from `suspects` to the consumer, within the consumer's credit and
-   * its limit of suspects. Then queues the reads of their heads.
+   * its limits of suspects. Then queues the reads of their heads.
    */
   grantSuspects(consumer: LeaseHolder, share: number): void {
     const { clock } = this.#options;
     if (this.suspects.length === 0 || clock.now() < consumer.suspectsFrom) return;
     let left = Math.min(share, consumer.sink.creditMessages);
     while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
-      const key = this.suspects.shift();
-      if (key < 0) return;
+      const key = this.suspects.shift(takesAlone(consumer));
+      if (key === null) return;
       const group = this.createFromRow(key);
       if (group === null) continue;
       if (this.#isHeldBack(group)) {
@@ -373,6 +373,12 @@ export class GroupQueues {
     return progress.rows.isRetryingKey(key);
   }
 
+  #isTriedAlone(key: GroupKey): boolean {
+    const { progress, settings } = this.#options;
+    const row = progress.rows.find(key);
+    return row >= 0 && isTriedAlone(settings(), progress.rows.row(row));
+  }
+
   #isHeldBack(group: ActiveGroup): boolean {
     for (const holdsBack of this.#gates) if (holdsBack(group)) return true;
     return false;
@@ -401,6 +407,7 @@ export class GroupQueues {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
       lease.isTriedTogether = hasExcuse(this.#options.settings(), progress.rows.row(progress.rows.find(key)));
+      lease.isTriedAlone = this.#isTriedAlone(key);
     }
     // A failed head comes alone, so that an operator can resolve it during the attempt.
     if (progress.rows.retrying > 0 && progress.rows.isRetryingKey(key) && handlesSingly(lease.holder))

@@ -23,6 +23,8 @@ export class Lease {
   suspect: 'no' | 'given' | 'begun' = 'no';
   /** True if its holder may try the suspect beside others, although it has failed before. */
   isTriedTogether = false;
+  /** True if its holder tries the suspect apart from all others. */
+  isTriedAlone = false;
   /** True if the group is paused. The holder can settle its messages, but gets no more. */
   paused = false;
   /**

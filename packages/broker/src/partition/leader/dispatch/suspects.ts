@@ -23,6 +23,11 @@ import { CRASHES_MIN, crashesMax } from './retry-policy.ts';
  */
 const SUSPECTS_MAX = 64;
 /**
+ * The most suspects that are tried alone, and that a consumer with announcements holds at a time.
+ * More would only wait in its memory, while other consumers could try them.
+ */
+const ALONE_MAX = 2;
+/**
  * A consumer that does not announce which suspect it handles waits up to this long for its first
  * suspect. The wait differs between partitions. So the consumer seldom holds suspects of two
  * partitions when one suspect kills it.
@@ -36,11 +41,21 @@ export function hasExcuse(settings: SubscriptionSettings, { flags, streak }: Row
 }
 
 /**
- * After each excuse, a head can kill the holder of another suspect, which then counts a crash. It
- * can do that once more in a trial together. These crashes must not end the other head's retries.
+ * Before its first suspicion and after each excuse, a head can kill the holder of another suspect,
+ * which then counts a crash. These crashes alone must not end the other head's retries.
  */
 const excusesMax = (settings: SubscriptionSettings): number =>
   Math.min(FLAGS_OF_EXCUSES / ONE_EXCUSE, crashesMax(settings) - CRASHES_MIN);
+
+/** True if consumers try the row's suspect apart from all others, because it has failed before. */
+export function isTriedAlone(settings: SubscriptionSettings, row: Row): boolean {
+  return (row.failures > 0 || (row.flags & FLAGS_OF_EXCUSES) !== 0) && !hasExcuse(settings, row);
+}
+
+/** True if the consumer can get one more suspect that is tried alone. */
+export function takesAlone({ identity, suspects }: LeaseHolder): boolean {
+  return !identity.announces || [...suspects].filter((lease) => lease.isTriedAlone).length < ALONE_MAX;
+}
 
 /** The flags of a suspect that is excused. The death still counts for its attempt. */
 export const excused = (flags: number): number => (flags & ~FLAG_SUSPECT) + ONE_EXCUSE;

@@ -33,7 +33,7 @@ const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
 const NEXT_IF_MANY_RETRY = 'Many groups are retrying, so its next attempt waits for its turn.';
 const NEXT_IF_SUSPECT =
-  'A consumer crashed or hung while it had this message. To find the cause, its holder tries such messages in turn, and this one still waits.';
+  'A consumer crashed or hung while it had this message. To find the cause, consumers try such messages in turn, and this one still waits.';
 const NEXT_IF_TIMER_IS_DUE =
   "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 
@@ -94,6 +94,8 @@ function nextOfGroup(dispatcher: SubscriptionDispatcher, key: GroupKey, state: n
   if (state === GROUP_STATE_HELD && groups.active.get(key)?.lease?.awaitsTrial) return NEXT_IF_SUSPECT;
   if (state !== GROUP_STATE_READY) return nextOf(dispatcher, state);
   if (timers?.waits(key) === true) return NEXT_IF_TIMER_IS_DUE;
+  if (consumers.length > 0 && !groups.active.has(key) && groups.suspects.isDeclined(key))
+    return NEXT_IF_SUSPECT;
   const waitsAsRetry = groups.active.has(key) ? groups.declined.has(key) : groups.dueRetries.has(key);
   if (consumers.length > 0 && waitsAsRetry) return NEXT_IF_MANY_RETRY;
   return nextOf(dispatcher, GROUP_STATE_READY);

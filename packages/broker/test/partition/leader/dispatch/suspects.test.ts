@@ -279,6 +279,29 @@ describe('a group that was handed out to a consumer', () => {
   });
 });
 
+it('gives a consumer two suspects that are tried alone, in turn, and other suspects beside them', async () => {
+  const setup = await subscribed();
+  await produce(setup, 'a1 b1 c1 d1 e1');
+  await die(setup, await consumer(setup, 'first'));
+  const second = await consumer(setup, 'second');
+  for (const message of second.open) second.begin(message);
+  await turn(setup);
+  await produce(setup, 'x1');
+  await die(setup, second);
+  await pass(setup, GONE_MILLISECONDS);
+  await produce(setup, 'y1');
+  await die(setup, await consumer(setup, 'third'));
+  const fourth = await consumer(setup, 'fourth');
+  const alone = (one: FakeConsumer) => one.open.filter(({ attempts }) => attempts > 2);
+  const others = fourth.open.filter(({ attempts }) => attempts === 2);
+  expect([alone(fourth).length, others.map(groupOf).sort()]).toEqual([2, ['x', 'y']]);
+  const fifth = await consumer(setup, 'fifth');
+  expect(alone(fifth)).toHaveLength(2);
+  fifth.ack(alone(fifth)[0]);
+  await pass(setup, 10);
+  expect(new Set([...fourth.all, ...fifth.all].map(groupOf))).toEqual(new Set('abcdexy'));
+});
+
 describe('a suspect whose holder has no credit left when the suspect is read', () => {
   it('comes when the holder has credit again, although others needed the memory meanwhile', async () => {
     const setup = await subscribed({}, { readAheadBytesMax: 10 });
