@@ -42,7 +42,8 @@ export interface ConsumedMessage extends StoredMessage {
    * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
    * so only the message that causes the crashes parks its group. With `retryFor`, a suspect
    * that has counted no crash is tried with others, and an ordinary failure ends its suspicion.
-   * That happens at most `maxDeliveries - 2` times for a message, and at most three times.
+   * A message has `maxDeliveries - 2` such excuses, and at most three. Every eighth failure takes
+   * back a crash or restores an excuse.
    */
   readonly attempt: number;
   /**

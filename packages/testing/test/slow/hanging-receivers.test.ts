@@ -110,6 +110,25 @@ it('shares the suspects that are tried alone with workers that come later', asyn
   for (const worker of workers) worker.abort();
 });
 
+it('does not add up rare crashes until they park a group that hangs', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { down, running, delivered, start } = await setUp(broker, 16);
+  for (const group of DEAD.slice(1)) down.delete(group);
+  for (let crashes = 0; crashes < 12; crashes++) {
+    const worker = start();
+    await broker.advance('8m');
+    while (running.size === 0) await broker.advance('5s');
+    await broker.crashConsumer(worker);
+    running.clear();
+    expect((await broker.cluster.admin.groups.get('t', 's', DEAD[0])).state).not.toBe('parked');
+  }
+  down.clear();
+  const worker = start();
+  await broker.advance('1m');
+  expect(delivered).toContain(DEAD[0]);
+  worker.abort();
+});
+
 it('keeps a quarter of the handlers for healthy customers, and retries each dead one', async () => {
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
   const { attempts, down, running, delivered, start, send } = await setUp(broker, 16);
@@ -134,7 +153,7 @@ it.each([
   ['fails once and then kills', 5, 6],
   ['kills and fails in turn', 2, 3],
   ['kills and fails in turn', 3, 5],
-  ['kills and fails in turn', 5, 9],
+  ['kills and fails in turn', 5, 10],
 ])('parks only a message that %s, with maxDeliveries %i', async (kind, maxDeliveries, deathsExpected) => {
   const killsAt = (attempt: number) => (kind.endsWith('in turn') ? attempt % 2 === 1 : attempt > 1);
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });

@@ -55,7 +55,7 @@ export const FLAGS_FAILED: number = FLAG_PARKED | FLAG_DEAD_LETTERING;
 export interface Streak {
   /** The first failure, milliseconds since 1970; 0: the leader could not trust its clock. */
   readonly since: number;
-  /** How many of the failures were crashes or hangs of a consumer. */
+  /** How many of the failures were crashes or hangs of a consumer, and are not forgiven. */
   readonly crashes: number;
 }
 

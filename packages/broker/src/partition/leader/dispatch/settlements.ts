@@ -35,7 +35,7 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { extendStreak, FAILURES_MAX, isLastFailure, pauseAfter } from './retry-policy.ts';
 import { storedReplies } from './step-replies.ts';
-import { excused, hasExcuse } from './suspects.ts';
+import { afterSurvival } from './suspects.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -146,9 +146,10 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
-    if (!isCrash && hasExcuse(settings(), rows.row(row))) rows.setFlags(row, excused(rows.flags(row)));
-    const failures = Math.min(rows.failures(row) + 1, FAILURES_MAX);
-    const streak = extendStreak(clock, rows.streaks.get(key), isCrash);
+    const before = isCrash ? rows.row(row) : afterSurvival(settings(), rows.row(row));
+    rows.setFlags(row, before.flags);
+    const failures = Math.min(before.failures + 1, FAILURES_MAX);
+    const streak = extendStreak(clock, before.streak, isCrash);
     if (keepsStreaks()) rows.streaks.set(key, streak);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);

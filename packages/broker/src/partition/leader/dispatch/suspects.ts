@@ -33,6 +33,8 @@ const ALONE_MAX = 2;
  * partitions when one suspect kills it.
  */
 export const SPREAD_MILLISECONDS = 5_000;
+/** A head that is retried for a time is forgiven one death in this many failures. */
+const FORGIVING_FAILURES = 8;
 
 /** True if the row's head is a suspect that a survived failure would excuse. */
 export function hasExcuse(settings: SubscriptionSettings, { flags, streak }: Row): boolean {
@@ -57,8 +59,26 @@ export function takesAlone({ identity, suspects }: LeaseHolder): boolean {
   return !identity.announces || [...suspects].filter((lease) => lease.isTriedAlone).length < ALONE_MAX;
 }
 
-/** The flags of a suspect that is excused. The death still counts for its attempt. */
-export const excused = (flags: number): number => (flags & ~FLAG_SUSPECT) + ONE_EXCUSE;
+/**
+ * The row of a head whose holder has survived a failure, before that failure is counted. A suspect
+ * uses an excuse if it has one. The death still counts for its attempt.
+ */
+export function afterSurvival(settings: SubscriptionSettings, before: Row): Row {
+  const forgives = settings.retryForMilliseconds && (before.failures + 1) % FORGIVING_FAILURES === 0;
+  const row = forgives ? forgiven(before) : before;
+  return hasExcuse(settings, row) ? { ...row, flags: (row.flags & ~FLAG_SUSPECT) + ONE_EXCUSE } : row;
+}
+
+/**
+ * Turns a crash, or else an excused death, into an ordinary failure. Otherwise deaths with other
+ * causes would add up during a long outage, and park a head that only hangs.
+ */
+function forgiven(row: Row): Row {
+  const { failures, flags, streak } = row;
+  if (streak?.crashes) return { ...row, streak: { ...streak, crashes: streak.crashes - 1 } };
+  if ((flags & FLAGS_OF_EXCUSES) === 0) return row;
+  return { ...row, failures: failures + 1, flags: flags - ONE_EXCUSE };
+}
 
 /** Sets when a new consumer can get its first suspect. Returns the milliseconds until then. */
 export function admitLater(consumer: LeaseHolder, partition: number, now: number): number {

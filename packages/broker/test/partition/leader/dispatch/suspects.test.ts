@@ -181,6 +181,16 @@ describe('a head whose consumer survives its failure', () => {
     ['is tried together until it counts a crash', 'fail die die die', '1 2 3? 4!'],
     ['is excused three times', 'die fail die fail die fail die fail die', '1 2? 3 4? 5 6? 7 8! 9!'],
     ['stays a suspect once it has counted a crash', 'die die fail fail', '1 2? 3! 4!'],
+    [
+      'is forgiven a crash at its eighth failure',
+      `die die${' fail'.repeat(8)}`,
+      '1 2? 3! 4! 5! 6! 7! 8! 9! 10',
+    ],
+    [
+      'gets an excuse back at its eighth failure',
+      `${'die fail '.repeat(4)}fail fail fail fail fail`,
+      '1 2? 3 4? 5 6? 7 8! 9! 10! 11! 12! 13',
+    ],
     ['starts afresh after a postponement', 'die fail postpone die fail', '1 2? 3 1 2?'],
   ])('%s', async (_, ends, expected) => {
     expect(await attempts(ends)).toBe(expected);
