@@ -1156,8 +1156,8 @@ type ConsumeResponse struct {
 	// On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
 	// false at feature level 9, which can't share a timer. Below that level, every timer is shared.
 	CanShareTimers bool `protobuf:"varint,23,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
-	// Those of `suspect_runs` that need not be handled alone, whatever their attempt is: none of
-	// their failures was a death, and they have an excuse left (see README.md).
+	// Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no
+	// death counts against them, and they have an excuse left (see README.md).
 	TogetherRuns  []uint32 `protobuf:"varint,24,rep,packed,name=together_runs,json=togetherRuns,proto3" json:"together_runs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -167,7 +167,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const demand = new Demand(config.creditMessages, config.creditBytes);
     this.#pulse = new Pulse(clock);
     this.#intake = new Intake(clock, demand, this.#pulse);
-    this.#suspects = new SuspectGate(this.#intake);
+    this.#suspects = new SuspectGate(this.#intake, clock);
     const identity = {
       topic,
       subscription,

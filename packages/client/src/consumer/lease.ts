@@ -118,7 +118,7 @@ export class Lease {
   steps: LeaseSteps | null = null;
   /** Set while a suspect of this lease has its turn. */
   trial: Trial | null = null;
-  /** True while its suspect waits to be tried alone. It is then in no other group's way. */
+  /** True while its suspect waits in line for its trial. It is then in no other group's way. */
   isLinedUp = false;
   /** Last sequence that the application took. */
   taken: number;

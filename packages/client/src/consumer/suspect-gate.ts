@@ -1,3 +1,4 @@
+import type { ClientClock } from '../contracts/ports.ts';
 import type { Delivery } from './delivery.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
@@ -6,6 +7,11 @@ import type { Lease } from './lease.ts';
 const TOGETHER_MAX = 32;
 /** Attempt of a suspect without a failure. An ordinary new message has attempt 1. */
 const FIRST_TRIAL = 2;
+/**
+ * After trials together, a trial alone waits this long for more such suspects. They come in
+ * portions of the credit, and each portion would otherwise wait for a trial that may hang.
+ */
+const PAUSE_MILLISECONDS = 250;
 
 /**
  * Hands suspects to the application, over all partitions. A suspect is a message that may have
@@ -18,20 +24,26 @@ export class SuspectGate {
   /** `pass` skips the trial, so a crash counts no failure. `clear` also ends the suspicion. */
   policy: 'try' | 'pass' | 'clear' = 'try';
   readonly #intake: Intake;
+  readonly #clock: Pick<ClientClock, 'schedule'>;
   /** Suspects that are tried together, before the next trial alone. */
   readonly #first: Delivery[] = [];
   /** Suspects that are tried alone. */
   readonly #again: Delivery[] = [];
-  /** Suspects that join `#first` after the next trial alone, because they can keep coming. */
-  readonly #together: Delivery[] = [];
+  /** The groups that went ahead of `#again` and failed or were postponed, by their lease's key. */
+  readonly #passed = new Set<string>();
+  /** Suspects of those groups. They can keep coming, so they wait for the next trial alone. */
+  readonly #returned: Delivery[] = [];
   /** Suspects that the application has not got yet, by their lease. */
   readonly #kept = new Map<Lease, Delivery>();
   #trials = 0;
   /** True while a suspect is tried alone, because it has failed before. */
   #alone = false;
+  /** Set during the pause before a trial alone. */
+  #cancelPause: (() => void) | null = null;
 
-  constructor(intake: Intake) {
+  constructor(intake: Intake, clock: Pick<ClientClock, 'schedule'>) {
     this.#intake = intake;
+    this.#clock = clock;
   }
 
   /** True while it tries a suspect that has failed before. */
@@ -60,36 +72,50 @@ export class SuspectGate {
       return;
     }
     this.#kept.set(run.lease, delivery);
-    if (delivery.together || run.attempt <= FIRST_TRIAL) this.#together.push(delivery);
-    else this.#lineUp(delivery, run.lease);
+    if (!delivery.together && run.attempt > FIRST_TRIAL) this.#lineUp(this.#again, delivery, run.lease);
+    else if (this.#passed.has(run.lease.key)) this.#lineUp(this.#returned, delivery, run.lease);
+    else this.#first.push(delivery);
     this.#next();
   }
 
-  /** The line can be long while handlers are free, so it must not use up their credit. */
-  #lineUp(delivery: Delivery, lease: Lease): void {
+  /** The wait can be long while handlers are free, so it must not use up their credit. */
+  #lineUp(line: Delivery[], delivery: Delivery, lease: Lease): void {
     lease.isLinedUp = true;
     lease.freeMessageCredit();
     // A suspect whose lease has ended comes again, and its earlier copies would add up.
-    for (const waiting of this.#again.splice(0)) {
+    for (const waiting of line.splice(0)) {
       const [run] = waiting.runs;
       if (run?.left === 0) this.#drop(run.lease);
-      else this.#again.push(waiting);
+      else line.push(waiting);
     }
-    this.#again.push(delivery);
+    line.push(delivery);
   }
 
   #next(): void {
     while (!this.#intake.over) {
-      if (this.#again.length === 0) this.#admitTogether();
+      if (this.#again.length === 0) this.#admitReturned();
       const first = !this.#alone && this.#trials < TOGETHER_MAX ? this.#first.shift() : undefined;
-      const delivery = first ?? (this.#trials === 0 ? this.#again.shift() : undefined);
+      const mayTryAlone = this.#trials === 0 && this.#cancelPause === null;
+      const delivery = first ?? (mayTryAlone ? this.#again.shift() : undefined);
       if (delivery === undefined) return;
       this.#try(delivery, first === undefined);
     }
   }
 
-  #admitTogether(): void {
-    for (const delivery of this.#together.splice(0)) this.#first.push(delivery);
+  #admitReturned(): void {
+    this.#passed.clear();
+    for (const delivery of this.#returned.splice(0)) this.#first.push(delivery);
+  }
+
+  /** A trial together has ended while another suspect waits to be tried alone. */
+  #notePassed({ failure, key }: Lease): void {
+    if (failure !== null) this.#passed.add(key);
+    this.#cancelPause?.();
+    const end = (): void => {
+      this.#cancelPause = null;
+      this.#next();
+    };
+    this.#cancelPause = this.#clock.schedule(PAUSE_MILLISECONDS, end, 'pause');
   }
 
   #try(delivery: Delivery, alone: boolean): void {
@@ -108,7 +134,8 @@ export class SuspectGate {
         this.#drop(lease);
         this.#trials--;
         this.#alone = false;
-        if (alone) this.#admitTogether();
+        if (alone) this.#admitReturned();
+        else if (this.#again.length > 0 && !this.#intake.over) this.#notePassed(lease);
         this.#next();
       },
     });

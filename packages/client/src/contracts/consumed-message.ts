@@ -41,9 +41,8 @@ export interface ConsumedMessage extends StoredMessage {
    * becomes a *suspect*. That counts no failure. Each further crash counts one for the suspects
    * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
    * so only the message that causes the crashes parks its group. With `retryFor`, a suspect
-   * that has counted no crash is tried with others, and an ordinary failure ends its suspicion.
-   * A message has `maxDeliveries - 2` such excuses, and at most three. Every eighth failure takes
-   * back a crash or restores an excuse.
+   * without a counted crash is tried with others, and an ordinary failure ends its suspicion.
+   * A message has `maxDeliveries - 2` such excuses, and at most three.
    */
   readonly attempt: number;
   /**

@@ -1,4 +1,8 @@
-import { decodeConsumeResponse, encodeConsumeResponse } from '@seriatim/protocol';
+import {
+  decodeConsumeResponse,
+  encodeConsumeResponse,
+  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
+} from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { CreditAccount } from '../../src/consumer/credit.ts';
 import { DeliveredRun } from '../../src/consumer/delivery.ts';
@@ -13,7 +17,15 @@ const MESSAGE = Buffer.from([0x7a, 1, 0x61]);
 function setUp() {
   const clock = { now: () => 0, random: () => 0.5, schedule: () => () => {}, soon: () => {} };
   const intake = new Intake(clock, new Demand(10), new Pulse(clock));
-  const gate = new SuspectGate(intake);
+  const pauses = new Set<() => void>();
+  const schedule = (_: number, task: () => void) => {
+    pauses.add(task);
+    return () => void pauses.delete(task);
+  };
+  const endPause = (): void => {
+    for (const task of [...pauses]) if (pauses.delete(task)) task();
+  };
+  const gate = new SuspectGate(intake, { schedule });
   const account = new CreditAccount({ demand: { messages: 10 }, bytes: 1_000, streams: 1 });
   account.grant();
   const announced: string[] = [];
@@ -63,12 +75,12 @@ function setUp() {
   };
   const sequence = (): number | undefined => intake.take()?.runs[0]?.take(0)?.sequence;
   const take = (): string | undefined => intake.take()?.runs[0]?.take(0)?.group;
-  return { suspect, more, sequence, take, announced, account, stream };
+  return { suspect, more, sequence, take, announced, account, stream, endPause };
 }
 
 describe('suspects', () => {
   it('are tried together the first time, and alone when one of them may have killed a consumer', () => {
-    const { suspect, take, announced } = setUp();
+    const { suspect, take, announced, endPause } = setUp();
     const again = suspect('again');
     const firsts = ['a', 'b', 'c'].map((group) => suspect(group, 2));
     expect(announced).toEqual(['again']);
@@ -78,6 +90,7 @@ describe('suspects', () => {
     suspect('later');
     expect([take(), take(), take(), take()]).toEqual(['a', 'b', 'c', undefined]);
     for (const one of firsts) one.ack(1);
+    endPause();
     expect(announced.at(-1)).toBe('later');
   });
 
@@ -95,22 +108,34 @@ describe('suspects', () => {
 
   it.each([
     [2, false],
-    [2, true],
     [9, true],
-  ])('of attempt %i (together: %s) take turns with those tried alone', (attempt, together) => {
-    const { suspect, announced } = setUp();
-    const a = suspect('a', attempt, together);
-    const alone = [suspect('x'), suspect('y')];
-    const later = [suspect('b', attempt, together), suspect('c', attempt, together)];
-    a.ack(1);
-    expect(announced).toEqual(['a', 'x']);
-    alone[0].ack(1);
-    suspect('d', attempt, together);
-    expect(announced).toEqual(['a', 'x', 'b', 'c']);
-    for (const one of later) one.ack(1);
-    alone[1].ack(1);
-    expect(announced).toEqual(['a', 'x', 'b', 'c', 'y', 'd']);
-  });
+  ])(
+    'of attempt %i (together: %s) go ahead of one that is tried alone, but only once',
+    (attempt, together) => {
+      const { suspect, announced, endPause } = setUp();
+      const postpone = (lease: Lease) =>
+        lease.fail({
+          kind: SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
+          sequence: 1,
+          milliseconds: 1,
+          reason: '',
+        });
+      const a = suspect('a', attempt, together);
+      const alone = [suspect('x'), suspect('y')];
+      const b = suspect('b', attempt, together);
+      postpone(a);
+      const returned = suspect('a', attempt, together);
+      b.ack(1);
+      suspect('c', attempt, together).ack(1);
+      expect(announced).toEqual(['a', 'b', 'c']);
+      endPause();
+      alone[0].ack(1);
+      postpone(returned);
+      suspect('a', attempt, together);
+      endPause();
+      expect(announced).toEqual(['a', 'b', 'c', 'x', 'a', 'y']);
+    },
+  );
 
   it('that wait to be tried alone hold no credit for messages, and none for bytes after their lease', () => {
     const { suspect, account } = setUp();

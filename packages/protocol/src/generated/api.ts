@@ -2551,8 +2551,8 @@ export interface ConsumeResponse {
    */
   readonly canShareTimers: boolean;
   /**
-   * Those of `suspect_runs` that need not be handled alone, whatever their attempt is: none of
-   * their failures was a death, and they have an excuse left (see README.md).
+   * Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no death
+   * counts against them, and they have an excuse left (see README.md).
    */
   readonly togetherRuns?: readonly number[];
 }

@@ -92,6 +92,24 @@ it('serves healthy customers while more suspects wait for their turn than it has
   worker.abort();
 });
 
+it('tries all healthy suspects of a crash before the next one that hangs alone', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { delivered, down, start, send } = await setUp(broker, 16);
+  const healthy = Array.from({ length: 140 }, (_, at) => `healthy-${at}`);
+  for (const group of healthy) down.add(group);
+  for (let crashes = 0; crashes < 3; crashes++) {
+    if (crashes === 2) await send(healthy);
+    const worker = start(200);
+    await broker.advance('1s');
+    await broker.crashConsumer(worker);
+  }
+  for (const group of healthy) down.delete(group);
+  const worker = start();
+  await broker.advance('35s');
+  expect(delivered.sort()).toEqual(healthy.sort());
+  worker.abort();
+});
+
 it('shares the suspects that are tried alone with workers that come later', async () => {
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
   const { running, start } = await setUp(broker, 16);
@@ -153,7 +171,7 @@ it.each([
   ['fails once and then kills', 5, 6],
   ['kills and fails in turn', 2, 3],
   ['kills and fails in turn', 3, 5],
-  ['kills and fails in turn', 5, 10],
+  ['kills and fails in turn', 5, 9],
 ])('parks only a message that %s, with maxDeliveries %i', async (kind, maxDeliveries, deathsExpected) => {
   const killsAt = (attempt: number) => (kind.endsWith('in turn') ? attempt % 2 === 1 : attempt > 1);
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
@@ -178,4 +196,29 @@ it.each([
   }
   expect(deaths).toBe(deathsExpected);
   expect(await stateOf('slow')).not.toBe('parked');
+});
+
+it('parks a message that throws at once and kills at every ninth attempt, not a long one beside it', async () => {
+  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  const { cluster } = broker;
+  const { groups, subscriptions, topics } = cluster.admin;
+  await topics.create({ name: 't' });
+  await subscriptions.create({ topic: 't', name: 's', retryFor: '3d', backoffMax: '2s' });
+  for (const group of ['killer', 'long']) await cluster.producer().send('t', { group, value: '' });
+  const stateOf = async (group: string) => (await groups.get('t', 's', group)).state;
+  let kills = false;
+  const handle = async ({ group, attempt, signal }: ConsumedMessage): Promise<void> => {
+    if (group === 'killer' && attempt % 9 !== 0) throw new Error('not yet');
+    kills ||= group === 'killer';
+    await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+  };
+  for (let deaths = 0; deaths < 12 && (await stateOf('killer')) !== 'parked'; deaths++) {
+    const worker = cluster.consumer({ topic: 't', subscription: 's' });
+    worker.run(handle, { handlerTimeout: '1m' }).catch(() => {});
+    for (kills = false; !kills; ) await broker.advance('2s');
+    await broker.crashConsumer(worker);
+    await broker.advance('5s');
+  }
+  expect(await stateOf('long')).not.toBe('parked');
+  expect(await stateOf('killer')).toBe('parked');
 });

@@ -816,8 +816,8 @@ class ConsumeResponse(google.protobuf.message.Message):
 
     @property
     def together_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
-        """Those of `suspect_runs` that need not be handled alone, whatever their attempt is: none of
-        their failures was a death, and they have an excuse left (see README.md).
+        """Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no
+        death counts against them, and they have an excuse left (see README.md).
         """
 
     def __init__(

@@ -169,7 +169,7 @@ export class GroupQueues {
    */
   grantSuspects(consumer: LeaseHolder, share: number): void {
     const { clock } = this.#options;
-    if (this.suspects.length === 0 || clock.now() < consumer.suspectsFrom) return;
+    if ((this.suspects.length === 0 && !this.suspects.hasLine) || clock.now() < consumer.suspectsFrom) return;
     let left = Math.min(share, consumer.sink.creditMessages);
     while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
       const key = this.suspects.shift(takesAlone(consumer));

@@ -146,7 +146,8 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
-    const before = isCrash ? rows.row(row) : afterSurvival(settings(), rows.row(row));
+    const elapsed = lease === null ? 0 : clock.now() - lease.progressAt;
+    const before = isCrash ? rows.row(row) : afterSurvival(settings(), rows.row(row), elapsed);
     rows.setFlags(row, before.flags);
     const failures = Math.min(before.failures + 1, FAILURES_MAX);
     const streak = extendStreak(clock, before.streak, isCrash);

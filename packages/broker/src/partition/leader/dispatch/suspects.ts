@@ -5,7 +5,7 @@
  * failure.
  *
  * Consumers try suspects with failures one at a time. In a long outage, one death would thus leave
- * one handler for all groups that time out. So with `retryFor`, a suspect that has counted no crash
+ * one handler for all groups that time out. So with `retryFor`, a suspect without a counted crash
  * is tried together with others, and is *excused* if its holder survives a failure. A head has
  * few excuses, so that one which kills only some of its holders is still found.
  */
@@ -33,8 +33,10 @@ const ALONE_MAX = 2;
  * partitions when one suspect kills it.
  */
 export const SPREAD_MILLISECONDS = 5_000;
-/** A head that is retried for a time is forgiven one death in this many failures. */
+/** With `retryFor`, each failure whose number is a multiple of this can take back a crash. */
 const FORGIVING_FAILURES = 8;
+/** A head whose attempts are shorter is seldom in a handler by chance when its holder dies. */
+const FORGIVING_MILLISECONDS_MIN = 1_000;
 
 /** True if the row's head is a suspect that a survived failure would excuse. */
 export function hasExcuse(settings: SubscriptionSettings, { flags, streak }: Row): boolean {
@@ -51,6 +53,7 @@ const excusesMax = (settings: SubscriptionSettings): number =>
 
 /** True if consumers try the row's suspect apart from all others, because it has failed before. */
 export function isTriedAlone(settings: SubscriptionSettings, row: Row): boolean {
+  if ((row.flags & FLAG_SUSPECT) === 0) return false;
   return (row.failures > 0 || (row.flags & FLAGS_OF_EXCUSES) !== 0) && !hasExcuse(settings, row);
 }
 
@@ -60,24 +63,18 @@ export function takesAlone({ identity, suspects }: LeaseHolder): boolean {
 }
 
 /**
- * The row of a head whose holder has survived a failure, before that failure is counted. A suspect
- * uses an excuse if it has one. The death still counts for its attempt.
+ * The row of a head whose attempt has failed after `milliseconds` without a crash, before that
+ * failure is counted. A suspect uses an excuse if it has one; the death still counts for its
+ * attempt. A head that hangs is forgiven a crash now and then. Otherwise deaths with other causes
+ * would add up during a long outage, and park it.
  */
-export function afterSurvival(settings: SubscriptionSettings, before: Row): Row {
-  const forgives = settings.retryForMilliseconds && (before.failures + 1) % FORGIVING_FAILURES === 0;
-  const row = forgives ? forgiven(before) : before;
-  return hasExcuse(settings, row) ? { ...row, flags: (row.flags & ~FLAG_SUSPECT) + ONE_EXCUSE } : row;
-}
-
-/**
- * Turns a crash, or else an excused death, into an ordinary failure. Otherwise deaths with other
- * causes would add up during a long outage, and park a head that only hangs.
- */
-function forgiven(row: Row): Row {
-  const { failures, flags, streak } = row;
-  if (streak?.crashes) return { ...row, streak: { ...streak, crashes: streak.crashes - 1 } };
-  if ((flags & FLAGS_OF_EXCUSES) === 0) return row;
-  return { ...row, failures: failures + 1, flags: flags - ONE_EXCUSE };
+export function afterSurvival(settings: SubscriptionSettings, before: Row, milliseconds: number): Row {
+  const { failures, flags, streak } = before;
+  if (!settings.retryForMilliseconds) return before;
+  const forgives = (failures + 1) % FORGIVING_FAILURES === 0 && milliseconds >= FORGIVING_MILLISECONDS_MIN;
+  const row =
+    forgives && streak?.crashes ? { ...before, streak: { ...streak, crashes: streak.crashes - 1 } } : before;
+  return hasExcuse(settings, row) ? { ...row, flags: (flags & ~FLAG_SUSPECT) + ONE_EXCUSE } : row;
 }
 
 /** Sets when a new consumer can get its first suspect. Returns the milliseconds until then. */

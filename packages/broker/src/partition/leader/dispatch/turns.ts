@@ -54,6 +54,8 @@ export class Turns {
     const isRetryWanted = declined.size > 0 && consumers.some((one) => this.#retriesFor(one) > 0);
     const available = (): number => ready.length + (isRetryWanted ? declined.size : 0);
     let delivered = false;
+    // The line can stand for days. In the loop below, it would keep the same consumer first.
+    if (suspects.hasLine) for (const one of consumers) if (one.hasCredit) this.#groups.grantSuspects(one, 1);
     if (available() + suspects.length > 0) {
       let willing = 0;
       for (const consumer of consumers) if (consumer.hasCredit) willing++;

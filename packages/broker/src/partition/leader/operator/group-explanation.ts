@@ -94,7 +94,7 @@ function nextOfGroup(dispatcher: SubscriptionDispatcher, key: GroupKey, state: n
   if (state === GROUP_STATE_HELD && groups.active.get(key)?.lease?.awaitsTrial) return NEXT_IF_SUSPECT;
   if (state !== GROUP_STATE_READY) return nextOf(dispatcher, state);
   if (timers?.waits(key) === true) return NEXT_IF_TIMER_IS_DUE;
-  if (consumers.length > 0 && !groups.active.has(key) && groups.suspects.isDeclined(key))
+  if (consumers.length > 0 && !groups.active.has(key) && groups.suspects.isInLine(key))
     return NEXT_IF_SUSPECT;
   const waitsAsRetry = groups.active.has(key) ? groups.declined.has(key) : groups.dueRetries.has(key);
   if (consumers.length > 0 && waitsAsRetry) return NEXT_IF_MANY_RETRY;
@@ -114,7 +114,7 @@ function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince:
 function crashNote({ settings }: SubscriptionDispatcher, { streak }: Row): string {
   if (!streak?.crashes) return '';
   const left = Math.max(1, crashesMax(settings()) - streak.crashes);
-  return ` Its consumer has died or hung ${count(streak.crashes, 'time')} while handling it. After ${left} more, the retries end.`;
+  return ` Its consumer has lately died or hung ${count(streak.crashes, 'time')} while handling it. After ${left} more, the retries end.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */

@@ -167,7 +167,8 @@ describe('a head whose consumer survives its failure', () => {
       const [head] = one.open;
       seen.push(`${head.attempts}${head.together ? '?' : head.suspect ? '!' : ''}`);
       if (head.suspect) one.begin(head);
-      if (end === 'fail') one.nack(head, 10_000);
+      if (end === 'hang') await pass(setup, 1_000);
+      if (end === 'fail' || end === 'hang') one.nack(head, 10_000);
       if (end === 'postpone') one.postpone(head, 10_000);
       await progress(setup);
       await die(setup, one);
@@ -183,14 +184,10 @@ describe('a head whose consumer survives its failure', () => {
     ['stays a suspect once it has counted a crash', 'die die fail fail', '1 2? 3! 4!'],
     [
       'is forgiven a crash at its eighth failure',
-      `die die${' fail'.repeat(8)}`,
+      `die die${' hang'.repeat(8)}`,
       '1 2? 3! 4! 5! 6! 7! 8! 9! 10',
     ],
-    [
-      'gets an excuse back at its eighth failure',
-      `${'die fail '.repeat(4)}fail fail fail fail fail`,
-      '1 2? 3 4? 5 6? 7 8! 9! 10! 11! 12! 13',
-    ],
+    ['is not forgiven if it fails at once', `die die${' fail'.repeat(8)}`, '1 2? 3! 4! 5! 6! 7! 8! 9! 10!'],
     ['starts afresh after a postponement', 'die fail postpone die fail', '1 2? 3 1 2?'],
   ])('%s', async (_, ends, expected) => {
     expect(await attempts(ends)).toBe(expected);
@@ -289,8 +286,9 @@ describe('a group that was handed out to a consumer', () => {
   });
 });
 
-it('gives a consumer two suspects that are tried alone, in turn, and other suspects beside them', async () => {
-  const setup = await subscribed();
+/** Makes five suspects that are tried alone, and `x`, which is tried for the first time. */
+async function lineUp(): Promise<Setup> {
+  const setup = await subscribed({}, {}, {}, { featureLevel: () => 10 });
   await produce(setup, 'a1 b1 c1 d1 e1');
   await die(setup, await consumer(setup, 'first'));
   const second = await consumer(setup, 'second');
@@ -299,6 +297,31 @@ it('gives a consumer two suspects that are tried alone, in turn, and other suspe
   await produce(setup, 'x1');
   await die(setup, second);
   await pass(setup, GONE_MILLISECONDS);
+  return setup;
+}
+
+it('serves the consumers in turn while suspects wait in line', async () => {
+  const setup = await lineUp();
+  const both = [await consumer(setup, 'one'), await consumer(setup, 'two')];
+  for (const group of 'klmnopqrstuv') await produce(setup, `${group}1`);
+  expect(both.map(({ all }) => all.filter(({ suspect }) => !suspect).length)).toEqual([6, 6]);
+});
+
+it("takes a suspect out of the line after an operator's retry", async () => {
+  const setup = await lineUp();
+  const one = await consumer(setup, 'one');
+  const waiting = [...'abcde'].findLast((group) => !one.all.map(groupOf).includes(group)) as string;
+  const retry = { type: 'retry', headSequence: 1, withRetrying: true, anyWaiting: true, who: '', why: '' };
+  await Promise.all([
+    setup.partition.administration.act(1, waiting, retry, setup.clock.time + 1_000),
+    turn(setup),
+  ]);
+  await pass(setup, 10);
+  expect(one.all.map(groupOf)).toContain(waiting);
+});
+
+it('gives a consumer two suspects that are tried alone, in turn, and other suspects beside them', async () => {
+  const setup = await lineUp();
   await produce(setup, 'y1');
   await die(setup, await consumer(setup, 'third'));
   const fourth = await consumer(setup, 'fourth');
