@@ -327,6 +327,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    */
   stop(): void {
     this.#intake.close();
+    this.#suspects.stop();
     for (const lease of this.#leases.all()) lease.release();
   }
 
@@ -416,6 +417,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
 
   #beat(now: number): void {
     this.#keeper.look(now, 0);
+    this.#suspects.look();
     // What a handler waits for may have arrived during a stall.
     if (!this.#pulse.stalled) this.#watch?.look(now);
   }
@@ -426,6 +428,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    */
   #shut(code: string): void {
     this.#intake.close();
+    this.#suspects.stop();
     this.#pulse.stop();
     this.#streams.cancel();
     for (const lease of [...this.#leases.all(), ...this.#leases.failing]) {

@@ -1,3 +1,4 @@
+import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
 import type { ClientClock } from '../contracts/ports.ts';
 import type { Delivery } from './delivery.ts';
 import type { Intake } from './intake.ts';
@@ -18,7 +19,7 @@ const PAUSE_MILLISECONDS = 250;
  * killed the consumer that had it before. Each is taken only after its broker has noted that its
  * handling begins. So if this process dies, the broker knows which ones it was handling. Suspects
  * are tried together the first time, or if their broker says so. The others are tried alone.
- * Everything else flows beside them.
+ * Each of the former can pass such a suspect once. Everything else flows beside them.
  */
 export class SuspectGate {
   /** `pass` skips the trial, so a crash counts no failure. `clear` also ends the suspicion. */
@@ -78,20 +79,34 @@ export class SuspectGate {
     this.#next();
   }
 
+  /** Call this regularly, because the lease of a waiting suspect can end unnoticed. */
+  look(): void {
+    if (this.#returned.length > 0) this.#next();
+  }
+
+  stop(): void {
+    this.#cancelPause?.();
+  }
+
   /** The wait can be long while handlers are free, so it must not use up their credit. */
   #lineUp(line: Delivery[], delivery: Delivery, lease: Lease): void {
     lease.isLinedUp = true;
     lease.freeMessageCredit();
-    // A suspect whose lease has ended comes again, and its earlier copies would add up.
+    this.#dropEnded(line);
+    line.push(delivery);
+  }
+
+  /** A suspect whose lease has ended comes again, and its earlier copies would add up. */
+  #dropEnded(line: Delivery[]): void {
     for (const waiting of line.splice(0)) {
       const [run] = waiting.runs;
       if (run?.left === 0) this.#drop(run.lease);
       else line.push(waiting);
     }
-    line.push(delivery);
   }
 
   #next(): void {
+    this.#dropEnded(this.#again);
     while (!this.#intake.over) {
       if (this.#again.length === 0) this.#admitReturned();
       const first = !this.#alone && this.#trials < TOGETHER_MAX ? this.#first.shift() : undefined;
@@ -109,7 +124,7 @@ export class SuspectGate {
 
   /** A trial together has ended while another suspect waits to be tried alone. */
   #notePassed({ failure, key }: Lease): void {
-    if (failure !== null) this.#passed.add(key);
+    if (failure !== null && failure.kind !== SETTLEMENT_KIND_RELEASE) this.#passed.add(key);
     this.#cancelPause?.();
     const end = (): void => {
       this.#cancelPause = null;

@@ -14,6 +14,14 @@ import { SuspectGate } from '../../src/consumer/suspect-gate.ts';
 
 const MESSAGE = Buffer.from([0x7a, 1, 0x61]);
 
+const postpone = (lease: Lease) =>
+  lease.fail({
+    kind: SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
+    sequence: 1,
+    milliseconds: 1,
+    reason: '',
+  });
+
 function setUp() {
   const clock = { now: () => 0, random: () => 0.5, schedule: () => () => {}, soon: () => {} };
   const intake = new Intake(clock, new Demand(10), new Pulse(clock));
@@ -75,7 +83,7 @@ function setUp() {
   };
   const sequence = (): number | undefined => intake.take()?.runs[0]?.take(0)?.sequence;
   const take = (): string | undefined => intake.take()?.runs[0]?.take(0)?.group;
-  return { suspect, more, sequence, take, announced, account, stream, endPause };
+  return { suspect, more, sequence, take, announced, account, stream, endPause, gate, pauses };
 }
 
 describe('suspects', () => {
@@ -113,13 +121,6 @@ describe('suspects', () => {
     'of attempt %i (together: %s) go ahead of one that is tried alone, but only once',
     (attempt, together) => {
       const { suspect, announced, endPause } = setUp();
-      const postpone = (lease: Lease) =>
-        lease.fail({
-          kind: SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
-          sequence: 1,
-          milliseconds: 1,
-          reason: '',
-        });
       const a = suspect('a', attempt, together);
       const alone = [suspect('x'), suspect('y')];
       const b = suspect('b', attempt, together);
@@ -136,6 +137,36 @@ describe('suspects', () => {
       expect(announced).toEqual(['a', 'b', 'c', 'x', 'a', 'y']);
     },
   );
+
+  it('that were given back untried still go ahead', () => {
+    const { suspect, announced } = setUp();
+    suspect('long', 2);
+    suspect('x');
+    suspect('a', 2).release();
+    suspect('a', 2);
+    expect(announced).toEqual(['long', 'a', 'a']);
+  });
+
+  it('that have returned do not wait for one whose lease has ended', () => {
+    const { suspect, announced, gate } = setUp();
+    suspect('long', 2);
+    const x = suspect('x');
+    postpone(suspect('a', 2));
+    suspect('a', 2);
+    x.end('LEASE_LOST');
+    gate.look();
+    expect(announced).toEqual(['long', 'a', 'a']);
+  });
+
+  it('leave no timer behind when the consumer stops', () => {
+    const { suspect, gate, pauses } = setUp();
+    const a = suspect('a', 2);
+    suspect('x');
+    a.ack(1);
+    expect(pauses.size).toBe(1);
+    gate.stop();
+    expect(pauses.size).toBe(0);
+  });
 
   it('that wait to be tried alone hold no credit for messages, and none for bytes after their lease', () => {
     const { suspect, account } = setUp();

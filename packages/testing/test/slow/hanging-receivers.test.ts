@@ -124,7 +124,7 @@ it('shares the suspects that are tried alone with workers that come later', asyn
   await broker.advance('1s');
   const { groups } = broker.cluster.admin;
   const tried = await Promise.all([...running].map((group) => groups.get('t', 's', group)));
-  expect(tried.filter(({ next }) => next.includes('died or hung 1 time'))).toHaveLength(3);
+  expect(tried.filter(({ next }) => next.includes('count against it: 1.'))).toHaveLength(3);
   for (const worker of workers) worker.abort();
 });
 

@@ -114,7 +114,7 @@ function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince:
 function crashNote({ settings }: SubscriptionDispatcher, { streak }: Row): string {
   if (!streak?.crashes) return '';
   const left = Math.max(1, crashesMax(settings()) - streak.crashes);
-  return ` Its consumer has lately died or hung ${count(streak.crashes, 'time')} while handling it. After ${left} more, the retries end.`;
+  return ` Crashes or hangs of its consumer that count against it: ${streak.crashes}. After ${left} more, the retries end.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */

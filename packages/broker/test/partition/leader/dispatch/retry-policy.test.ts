@@ -108,9 +108,7 @@ it('counts only crashes for maxDeliveries, also through a restart', async () => 
 it('explains that crashes end the retries before their time', async () => {
   const { attempt } = await setUp(HOUR);
   await attempt('crash');
-  expect((await attempt('crash')).next).toContain(
-    'hung 1 time while handling it. After 1 more, the retries end',
-  );
+  expect((await attempt('crash')).next).toContain('count against it: 1. After 1 more, the retries end');
 });
 
 it('counts the crashes between postponements that keep the failures, and only those', async () => {
