@@ -19,7 +19,8 @@ const PAUSE_MILLISECONDS = 250;
  * killed the consumer that had it before. Each is taken only after its broker has noted that its
  * handling begins. So if this process dies, the broker knows which ones it was handling. Suspects
  * are tried together the first time, or if their broker says so. The others are tried alone.
- * Each of the former can pass such a suspect once. Everything else flows beside them.
+ * Trials together go first, but a suspect that then fails or is postponed waits for the next trial
+ * alone. Everything else flows beside them.
  */
 export class SuspectGate {
   /** `pass` skips the trial, so a crash counts no failure. `clear` also ends the suspicion. */
@@ -124,7 +125,9 @@ export class SuspectGate {
 
   /** A trial together has ended while another suspect waits to be tried alone. */
   #notePassed({ failure, key }: Lease): void {
-    if (failure !== null && failure.kind !== SETTLEMENT_KIND_RELEASE) this.#passed.add(key);
+    // It was not tried. A remote worker can give it back again and again, so no pause follows.
+    if (failure?.kind === SETTLEMENT_KIND_RELEASE) return;
+    if (failure !== null) this.#passed.add(key);
     this.#cancelPause?.();
     const end = (): void => {
       this.#cancelPause = null;

@@ -147,6 +147,14 @@ describe('suspects', () => {
     expect(announced).toEqual(['long', 'a', 'a']);
   });
 
+  it('that are given back cause no pause, because that can repeat without end', () => {
+    const { suspect, announced } = setUp();
+    const a = suspect('a', 2);
+    suspect('x');
+    a.release();
+    expect(announced).toEqual(['a', 'x']);
+  });
+
   it('that have returned do not wait for one whose lease has ended', () => {
     const { suspect, announced, gate } = setUp();
     suspect('long', 2);
@@ -158,7 +166,7 @@ describe('suspects', () => {
     expect(announced).toEqual(['long', 'a', 'a']);
   });
 
-  it('leave no timer behind when the consumer stops', () => {
+  it('leave no timer behind when the gate stops', () => {
     const { suspect, gate, pauses } = setUp();
     const a = suspect('a', 2);
     suspect('x');

@@ -54,7 +54,7 @@ export class Turns {
     const isRetryWanted = declined.size > 0 && consumers.some((one) => this.#retriesFor(one) > 0);
     const available = (): number => ready.length + (isRetryWanted ? declined.size : 0);
     let delivered = false;
-    // If the loop below served the line, it would make full circles, and `#next` would not rotate.
+    // If the line kept the loop below going, each round would begin with the same consumer.
     if (suspects.hasLine) for (const one of consumers) if (one.hasCredit) this.#groups.grantSuspects(one, 1);
     if (available() + suspects.length > 0) {
       let willing = 0;
