@@ -36,6 +36,7 @@ def waking(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
     A signal itself does not wake the loop if it comes just before the loop sleeps, or if another
     thread takes it.
     """
+    timer: asyncio.TimerHandle
 
     def wake() -> None:
         nonlocal timer
