@@ -26,8 +26,15 @@ const BYTES = new Set(['OrderedProduce', 'OrderedProduceStream', 'Produce', 'Con
 const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'OrderedProduceCall']);
 /** Messages whose Message stays bytes. */
 const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
-/** Fields that a request got after its release. Programs that leave them out must still compile. */
+/** Fields that most messages leave out. */
 const OPTIONAL = new Set([
+  'FetchRequest.wholeTopic',
+  'FetchResponse.afterPartitions',
+  'FetchResponse.afterOffsets',
+  'Reply.refused',
+  'RecordedReply.refused',
+  'CallAnswer.refused',
+  'ConsumeResponse.canRefuse',
   'CancelTimerRequest.dueMs',
   'CancelTimerRequest.subscription',
   'DeleteTopicRequest.discardEmits',

@@ -27,7 +27,7 @@ import type { TrafficLoads } from './route-table.ts';
  * The newest format and behaviour that this program knows. A new cluster begins at this level. An
  * upgraded one gets it when an operator finishes the upgrade.
  */
-export const FEATURE_LEVEL = 10;
+export const FEATURE_LEVEL = 11;
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */

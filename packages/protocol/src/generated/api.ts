@@ -1341,6 +1341,43 @@ export interface CreateTopicResponse {
   readonly hint: string;
 }
 
+export interface DeclareTopicRequest {
+  readonly topic: CreateTopicRequest | null;
+  /**
+   * The settings that the caller has given, by the names of their fields, such as `retention_ms`.
+   * Only these are compared, also if they are 0.
+   */
+  readonly named: readonly string[];
+  /** False: a topic that exists stays as it is. True: its settings rise in the safe direction. */
+  readonly ensure: boolean;
+}
+
+export interface DeclareTopicResponse {
+  readonly topic: TopicInfo | null;
+  readonly report: DeclarationReport | null;
+}
+
+/** What a declaration has done. */
+export interface DeclarationReport {
+  /** It was missing. */
+  readonly created: boolean;
+  /** The settings that have changed. */
+  readonly changed: readonly SettingDifference[];
+  /** The settings that differ from the request, and stay as they are. */
+  readonly kept: readonly SettingDifference[];
+}
+
+/** A setting whose value was not the wanted one. */
+export interface SettingDifference {
+  /** The name of its field, such as `retention_ms`. */
+  readonly setting: string;
+  /**
+   * Both as the command line takes them: `30d`, `forever`, `0`, `8`, `true`, `park`, `mail,audit`.
+   */
+  readonly found: string;
+  readonly wanted: string;
+}
+
 export interface TopicInfo {
   readonly name: string;
   /** The id is never reused, even if the name is. */
@@ -1905,6 +1942,13 @@ export interface FetchRequest {
    * `notices` and `follow_group` can't begin at an offset.
    */
   readonly position?: string;
+  /**
+   * The reader merges this stream with those of the topic's other partitions, and needs each group
+   * in order: see `FetchResponse.after_partitions`. Only without `group`. The stream then always
+   * says how far it is: its first response comes at once, and it reports offsets that it has passed
+   * without a message before it waits or ends.
+   */
+  readonly wholeTopic?: boolean;
 }
 
 /**
@@ -1974,6 +2018,14 @@ export interface FetchResponse {
    * is "pPARTITION:NEXT_OFFSET:TIMESTAMP:HISTORY", where NEXT_OFFSET is its offset plus 1.
    */
   readonly history?: string;
+  /**
+   * Only with `whole_topic`; parallel. Groups of this response have earlier messages in these
+   * partitions, below these offsets. Hold this stream until you have handed out each of those
+   * partitions up to its offset. If a read with `until_end` can't get that far there, end this
+   * stream too, without this response: its messages were stored after the read began.
+   */
+  readonly afterPartitions?: readonly number[];
+  readonly afterOffsets?: readonly number[];
 }
 
 export interface GetRouteRequest {
@@ -2267,6 +2319,11 @@ export interface Reply {
   readonly sequence: number;
   /** Up to 64 KiB. It may be empty. */
   readonly value: Uint8Array;
+  /**
+   * The step refuses the call, so its caller gets an error that carries `value`. On a Consume
+   * stream, send it only if the delivery has `can_refuse`.
+   */
+  readonly refused?: boolean;
 }
 
 export interface Emit {
@@ -2555,6 +2612,11 @@ export interface ConsumeResponse {
    * counts against them, and they have an excuse left (see README.md).
    */
   readonly togetherRuns?: readonly number[];
+  /**
+   * On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
+   * feature level 11 on.
+   */
+  readonly canRefuse?: boolean;
 }
 
 export interface ConsumeEvent {
@@ -2687,6 +2749,18 @@ export interface CreateSubscriptionResponse {
    * A setting that is 0, false or empty in the request names nothing.
    */
   readonly hint: string;
+}
+
+export interface DeclareSubscriptionRequest {
+  readonly subscription: CreateSubscriptionRequest | null;
+  /** As in DeclareTopicRequest. */
+  readonly named: readonly string[];
+  readonly ensure: boolean;
+}
+
+export interface DeclareSubscriptionResponse {
+  readonly subscription: SubscriptionInfo | null;
+  readonly report: DeclarationReport | null;
 }
 
 export interface AlterSubscriptionRequest {
@@ -3278,6 +3352,10 @@ export interface CallAnswer {
    * certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
    */
   readonly stepOutcome?: string;
+  /**
+   * The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED.
+   */
+  readonly refused?: boolean;
 }
 
 export interface AwaitRepliesRequest {
@@ -3830,6 +3908,8 @@ export interface RecordedReply {
   /** The message that it answers. */
   readonly sequence: number;
   readonly value: Excerpt | null;
+  /** As in Reply. */
+  readonly refused?: boolean;
 }
 
 export type ListNodesRequest = Record<never, never>;

@@ -342,6 +342,8 @@ export function writeFetchResponse(writer: WireWriter, from: Fields<FetchRespons
   writer.stringField(14, from.resetReason ?? '');
   writer.stringField(16, from.position ?? '');
   writer.stringField(17, from.history ?? '');
+  writer.packedField(18, from.afterPartitions ?? NONE);
+  writer.packedField(19, from.afterOffsets ?? NONE);
 }
 
 /** {@link FetchResponse} as read. */
@@ -365,6 +367,8 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
   let resetReason: string = '';
   let position: string = '';
   let history: string = '';
+  const afterPartitions: number[] = [];
+  const afterOffsets: number[] = [];
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -393,10 +397,12 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
       case 114: resetReason = reader.string(); break;
       case 130: position = reader.string(); break;
       case 138: history = reader.string(); break;
+      case 146: case 144: reader.repeated(tag & 7, afterPartitions); break;
+      case 154: case 152: reader.repeated(tag & 7, afterOffsets); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, passedSequence, resetReason, position, history, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, passedSequence, resetReason, position, history, afterPartitions, afterOffsets, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of FetchResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -478,21 +484,24 @@ function readEffects(reader: WireReader): Effects {
 function writeReply(writer: WireWriter, from: Fields<Reply>): void {
   writer.varintField(1, from.sequence ?? 0);
   if (from.value?.length) bytesField(writer, 2, from.value);
+  writer.varintField(3, from.refused ? 1 : 0);
 }
 
 /** Reads Reply. Throws a RangeError where the bytes are none. */
 function readReply(reader: WireReader): Reply {
   let sequence: number = 0;
   let value: Uint8Array = NO_BYTES;
+  let refused: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 8: sequence = reader.varint(); break;
       case 18: value = reader.delimited(); break;
+      case 24: refused = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { sequence, value };
+  return { sequence, value, refused };
 }
 
 /** Appends the fields of Emit. */
@@ -694,6 +703,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.varintField(22, from.canReply ? 1 : 0);
   writer.varintField(23, from.canShareTimers ? 1 : 0);
   writer.packedField(24, from.togetherRuns ?? NONE);
+  writer.varintField(25, from.canRefuse ? 1 : 0);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -724,6 +734,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   let canReply: boolean = false;
   let canShareTimers: boolean = false;
   const togetherRuns: number[] = [];
+  let canRefuse: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -759,10 +770,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 176: canReply = reader.varint() !== 0; break;
       case 184: canShareTimers = reader.varint() !== 0; break;
       case 194: case 192: reader.repeated(tag & 7, togetherRuns); break;
+      case 200: canRefuse = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, togetherRuns, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, togetherRuns, canRefuse, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

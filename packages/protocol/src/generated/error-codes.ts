@@ -180,6 +180,11 @@ export const CODES = {
   UNSUPPORTED: ['UNIMPLEMENTED', false],
   /** A bug; the node's log has the details. */
   INTERNAL: ['INTERNAL', false],
-  /** @deprecated A deprecated name of `LEASE_LOST`; no node sends it. */
-  HOLD_LOST: ['FAILED_PRECONDITION', false],
+  /** The step has refused the call. Its reply says why. */
+  REFUSED: ['FAILED_PRECONDITION', false],
+  /**
+   * The messages that a reader has are no longer the stored history, for example after a deletion
+   * or a restore. Drop them, and read again from the oldest message.
+   */
+  READ_RESET: ['FAILED_PRECONDITION', false],
 } as const;
