@@ -5,7 +5,7 @@ import {
   type ConsumerStatus,
   Postpone,
   RejectMessage,
-  type ReplyingStep,
+  type Step,
   type TypedMessage,
 } from 'seriatim';
 import type { Finish, Success, Work } from '../driver-protocol.ts';
@@ -87,7 +87,7 @@ function report({ ignoresCancel }: Work, messages: readonly Reported[], state?: 
   return awaitFinish(facts, messages, signal, ignoresCancel);
 }
 
-function fill(step: ReplyingStep, { state, emits = [], timers = [], reply }: Finish): void {
+function fill(step: Step, { state, emits = [], timers = [], reply }: Finish): void {
   if (state === '') step.clear();
   else if (state !== undefined) step.set(state);
   if (reply !== undefined) step.reply(reply);

@@ -1,13 +1,13 @@
 /** How a typed step changes the shape of a state. */
 import { setImmediate } from 'node:timers/promises';
-import type { StandardSchema, TypedReplacingStep } from '@seriatim/client';
+import type { StandardSchema, TypedStep } from '@seriatim/client';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { StateWarnings } from '../../../packages/client/src/typed/state/state-warnings.ts';
 import { setUpSteps, stateOf, stored } from '../../../packages/client/test/consumer/steps/step-setup.ts';
 import { afterStep, asynchronous, watchWarnings } from '../../support/typed-state.ts';
 
-type Handler = (step: TypedReplacingStep<unknown>) => void;
+type Handler = (step: TypedStep<unknown>) => void;
 
 const n = z.number();
 const Second = z.object({ version: z.literal(2), cents: n });

@@ -35,7 +35,7 @@ import { BatchIterator, type ConsumedBatch, MessageIterator } from './message-it
 import { Pulse } from './pulse.ts';
 import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.ts';
 import type { ConsumerStatus } from './status-watch.ts';
-import type { ReplyingStep, RunsSteps } from './steps/step.ts';
+import type { RunsSteps } from './steps/step.ts';
 import { SuspectGate } from './suspect-gate.ts';
 
 const DEFAULT_CONCURRENCY = 16;
@@ -100,7 +100,7 @@ export function embed(
 }
 
 /** A consumer with the option `steps`. It takes messages only with `run`. */
-export type StepConsumer = RunsSteps<Identified<ConsumedMessage>, ReplyingStep> & Consumer;
+export type StepConsumer = RunsSteps<Identified<ConsumedMessage>> & Consumer;
 
 /**
  * A member of a subscription. It gets the messages of each group in order. While it holds the lease

@@ -22,7 +22,7 @@ import type { SchemaResult, StandardSchema } from './standard-schema.ts';
 import { StateWarnings } from './state/state-warnings.ts';
 import { StepState } from './state/step-state.ts';
 import { UnfitStates } from './state/unfit-states.ts';
-import { JsonStep, type TypedReplacingStep } from './typed-step.ts';
+import { JsonStep, type TypedStep } from './typed-step.ts';
 import type { TopicWarnings, ValueWarnings } from './value-warnings.ts';
 
 /**
@@ -45,7 +45,7 @@ export type TypedStepConsumer<
   StateInput = unknown,
   State = StateInput,
   Reply = unknown,
-> = RunsSteps<Identified<TypedMessage<Output>>, TypedReplacingStep<Input, StateInput, State, Reply>> &
+> = RunsSteps<Identified<TypedMessage<Output>>, TypedStep<Input, StateInput, State, Reply>> &
   TypedConsumer<Output>;
 
 /**

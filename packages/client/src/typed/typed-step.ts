@@ -15,7 +15,7 @@ import type { TopicWarnings, ValueWarnings } from './value-warnings.ts';
  * A {@link Step} whose values are JSON. A method throws INVALID_MESSAGE if its value does not fit
  * the schema. With an asynchronous schema, the message fails after the handler has returned.
  */
-export interface TypedStep<Value, StateInput = unknown, State = StateInput>
+export interface TypedStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
   extends Pick<Step, 'clear' | 'cancelTimer'> {
   /**
    * The schema's output for the group's state; undefined: none. Only {@link set} stores a change.
@@ -26,7 +26,7 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
    * Changes the group's state. The broker stores the schema's input, up to 64 KiB of JSON. A field
    * keeps its stored value if you pass it as you have read it, or if the schema does not know it.
    * To remove an unknown field, pass it as `undefined`. After `clear`, `set` keeps nothing.
-   * To change the state's shape, use {@link TypedReplacingStep.replace}.
+   * To change the state's shape, use {@link replace}.
    *
    * It throws INVALID_MESSAGE for a value that a typed `send` refuses. Other values that JSON
    * changes, such as an instance without `toJSON`, draw the process warning SERIATIM_STATE_CHANGED.
@@ -37,21 +37,8 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
   emit<Input, Output>(topic: TypedTopic<Input, Output>, message: TypedOrderedMessage<NoInfer<Input>>): void;
   /** See {@link Step.setTimer}. */
   setTimer(name: string, timer: Timer<Value> | (Timer<Value> & TimerSharing)): void;
-}
-
-/** A {@link TypedStep} that can answer a call. */
-export interface TypedReplyingStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
-  extends TypedStep<Value, StateInput, State> {
   /** Like `reply` of an untyped step. The value is the input of the consumer's schema `reply`. */
   reply(value: Reply, options?: ReplyTarget): void;
-}
-
-/**
- * The step that a typed consumer gives to its handler. Programs may implement the types that it
- * extends, so those can't get further methods.
- */
-export interface TypedReplacingStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
-  extends TypedReplyingStep<Value, StateInput, State, Reply> {
   /**
    * Stores exactly this input of the schema as the group's state. Unlike {@link set}, it keeps
    * nothing of the stored state: no unknown field, and no digit that JavaScript has rounded.
@@ -69,7 +56,7 @@ interface EmitTarget {
 export const emitTargets: WeakMap<object, EmitTarget> = new WeakMap();
 
 /** Checks values as their readers will see them, and passes their JSON to a step. */
-export class JsonStep implements TypedReplacingStep<unknown> {
+export class JsonStep implements TypedStep<unknown> {
   readonly #step: OpenStep;
   readonly #valueSchema: StandardSchema;
   readonly #replySchema: StandardSchema;
@@ -173,3 +160,5 @@ export class JsonStep implements TypedReplacingStep<unknown> {
     this.#checks.push(check);
   }
 }
+
+export type { TypedStep as TypedReplacingStep, TypedStep as TypedReplyingStep };

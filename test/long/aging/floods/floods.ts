@@ -1,6 +1,6 @@
 /** The floods. Each uses the longest names and ids, and topics with default settings. */
 import { randomBytes } from 'node:crypto';
-import type { OrderedMessage, OrderedProducer, ReadOptions, ReplyingStep } from '@seriatim/client';
+import type { OrderedMessage, OrderedProducer, ReadOptions, Step } from '@seriatim/client';
 import { withoutConnectionLines } from '../without-connection-lines.ts';
 import type { FloodClient } from './flood-client.ts';
 
@@ -186,7 +186,7 @@ async function sendAll(
   for (const { error } of failures) client.noteError(error);
 }
 
-async function runSteps(client: FloodClient, handle: (step: ReplyingStep) => void): Promise<void> {
+async function runSteps(client: FloodClient, handle: (step: Step) => void): Promise<void> {
   const { cluster, topic } = client;
   await cluster.admin.subscriptions.create({ topic, name: STEPS, steps: true });
   const consumer = client.own(

@@ -52,13 +52,6 @@ export interface Step {
    * fired. A producer's timer, or another subscription's shared one, must still be pending.
    */
   cancelTimer(name: string): void;
-}
-
-/**
- * The step that a consumer gives to its handler. Programs may implement {@link Step} themselves,
- * so that type can't require more than its first release did.
- */
-export interface ReplyingStep extends Step {
   /**
    * Answers the caller of a message with up to 64 KiB, once. The caller gets the reply after the
    * commit. In a step of several messages, `to` names the message. Throws UNSUPPORTED below feature
@@ -104,3 +97,5 @@ export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
     options?: MessageOptions,
   ): Promise<void>;
 }
+
+export type ReplyingStep = Step;

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { REPLY_BYTES_MAX } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import type { ReplyingStep, SeriatimError } from '../../../src/index.ts';
+import type { SeriatimError, Step } from '../../../src/index.ts';
 import { setUpSteps, stored } from './step-setup.ts';
 
 function setUp(canReply = true) {
@@ -47,7 +47,7 @@ it('refuses a reply that the node does not know, and sends none', async () => {
 it('names each mistake, and keeps only the valid replies', async () => {
   const { consumer, deliver, replies } = setUp();
   const errors: string[] = [];
-  let ended: ReplyingStep | undefined;
+  let ended: Step | undefined;
   void consumer().run(
     ([first, second], step) => {
       ended = step;
