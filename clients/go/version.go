@@ -1,4 +1,4 @@
 package seriatim
 
 // Version is the release of Seriatim that this client belongs to.
-const Version = "0.2.0"
+const Version = "0.3.0"

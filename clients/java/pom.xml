@@ -4,7 +4,7 @@
 
   <groupId>seriatim</groupId>
   <artifactId>seriatim-client</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <name>Seriatim client</name>
   <description>The client of the message broker Seriatim</description>
   <licenses>

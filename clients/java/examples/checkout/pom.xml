@@ -15,7 +15,7 @@
     <dependency>
       <groupId>seriatim</groupId>
       <artifactId>seriatim-client</artifactId>
-      <version>0.2.0</version>
+      <version>0.3.0</version>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
