@@ -125,7 +125,7 @@ export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export type { MessageHandler, TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { ConsumerStatus } from './consumer/status-watch.ts';
-export type { ReplyingStep, ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
+export type { ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
 export type { Duration } from './contracts/arguments.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export {
@@ -195,7 +195,7 @@ export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typ
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
 export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts';
 export type { TypedStateListOptions } from './typed/typed-states.ts';
-export type { TypedReplacingStep, TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
+export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 export type { HttpHandlerOptions } from './web/http-handler-options.ts';
 export { fetchHandler, nodeHandler } from './web/http-handlers.ts';
