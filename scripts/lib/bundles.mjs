@@ -13,7 +13,8 @@ export const SCOPE = '@seriatim/';
 
 /** These dependencies are bundled, and users don't install them. */
 export const INLINED = [
-  // An ES module, which Yarn's Plug'n'Play can't `require`.
+  // ES modules, which Yarn's Plug'n'Play can't `require`.
+  '@exodus/bytes',
   'get-east-asian-width',
   // It names its own parts with ranges, whose later versions may refuse our oldest Node.
   '@aws-sdk/client-s3',
@@ -150,7 +151,7 @@ async function chunksOf(name) {
     external: (id, importer = root) =>
       foreignFolderOf(importer) !== undefined
         ? isBuiltin(id)
-        : !id.startsWith('.') && !isAbsolute(id) && !BUNDLED.includes(id),
+        : !id.startsWith('.') && !isAbsolute(id) && !BUNDLED.some((one) => `${id}/`.startsWith(`${one}/`)),
     plugins: [
       {
         // Each module keeps the URL of its compiled file. `__dirname` would depend on the folder of
