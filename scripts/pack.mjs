@@ -1,6 +1,6 @@
 /**
- * `npm run pack [DIRECTORY]`: makes the tarball of `seriatim`, and one for each package in the
- * scope `@seriatim`. Each tarball installs alone, and has a copy under its name of version 0.1.0.
+ * `npm run pack [DIRECTORY]`: makes the tarballs of `seriatim` and of `@seriatim/client`. Each one
+ * installs alone.
  */
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,7 +16,7 @@ import {
   writeFiles,
 } from './lib/packages.mjs';
 import { prepare, root, run } from './lib/prepare.mjs';
-import { LEGACY_VERSION, VERSION } from './lib/version.mjs';
+import { VERSION } from './lib/version.mjs';
 
 /** What only a clone needs of a manifest. */
 const PRIVATE_FIELDS = ['private', 'packageManager', 'scripts', 'devDependencies', 'seriatim-source'];
@@ -46,15 +46,13 @@ function stageWhole(directory) {
   stage(directory, root, JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
 }
 
-/**
- * @param {string} directory
- * @param {string} name without its scope
- */
-function stagePart(directory, name) {
+/** @param {string} directory */
+function stageClient(directory) {
+  const name = 'client';
   const needed = withDependencies([name]);
   for (const path of needed.map((part) => BUNDLES + part))
     cpSync(join(root, path), join(directory, path), { recursive: true });
-  const { exports, bin, peerDependencies = {}, ...rest } = manifestOf(name);
+  const { exports, peerDependencies = {}, ...rest } = manifestOf(name);
   const entries = Object.fromEntries([
     ...Object.keys(exports).map((subpath) => [
       subpath.slice('./'.length) || 'index',
@@ -67,8 +65,6 @@ function stagePart(directory, name) {
   writeFiles(directory, entryFiles(entries));
   stage(directory, join(root, 'packages', name), {
     ...rest,
-    bin:
-      bin && Object.fromEntries(Object.entries(bin).map(([key, path]) => [key, `${BUNDLES}${name}/${path}`])),
     exports: Object.fromEntries(
       Object.keys(entries).map((entry) => [entry === 'index' ? '.' : `./${entry}`, `./dist/${entry}.cjs`]),
     ),
@@ -90,25 +86,21 @@ function stagePart(directory, name) {
 prepare();
 const target = resolve(process.env['INIT_CWD'] ?? '', process.argv[2] ?? join(root, 'packed'));
 mkdirSync(target, { recursive: true });
-const names = bundled();
 // A pattern such as `*.tgz` must not match tarballs of an earlier version.
-const ours = new RegExp(`^seriatim-(?:(?:${names.join('|')})-)?\\d+\\.\\d+\\.\\d+.*\\.tgz$`);
+const ours = new RegExp(`^seriatim-(?:(?:${bundled().join('|')})-)?\\d+\\.\\d+\\.\\d+.*\\.tgz$`);
 for (const file of readdirSync(target)) if (ours.test(file)) rmSync(join(target, file));
 
 const staging = mkdtempSync(join(tmpdir(), 'seriatim-pack-'));
 try {
   stageWhole(join(staging, 'seriatim'));
-  for (const name of names) stagePart(join(staging, name), name);
-  const directories = ['seriatim', ...names].map((name) => join(staging, name));
+  stageClient(join(staging, 'client'));
+  const directories = ['seriatim', 'client'].map((name) => join(staging, name));
   const args = ['pack', '--loglevel=error', '--pack-destination', target, ...directories];
   if (run('npm', args, { quiet: true }) !== 0) throw new Error('npm could not pack; see the lines above');
 } finally {
   rmSync(staging, { recursive: true });
 }
-// Not links: a script may copy such a file into a project or an image.
-for (const name of ['seriatim', ...names.map((part) => `seriatim-${part}`)])
-  cpSync(join(target, `${name}-${VERSION}.tgz`), join(target, `${name}-${LEGACY_VERSION}.tgz`));
-console.log(`Made ${names.length + 1} packages. To install Seriatim, run this in your project:
+console.log(`To install Seriatim, run this in your project:
 
   npm install ${join(target, `seriatim-${VERSION}.tgz`)}
 

@@ -3,10 +3,10 @@
  * pack what an earlier build has left in the clone.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, renameSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { root } from './prepare.mjs';
-import { LEGACY_VERSION, VERSION } from './version.mjs';
+import { VERSION } from './version.mjs';
 
 /**
  * What writes each folder of a release. Each gets that folder, and an empty one for its work.
@@ -68,8 +68,6 @@ function packJars(target, scratch) {
 /** @param {string} target */
 function packTarballs(target) {
   runQuietly(process.execPath, [join(root, 'scripts', 'pack.mjs'), target]);
-  for (const file of readdirSync(target))
-    if (file.endsWith(`-${LEGACY_VERSION}.tgz`)) rmSync(join(target, file));
 }
 
 /** @param {string} path in the clone @param {string} copy */

@@ -1,4 +1,4 @@
-/** The packages that users install: `seriatim`, and one for each name in the scope `@seriatim`. */
+/** The packages that users install: `seriatim` and `@seriatim/client`. */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';

@@ -6,9 +6,6 @@ import { root } from './prepare.mjs';
 /** @type {string} */
 export const VERSION = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version;
 
-/** All releases before 0.2.0 had this version, so users' scripts name their files with it. */
-export const LEGACY_VERSION = '0.1.0';
-
 /** npm, pip, Maven and Helm all keep a version of this form as it is. */
 const NUMBER = /(?:0|[1-9]\d*)(?:\.(?:0|[1-9]\d*)){2}/.source;
 
@@ -37,9 +34,9 @@ const PREFIXES = {
 };
 
 /** @param {string} text */
-export const isVersion = (text) => new RegExp(`^${NUMBER}$`).test(text) && text !== LEGACY_VERSION;
+export const isVersion = (text) => new RegExp(`^${NUMBER}$`).test(text);
 
-export const HOW_TO_SET = `npm run set-version -- MAJOR.MINOR.PATCH (${LEGACY_VERSION} is reserved)`;
+export const HOW_TO_SET = 'npm run set-version -- MAJOR.MINOR.PATCH';
 
 /**
  * The files that have another version than this one, with their new contents.

@@ -17,7 +17,10 @@ export function buildCommit(commit: string): string {
   // The earlier commit shares the downloads of this clone.
   const cache = join(repository, '.npm-cache');
   const env = { ...process.env, npm_config_cache: cache, npm_config_store_dir: join(cache, 'pnpm/store') };
-  execFileSync(process.execPath, ['scripts/setup.mjs'], { cwd: directory, env });
+  execFileSync(process.execPath, ['scripts/setup.mjs'], {
+    cwd: directory,
+    env: { ...env, SERIATIM_COMMIT: '' },
+  });
   return directory;
 }
 

@@ -3,7 +3,6 @@
 export * from './consume-event-codes.ts';
 export * from './errors.ts';
 export * from './generated/api.ts';
-export * from './legacy.ts';
 export * from './limits.ts';
 export * from './settings.ts';
 export * from './steps.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { commitOf, stampCommit } from '../../../scripts/lib/commit.mjs';
-import { changesFor, LEGACY_VERSION, VERSION } from '../../../scripts/lib/version.mjs';
+import { changesFor, VERSION } from '../../../scripts/lib/version.mjs';
 import { repository } from '../../support/source-files.ts';
 
 const OTHER_VERSION = '987.65.43';
@@ -47,7 +47,6 @@ describe('npm run set-version', () => {
       expect(read(copy, path).replaceAll(OTHER_VERSION, VERSION), path).toBe(read(repository, path));
     }
     expect(read(copy, 'cluster/helm/Chart.yaml')).toContain(`appVersion: "${OTHER_VERSION}"`);
-    expect(read(copy, 'clients/java/pom.xml')).toContain(`<legacy.version>${LEGACY_VERSION}<`);
   });
 
   it('replaces a suffix too', () => {
@@ -61,7 +60,7 @@ describe('npm run set-version', () => {
 
   it('refuses all but three numbers', () => {
     const copy = copyOfClone();
-    for (const wrong of ['', 'v1.2.3', '1.2', '1.02.3', '1.2.3-rc.1', LEGACY_VERSION])
+    for (const wrong of ['', 'v1.2.3', '1.2', '1.02.3', '1.2.3-rc.1'])
       expect(script(copy, 'set-version', wrong).status, wrong).toBe(2);
   });
 

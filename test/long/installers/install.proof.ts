@@ -85,15 +85,14 @@ for (const [name, command] of Object.entries(INSTALLS)) {
   });
 }
 
-it(`installs the client alone, and then all other tarballs, with ${PNPM}`, SLOW, async () => {
+it(`installs the client alone, and then the whole package, with ${PNPM}`, SLOW, async () => {
   const pnpm = await manager(PNPM, 'pnpm');
   const project = packed.emptyProject({});
   await run(pnpm, ['add', packed.client], project);
   expect(await run(process.execPath, ['-p', "require('@seriatim/client').Cluster.name"], project)).toBe(
     'Cluster\n',
   );
-  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith('.tgz'));
-  await run(pnpm, ['add', ...tarballs.map((name) => join(packed.directory, name))], project);
+  await run(pnpm, ['add', packed.whole], project);
 });
 
 it(`installs the tarball with ${YARN_4}, which uses Plug'n'Play`, SLOW, async () => {

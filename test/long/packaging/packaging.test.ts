@@ -4,18 +4,15 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { until } from '../../../scripts/lib/node-process.mjs';
-import { bundled } from '../../../scripts/lib/packages.mjs';
 import { awsVariables } from '../../support/aws-variables.ts';
 import { freePortRange, freePorts } from '../../support/free-ports.ts';
-import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../../support/user-project.ts';
 
-const PUBLIC_PACKAGES = ['client', 'testing', 'opentelemetry', 'postgres', 'broker', 'cli'];
 const SLOW = { timeout: INSTALL_MILLISECONDS_MAX };
 const { version, dependencies, devDependencies } = JSON.parse(
   readFileSync(join(repository, 'package.json'), 'utf8'),
@@ -49,8 +46,8 @@ const USE_OF_ALL_ENTRIES = `
 `;
 
 /** A module that exports values of the client and of the protocol, and imports neither. */
-const exportingProgram = (testing: string): string => `
-  import { TestBroker } from '${testing}';
+const EXPORTING_PROGRAM = `
+  import { TestBroker } from 'seriatim/testing';
   export async function setUp() {
     const { cluster } = await TestBroker.start();
     return { cluster, partitions: (await cluster.admin.topics.get('sales')).partitions };
@@ -90,22 +87,19 @@ it('links the commands from a clone in the way that the manual says', async () =
   expect(help).toContain('Usage: seriatim');
 });
 
-it.each(['seriatim', ...PUBLIC_PACKAGES.map((name) => `seriatim-${name}`)])(
-  '%s has nothing that publint or attw would change',
-  async (name) => {
-    const tarball = `${name}-${version}.tgz`;
-    const [published] = await Promise.all([
-      run(tool('publint'), ['--strict', tarball], packed.directory),
-      // Exits with 1, which throws, when types do not resolve.
-      run(tool('attw'), [tarball], packed.directory),
-    ]);
-    expect(published).toContain('All good!');
-  },
-);
+it.each(['seriatim', 'seriatim-client'])('%s has nothing that publint or attw would change', async (name) => {
+  const tarball = `${name}-${version}.tgz`;
+  const [published] = await Promise.all([
+    run(tool('publint'), ['--strict', tarball], packed.directory),
+    // Exits with 1, which throws, when types do not resolve.
+    run(tool('attw'), [tarball], packed.directory),
+  ]);
+  expect(published).toContain('All good!');
+});
 
 it('names no package of ours as a dependency, so that no registry is asked for one', async () => {
-  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith(`-${version}.tgz`));
-  expect(tarballs).toHaveLength(['seriatim', ...bundled()].length);
+  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith('.tgz'));
+  expect(tarballs.sort()).toEqual([`seriatim-${version}.tgz`, `seriatim-client-${version}.tgz`]);
   for (const tarball of tarballs) {
     const manifest = JSON.parse(
       await run('tar', ['-xOf', tarball, 'package/package.json'], packed.directory),
@@ -115,12 +109,8 @@ it('names no package of ours as a dependency, so that no registry is asked for o
   }
 });
 
-it.each(['seriatim', 'seriatim-broker', 'seriatim-cli'])('%s asks for ffi-rs as an option', async (name) => {
-  const manifest = await run(
-    'tar',
-    ['-xOf', `${name}-${version}.tgz`, 'package/package.json'],
-    packed.directory,
-  );
+it('seriatim asks for ffi-rs as an option', async () => {
+  const manifest = await run('tar', ['-xOf', packed.whole, 'package/package.json'], packed.directory);
   expect(JSON.parse(manifest).optionalDependencies).toHaveProperty('ffi-rs');
 });
 
@@ -187,7 +177,7 @@ describe('the package seriatim in a CommonJS project', () => {
   });
 
   it('lets TypeScript name the types that a user exports', SLOW, async () => {
-    expect(await compileAndRun(project, exportingProgram('seriatim/testing'))).toBe('');
+    expect(await compileAndRun(project, EXPORTING_PROGRAM)).toBe('');
   });
 
   it("works with the fake timers of Node's test runner", async () => {
@@ -266,7 +256,7 @@ it('installs the client without the broker, to be imported and type-checked', SL
   expect(await compileAndRun(project, source)).toBe('PEER_UNREACHABLE not-applied true\nCluster Reader\n');
 });
 
-describe('all packages in one project', () => {
+describe('both packages in one project', () => {
   let project: string;
   beforeAll(async () => {
     project = await install(join(packed.directory, '*.tgz'));
@@ -279,14 +269,14 @@ describe('all packages in one project', () => {
       'seriatim/postgres': 'postgres',
       'seriatim/protocol': 'protocol',
       'seriatim/opentelemetry': 'opentelemetry',
-      ...Object.fromEntries([...PUBLIC_PACKAGES, 'protocol'].map((name) => [`@seriatim/${name}`, name])),
+      '@seriatim/client': 'client',
     };
     const source = `
       import { createRequire } from 'node:module';
       const require = createRequire(import.meta.url);
       const shared = {};
       for (const [name, part] of Object.entries(${JSON.stringify(names)})) {
-        const [imported, required] = [await import(name), require('@seriatim/' + part)];
+        const [imported, required] = [await import(name), require(part === 'client' ? '@seriatim/client' : name)];
         shared[name] = Object.keys(required).filter((key) => imported[key] === required[key]).sort();
       }
       console.log(JSON.stringify(shared));
@@ -298,8 +288,8 @@ describe('all packages in one project', () => {
       );
   });
 
-  it.each(PUBLIC_PACKAGES)('%s has a README and the licence', (name) => {
-    const files = readdirSync(join(project, 'node_modules', '@seriatim', name));
+  it.each(['seriatim', '@seriatim/client'])('%s has a README and the licence', (name) => {
+    const files = readdirSync(join(project, 'node_modules', name));
     expect(files).toEqual(expect.arrayContaining(['README.md', 'LICENSE']));
   });
 
@@ -307,8 +297,8 @@ describe('all packages in one project', () => {
     const source = `
       import { OrderedProducer } from '@seriatim/client';
       import { SeriatimError } from 'seriatim';
-      import { instrumentSeriatim } from '@seriatim/opentelemetry';
-      import { TestBroker } from '@seriatim/testing';
+      import { instrumentSeriatim } from 'seriatim/opentelemetry';
+      import { TestBroker } from 'seriatim/testing';
       instrumentSeriatim();
       const broker = await TestBroker.start();
       const producer = new OrderedProducer({ cluster: broker.cluster });
@@ -321,19 +311,7 @@ describe('all packages in one project', () => {
   });
 
   it('lets TypeScript name the types that a user exports', SLOW, async () => {
-    expect(await compileAndRun(project, exportingProgram('@seriatim/testing'))).toBe('');
-  });
-
-  it('runs the programs that were written for the releases', async () => {
-    const cluster = await ProcessCluster.start({ nodes: 1 });
-    onTestFinished(() => cluster.destroy());
-    for (const release of ['level-2', 'level-7']) {
-      cpSync(join(repository, 'test/always/compatibility', release), join(project, release), {
-        recursive: true,
-      });
-      const variables = { SERIATIM_ENDPOINTS: cluster.endpoints.join(',') };
-      expect(await run(process.execPath, [`${release}/program.mjs`], project, variables)).toBe('done\n');
-    }
+    expect(await compileAndRun(project, EXPORTING_PROGRAM)).toBe('');
   });
 
   it('passes the tests that the guide shows', async () => {

@@ -1,12 +1,12 @@
 /**
- * Each file of a release installs outside the clone, and sends and handles a message. So do the
- * names of version 0.1.0. kubernetes.proof.ts installs the chart, and install.proof.ts the git URL.
+ * Each file of a release installs outside the clone, and sends and handles a message.
+ * kubernetes.proof.ts installs the chart, and install.proof.ts the git URL.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { commitOf } from '../../../scripts/lib/commit.mjs';
-import { LEGACY_VERSION, VERSION } from '../../../scripts/lib/version.mjs';
+import { VERSION } from '../../../scripts/lib/version.mjs';
 import { followPage } from '../../always/manual/follow-page.ts';
 import { GO_PATH } from '../../conformance/drivers/go.ts';
 import { expectFirstSteps } from '../../support/first-steps.ts';
@@ -51,7 +51,6 @@ async function followGuide(
   language: string,
   installation: string,
   variables: Record<string, string>,
-  version = VERSION,
 ): Promise<void> {
   await followPage(`docs/clients/${language}.md`, {
     env: { RELEASE: release, VERSION, ...variables },
@@ -60,8 +59,7 @@ async function followGuide(
       const steps = page
         .slice(0, page.indexOf('## Handle failures'))
         .replace(/^<!-- tested in.*\n/m, '')
-        .replace(/^\$ .*\$CLONE.*$/m, () => `$ ${installation}`)
-        .replace(`<version>${VERSION}<`, `<version>${version}<`);
+        .replace(/^\$ .*\$CLONE.*$/m, () => `$ ${installation}`);
       expect(steps).toContain('order-17 2 paid');
       expect(steps).not.toContain('$CLONE');
       return steps;
@@ -112,8 +110,8 @@ describe('a release', SLOW, () => {
     expect(metrics).toContain(`seriatim_build_info{version="${VERSION}",commit="${commit}"} 1`);
   });
 
-  it('has tarballs of the parts that work together', async () => {
-    const project = await install(`${release}/npm/seriatim-[a-z]*.tgz`);
+  it('has a tarball of the client that works beside the commands', async () => {
+    const project = await install(`${release}/npm/*.tgz`);
     await expectFirstSteps(project, [tool('seriatim', project)], [process.execPath], '@seriatim/client');
   });
 
@@ -130,25 +128,6 @@ describe('a release', SLOW, () => {
 
   it('has a Go module that runs the first program of its guide', () =>
     followGuide('go', documented('go'), { PATH: GO_PATH }));
-});
-
-describe('a script that was written for version 0.1.0', SLOW, () => {
-  it.each([
-    ['seriatim-0.1.0.tgz', 'seriatim'],
-    ['seriatim-{client,cli}-0.1.0.tgz', '@seriatim/client'],
-    ['seriatim-{client,protocol,bytes,cli}-*.tgz', '@seriatim/client'],
-    ['*.tgz', '@seriatim/client'],
-  ])('installs packed/%s', async (pattern, name) => {
-    const project = await install(join(packed.directory, pattern));
-    await expectFirstSteps(project, [tool('seriatim', project)], [process.execPath], name);
-  });
-
-  it('finds seriatim-client:0.1.0 after mvn install', async () => {
-    const copy = packed.emptyProject();
-    for (const path of ['clients/java/pom.xml', 'clients/java/src/main', 'proto'])
-      cpSync(join(repository, path), join(copy, path), { recursive: true });
-    await followGuide('java', `mvn -f ${copy}/clients/java install`, mavenVariables(), LEGACY_VERSION);
-  });
 });
 
 it('a build takes the commit of its own repository, and not that of a project around it', async () => {

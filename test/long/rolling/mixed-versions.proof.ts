@@ -1,18 +1,16 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { LEGACY_VERSION, VERSION } from '../../../scripts/lib/version.mjs';
+import { VERSION } from '../../../scripts/lib/version.mjs';
 import { CheckedLoad } from '../../support/checked-load.ts';
 import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { run } from '../../support/user-project.ts';
 import { restartWith } from '../upgrade/operator.ts';
-
-/** The last release whose nodes know no commit. */
-const RELEASE = '18fd23964946d83e18106c597a611bb2d01a8993';
+import { PREVIOUS } from './previous-release.ts';
 
 test('status shows the known versions during an upgrade and a downgrade', async () => {
-  const released = buildCommit(RELEASE);
+  const released = buildCommit(PREVIOUS.commit);
   // Small images, so that each version reads images of the other one.
   const settings = { storage: { imageAfterBytes: 256 * 1024 } };
   const cluster = await ProcessCluster.start({ program: nodeProgramIn(released), settings });
@@ -33,15 +31,16 @@ test('status shows the known versions during an upgrade and a downgrade', async 
       await load.progress();
       for (const asked of ids) {
         const known = ids.map((id) => ({
-          version: isCurrent(id) ? VERSION : LEGACY_VERSION,
-          commit: isCurrent(id) && isCurrent(asked) ? COMMIT : '',
+          version: isCurrent(id) ? VERSION : PREVIOUS.version,
+          // The release is built without git, so it knows no commit.
+          commit: isCurrent(id) ? COMMIT : '',
         }));
         await expect.poll(() => nodesFrom(repository, asked), { timeout: 30_000 }).toMatchObject(known);
       }
       expect(await nodesFrom(released, restarted)).toMatchObject(ids.map((id) => ({ id })));
     }
   }
-  expect((await cluster.admin.nodes.list()).featureLevel).toBe(9);
+  expect((await cluster.admin.nodes.list()).featureLevel).toBe(PREVIOUS.level);
   expect((await load.stop()).wrong).toEqual([]);
   expect(cluster.unexpectedEnds).toEqual([]);
 }, 600_000);

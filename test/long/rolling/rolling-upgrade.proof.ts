@@ -12,7 +12,7 @@ import { MixedWork } from '../upgrade/mixed-work.ts';
 import { command, restartWith } from '../upgrade/operator.ts';
 import { TimeoutLoad } from '../upgrade/timeout-load.ts';
 
-/** The last release of each feature level. Add one when the level rises. */
+/** Releases before the previous one, which has its own proof. */
 const RELEASES = [
   { level: 8, commit: 'cb7c6bed1b38ae232c3c3b3e4601b1f349ca6c18' },
   { level: 9, commit: '18fd23964946d83e18106c597a611bb2d01a8993' },

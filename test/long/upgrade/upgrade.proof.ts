@@ -7,7 +7,7 @@ import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { attempt, command, restartWith } from './operator.ts';
 
-/** The last release whose directories have an older identity file. It is two levels behind. */
+/** The last release with version 2 of the identity file. */
 const PREVIOUS = '22d8508e6c75747586fb726039d820521f1f2a66';
 
 test('nodes are upgraded, downgraded and restarted under load, and clients see no error', async () => {
@@ -40,6 +40,6 @@ test('nodes are upgraded, downgraded and restarted under load, and clients see n
   node.program = previous;
   node.start();
   await node.ended;
-  expect(node.logTail()).toContain('identity has version 4');
+  expect(node.logTail()).toContain('identity has version 5');
   expect(readFileSync(join(node.directory, 'identity'))).toEqual(identity);
 }, 600_000);

@@ -247,18 +247,13 @@ it('only the pages on upgrades and the internals speak of feature levels and rel
   const forUsers = ['README.md', 'docs/reference/openapi.json', ...pagesIn('docs')].filter(
     (path) => !/^docs\/(?:internals\/|decisions\/|operating\/upgrade)/.test(path),
   );
-  const words = /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|18fd2396|(?:earlier|older)\s+releases?/gi;
+  const words =
+    /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|18fd2396|dd8aa05b|(?:earlier|older)\s+releases?/gi;
   const found = forUsers.flatMap((path) => (page(path).match(words) ?? []).map((word) => `${path}: ${word}`));
   expect(found).toEqual([]);
 });
 
 describe('links', () => {
-  const released = page('test/quick/docs/released-links.txt').trim().split('\n');
-
-  it('that a release prints, or has in its alerts, lead somewhere', () => {
-    expect(released.filter(leadsNowhere)).toEqual([]);
-  });
-
   it('of the indexes reach every page', () => {
     const indexes = [
       'docs/README.md',
@@ -267,8 +262,7 @@ describe('links', () => {
       'docs/operating/runbooks.md',
       'CONTRIBUTING.md',
     ];
-    const forOldLinks = ['docs/operations.md', 'docs/security.md'];
-    const listed = new Set([...indexes.flatMap(links), ...forOldLinks].map((target) => target.split('#')[0]));
+    const listed = new Set(indexes.flatMap(links).map((target) => target.split('#')[0]));
     const current = pagesIn('docs').filter((path) => path !== 'docs/README.md');
     expect(current.filter((path) => !listed.has(path))).toEqual([]);
   });

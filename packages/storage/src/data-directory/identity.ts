@@ -10,8 +10,9 @@ import type { FileSystem } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
 
 const IDENTITY_FILE = 'identity';
-const IDENTITY_VERSION = 4;
+const IDENTITY_VERSION = 5;
 /** These are written until an upgrade is finished, so that earlier programs can still start. */
+const VERSION_AT_LEVEL_10 = 4;
 const VERSION_BELOW_LEVEL_10 = 3;
 const VERSION_WITHOUT_LEVEL = 2;
 const VERSION_WITHOUT_MEMBERSHIP = 1;
@@ -78,11 +79,7 @@ export async function readIdentity(files: FileSystem, directory: string): Promis
   const read = await readSmallFile(files, join(directory, IDENTITY_FILE));
   if (read.type !== 'found') return read;
   const { version, ...known } = JSON.parse(read.text) as Identity & { readonly version: number };
-  if (
-    ![IDENTITY_VERSION, VERSION_BELOW_LEVEL_10, VERSION_WITHOUT_LEVEL, VERSION_WITHOUT_MEMBERSHIP].includes(
-      version,
-    )
-  )
+  if (!Number.isInteger(version) || version < VERSION_WITHOUT_MEMBERSHIP || version > IDENTITY_VERSION)
     throw new Error(
       `identity has version ${version}, this program reads version ${IDENTITY_VERSION}: upgrade this node`,
     );
@@ -98,6 +95,7 @@ export function writeIdentity(files: FileSystem, directory: string, identity: Id
 }
 
 function versionOf({ featureLevel, isConverted, membership }: Identity): number {
+  if (featureLevel === 10) return VERSION_AT_LEVEL_10;
   if (featureLevel !== undefined) return featureLevel < 10 ? VERSION_BELOW_LEVEL_10 : IDENTITY_VERSION;
   return membership === undefined && !isConverted ? VERSION_WITHOUT_MEMBERSHIP : VERSION_WITHOUT_LEVEL;
 }

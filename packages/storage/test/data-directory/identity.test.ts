@@ -44,6 +44,7 @@ describe('IdentityKeeper', () => {
   test.each([
     [9, 3],
     [10, 4],
+    [11, 5],
   ])('at feature level %i, the file has version %i', async (featureLevel, version) => {
     const directory = temporaryDirectory();
     await new IdentityKeeper(files, directory, fresh).update({ featureLevel });

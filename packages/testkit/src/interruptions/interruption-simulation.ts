@@ -9,8 +9,12 @@ import type { Places } from './places.ts';
 import { handOver } from './replica-faults.ts';
 import { type LateRead, watchState } from './state-watch.ts';
 
-const OLDEST_LEVEL = 7;
-/** Of so many seeds, one runs the simulation of operations, and one an earlier feature level. */
+/** Known seeds depend on the length of this list. */
+const OLD_LEVELS = [7, 8, 9];
+/**
+ * Of so many seeds, one runs the simulation of operations, and one an old feature level. In every
+ * second cycle, one runs the level of the previous release.
+ */
 const SEEDS_PER_CYCLE = 5;
 /** The simulation of operations is interrupted for this long. */
 const INTERRUPTED_MILLISECONDS = 30_000;
@@ -77,8 +81,8 @@ function crowdScene(seed: number, random: Random): Scene {
   const groups = Array.from({ length: random.pick([6, 12, 24]) }, (_, at) => `g${at}`);
   const scene = new Scene(random, 3, groups);
   if (seed % SEEDS_PER_CYCLE === 1)
-    scene.world.olderLevel =
-      OLDEST_LEVEL + (Math.floor(seed / SEEDS_PER_CYCLE) % (FEATURE_LEVEL - OLDEST_LEVEL));
+    scene.world.olderLevel = OLD_LEVELS[Math.floor(seed / SEEDS_PER_CYCLE) % OLD_LEVELS.length];
+  if (seed % (2 * SEEDS_PER_CYCLE) === 2) scene.world.olderLevel = FEATURE_LEVEL - 1;
   scene.count(`level${scene.world.olderLevel ?? FEATURE_LEVEL}`);
   for (const node of scene.founders) scene.world.disk(node).capacityBytes = DISK_BYTES;
   return scene;

@@ -1,4 +1,4 @@
-import { DELETE_GROUP_LEVEL, FEATURE_LEVEL } from '@seriatim/broker/internal';
+import { DELETE_GROUP_LEVEL, FENCES_LEVEL } from '@seriatim/broker/internal';
 import type { SeriatimError } from '@seriatim/client';
 import { Attempts } from '@seriatim/protocol/attempts';
 import { type Cuts, NO_CUTS } from '../nodes/cut-transport.ts';
@@ -61,7 +61,7 @@ export class ReusedNames {
       if (effect === undefined) continue;
       scene.count('lateEffects');
       scene.world.note(`late effect: ${effect}`);
-      if (this.#level === FEATURE_LEVEL) scene.world.faults.push(`late effect: ${effect}`);
+      if (this.#level >= FENCES_LEVEL) scene.world.faults.push(`late effect: ${effect}`);
       return;
     }
   }

@@ -2,6 +2,7 @@ import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { TopicView } from '../../../src/contracts/cluster.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 import { CALL_KINDS } from '../../../src/peer/call.ts';
 import { FakeCluster } from '../cluster.ts';
 
@@ -36,7 +37,7 @@ describe('controller', () => {
       '2 c2',
       '3 c3',
     ]);
-    expect(state.featureLevel).toBe(10);
+    expect(state.featureLevel).toBe(FEATURE_LEVEL);
     expect(cluster.services.every(({ ready }) => ready)).toBe(true);
   });
 
@@ -53,7 +54,7 @@ describe('controller', () => {
     upgraded.startServices();
     await upgraded.clock.pass(5_000);
     const state = upgraded.meta.state(2);
-    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([10, 10, 10]);
+    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual(nodes.map(() => FEATURE_LEVEL));
     expect(state.featureLevel).toBe(7);
   });
 

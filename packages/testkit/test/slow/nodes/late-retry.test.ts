@@ -1,5 +1,6 @@
 /** Retries with `run_ages_ms` on three whole nodes in virtual time, while their group ends. */
 import { Buffer } from 'node:buffer';
+import { FEATURE_LEVEL } from '@seriatim/broker/internal';
 import { type BrokerTransport, Cluster, OrderedProducer, UnreachableError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import {
@@ -103,7 +104,7 @@ async function inCluster(work: (scene: Awaited<ReturnType<typeof sceneOf>>) => P
 
 test('a retry gets its receipt while the group lives, and is refused after the group has ended', () =>
   inCluster(async ({ scheduler, featureLevel, send, begin, groupEnds }) => {
-    expect(featureLevel).toBe(10);
+    expect(featureLevel).toBe(FEATURE_LEVEL);
     const retry = await begin();
     await scheduler.sleep(3_000);
     expect(await retry()).toMatchObject({ statuses: [MESSAGE_STATUS_DUPLICATE], offsets: [0] });
@@ -130,7 +131,7 @@ test('the run of a named producer is not stored again after its group has ended'
     const name = { topic: 't', producerName: 'n', instance: 'i', groups: [] };
     const opening = { ...name, producerId: 0, epoch: 0, previousEpoch: 0 };
     const { producerId, epoch, featureLevel } = await connection.call('OpenWriter', opening, 5_000);
-    expect(featureLevel).toBe(10);
+    expect(featureLevel).toBe(FEATURE_LEVEL);
     const retry = await begin({ producerId, producerEpoch: epoch });
     await groupEnds();
     await expect(retry()).rejects.toMatchObject(TOO_LATE);
