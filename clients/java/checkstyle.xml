@@ -10,9 +10,9 @@
     <property name="files" value="[\\/]src[\\/](main|test)[\\/]java[\\/]"/>
     <property name="checks" value="Indentation"/>
   </module>
-  <!-- The programs of the benchmarks and of the releases keep their own style. -->
+  <!-- The programs of the benchmarks keep their own style. -->
   <module name="SuppressionSingleFilter">
-    <property name="files" value="[\\/]test[\\/](peers|compatibility)[\\/]"/>
+    <property name="files" value="[\\/]test[\\/]peers[\\/]"/>
     <property name="checks" value="AvoidStarImport|MultipleVariableDeclarations|NeedBraces"/>
   </module>
   <module name="TreeWalker">

@@ -20,9 +20,6 @@
     <jackson.version>2.21.4</jackson.version>
     <junit.version>5.13.4</junit.version>
     <opentelemetry.version>1.58.0</opentelemetry.version>
-    <!-- All releases before 0.2.0 had this version, so users' projects depend on it. -->
-    <legacy.version>0.1.0</legacy.version>
-    <legacy.path>${project.build.directory}/${project.artifactId}-${legacy.version}</legacy.path>
   </properties>
 
   <dependencies>
@@ -147,21 +144,6 @@
               </target>
             </configuration>
           </execution>
-          <execution>
-            <id>copy-to-legacy-version</id>
-            <phase>package</phase>
-            <goals><goal>run</goal></goals>
-            <configuration>
-              <target>
-                <copy file="${project.build.directory}/${project.build.finalName}.jar"
-                  tofile="${legacy.path}.jar" overwrite="true"/>
-                <copy file="${project.basedir}/pom.xml" tofile="${legacy.path}.pom" overwrite="true"/>
-                <!-- Replaces only the first version, which is that of the project. -->
-                <replaceregexp file="${legacy.path}.pom" encoding="UTF-8"
-                  match="version>[0-9.]+" replace="version>${legacy.version}"/>
-              </target>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -221,31 +203,6 @@
   </build>
 
   <profiles>
-    <!-- Installs the library under the legacy version too. The goal ignores maven.install.skip. -->
-    <profile>
-      <id>legacy-version</id>
-      <activation>
-        <property><name>maven.install.skip</name><value>!true</value></property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-install-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>install-legacy-version</id>
-                <phase>install</phase>
-                <goals><goal>install-file</goal></goals>
-                <configuration>
-                  <file>${legacy.path}.jar</file>
-                  <pomFile>${legacy.path}.pom</pomFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <!-- With -Dquick, the build leaves out the jars with the sources and the Javadoc. -->
     <profile>
       <id>documentation</id>
@@ -321,8 +278,6 @@
                 <directory>examples/checkout/src</directory>
                 <!-- The Kafka client of the benchmark "peers", which has no build of its own. -->
                 <directory>../../bench/peers</directory>
-                <!-- The programs that were written for the releases. -->
-                <directory>../../test/always/compatibility</directory>
               </sourceDirectories>
               <includeResources>false</includeResources>
               <includeTestResources>false</includeTestResources>
