@@ -158,7 +158,7 @@ function Commit({ part, message, timerName }: CommitProps) {
           </Effect>
         )}
         {reply?.value && (
-          <Effect name="Reply">
+          <Effect name={reply.refused ? 'Refusal' : 'Reply'}>
             <Value of={reply.value} />
           </Effect>
         )}

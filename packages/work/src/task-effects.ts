@@ -41,7 +41,7 @@ export function applyEffects(effects: Effects, step: OpenStep | null): string | 
       }
     }
     // A view would keep the whole request in memory, and the step counts only the value.
-    for (const { sequence, value } of replies) step.replyTo(sequence, Buffer.from(value));
+    for (const { sequence, value, refused } of replies) step.replyTo(sequence, Buffer.from(value), refused);
     return null;
   } catch (error) {
     return (error as Error).message;

@@ -24,7 +24,8 @@ export interface ReplySink {
 const NO_BYTES = new Uint8Array(0);
 
 /** The answer that is a reply. */
-export const replied = (reply: Uint8Array): CallAnswer => ({ reply, code: '', message: '' });
+export const replied = (reply: Uint8Array, refused = false): CallAnswer =>
+  refused ? { reply, code: '', message: '', refused } : { reply, code: '', message: '' };
 
 /** The answer that says why there is no reply. */
 export const unreplied = (code: ErrorCode, message: string): CallAnswer => ({
@@ -49,4 +50,4 @@ export const noReply = (stepOutcome: StepOutcome, why: string): CallAnswer => ({
 
 /** For an answer that is kept. A reply arrives as a view, which keeps its whole entry in memory. */
 export const withOwnBytes = (answer: CallAnswer): CallAnswer =>
-  answer.reply.length === 0 ? answer : replied(new Uint8Array(answer.reply));
+  answer.reply.length === 0 ? answer : replied(new Uint8Array(answer.reply), answer.refused);

@@ -68,6 +68,8 @@ export const STATE_LIST_LEVEL = 9;
 export const STEP_LIST_LEVEL = 9;
 /** From this level on, a step can reply to a caller. */
 export const REPLIES_LEVEL = 9;
+/** A step can mark its reply as a refusal. */
+export const REFUSALS_LEVEL = 11;
 /** Groups can be deleted. */
 export const DELETE_GROUP_LEVEL = 9;
 /** An outbox sets stuck sends aside, and outlives its topic. */

@@ -54,13 +54,14 @@ const plainAnswers = record<RemoteAnswers>({ asker: text, answers: list(answer),
 
 /**
  * Each answer with a code has two further texts. They come last, where a node of an earlier release
- * neither writes nor reads them.
+ * neither writes nor reads them. Since feature level 11, the index of each refusal follows.
  */
 const answers: Field<RemoteAnswers> = {
   write(writer, value) {
     plainAnswers.write(writer, value);
     for (const { answer: one } of value.answers)
       if (one.code !== '') writer.string(one.reason ?? '').string(one.stepOutcome ?? '');
+    for (const [at, { answer: one }] of value.answers.entries()) if (one.refused) writer.varint(at);
   },
   read(reader) {
     const plain = plainAnswers.read(reader);
@@ -70,6 +71,12 @@ const answers: Field<RemoteAnswers> = {
     const completed = plain.answers.map((one) =>
       one.answer.code === '' ? one : { ...one, answer: complete(one.answer) },
     );
+    while (!reader.done) {
+      const at = reader.varint();
+      const one = completed[at];
+      if (one === undefined) throw new RangeError(`there is no answer ${at} to mark as a refusal`);
+      completed[at] = { ...one, answer: { ...one.answer, refused: true } };
+    }
     return { ...plain, answers: completed };
   },
 };

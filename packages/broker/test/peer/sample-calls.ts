@@ -422,6 +422,21 @@ const PLAIN_CALLS = {
         },
         hex('010161010203000163016d0001720173'),
       ],
+      [
+        {
+          asker: 'a',
+          answers: [
+            {
+              id: 2,
+              place: 3,
+              answer: { reply: utf8(''), code: 'c', message: 'm', reason: 'r', stepOutcome: 's' },
+            },
+            { id: 2, place: 4, answer: { reply: utf8('r'), code: '', message: '', refused: true } },
+          ],
+          lost: [],
+        },
+        hex('010161020203000163016d020401720000000172017301'),
+      ],
     ],
     [[null, hex('')]],
   ),

@@ -20,10 +20,11 @@ const NEWLINE = Buffer.from('\n');
 const EXIT_FAILED = 1;
 const EXIT_NO_REPLY_YET = 3;
 const EXIT_NO_REPLY_EVER = 4;
+const EXIT_REFUSED = 5;
 /** After these codes, no further wait can bring a reply. */
 const FINAL_CODES: ReadonlySet<string> = new Set(['NO_REPLY', 'UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC']);
 
-/** `call`. It prints the reply and a line break, or one line of JSON. */
+/** `call`. It prints the reply and a line break, or one line of JSON. A refusal then fails. */
 export async function call(terminal: Terminal, options: CallCommandOptions): Promise<void> {
   // With an id of its own, the command can say how to repeat it.
   const { topic, subscription, group, value, key, id = randomUUID(), timeout: timeoutMilliseconds } = options;
@@ -35,7 +36,9 @@ export async function call(terminal: Terminal, options: CallCommandOptions): Pro
   try {
     reply = await producer.call(topic, subscription, { group, value, key }, { id, signal: stop.signal });
   } catch (error) {
-    if (options.json && error instanceof CallError) {
+    if (error instanceof CallError && error.code === 'REFUSED') {
+      await print(terminal, options, { id, code: error.code }, error.details['reply'] as Buffer);
+    } else if (options.json && error instanceof CallError) {
       const { code, message, stored, receipt, reason, stepOutcome } = error;
       const further = code === 'NO_REPLY' ? { stepOutcome } : { reason };
       await writeJson(terminal, { id, stored, receipt, code, message, ...further });
@@ -48,8 +51,18 @@ export async function call(terminal: Terminal, options: CallCommandOptions): Pro
     stopListening?.();
     producer.abort();
   }
+  await print(terminal, options, { id }, reply);
+}
+
+/** `facts` go into the line of JSON. */
+async function print(
+  terminal: Terminal,
+  options: CallCommandOptions,
+  facts: object,
+  reply: Buffer,
+): Promise<void> {
   const content = isUtf8(reply) ? { reply: reply.toString() } : { replyBase64: reply.toString('base64') };
-  if (options.json) await writeJson(terminal, { id, ...content });
+  if (options.json) await writeJson(terminal, { ...facts, ...content });
   else if (terminal.stdout.isTTY !== true) await write(terminal.stdout, Buffer.concat([reply, NEWLINE]));
   else await write(terminal.stdout, `${reply.toString().split('\n').map(safe).join('\n')}\n`);
 }
@@ -60,6 +73,7 @@ function explained(error: unknown, options: CallCommandOptions & { readonly id: 
   if (error instanceof CallError) {
     const reason = error.reason === undefined ? '' : `\nReason: ${safe(error.reason)}`;
     const text = `error: ${error.code}: ${error.message}${reason}`;
+    if (error.code === 'REFUSED') return new ExitError(text, EXIT_REFUSED);
     if (FINAL_CODES.has(error.code)) return new ExitError(text, EXIT_NO_REPLY_EVER);
     const explain = commandText('group explain', [topic, subscription, group]);
     return new ExitError(

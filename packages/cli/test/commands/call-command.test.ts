@@ -19,6 +19,7 @@ import { Sink } from '../sink.ts';
 const ANSWERS: Readonly<Record<string, object>> = {
   text: { reply: Buffer.from('paid\u001b[2J') },
   bytes: { reply: Buffer.from([255]) },
+  broke: { reply: Buffer.from('no money'), refused: true },
   parked: { code: 'GROUP_BLOCKED', message: 'the group is parked', reason: 'no card\u001b[2J' },
   silent: { code: 'NO_REPLY', message: 'its step gave no reply', stepOutcome: 'committed' },
   unsubscribed: { code: 'UNKNOWN_SUBSCRIPTION', message: 'the subscription was deleted' },
@@ -79,6 +80,17 @@ it('prints the reply as it is, but keeps control characters from a terminal', as
 it('prints the id and the reply as JSON', async () => {
   const { out } = await seriatim('call t s --value 1 --group bytes --id a --json');
   expect(JSON.parse(out)).toEqual({ id: 'a', replyBase64: '/w==' });
+});
+
+it('prints a refusal, and fails', async () => {
+  const line = 'call t s --value 1 --group broke --id a';
+  expect(await seriatim(line)).toEqual({
+    code: 5,
+    out: 'no money\n',
+    err: expect.stringContaining('REFUSED'),
+  });
+  const { code, out } = await seriatim(`${line} --json`);
+  expect([code, JSON.parse(out)]).toEqual([5, { id: 'a', code: 'REFUSED', reply: 'no money' }]);
 });
 
 it('prints why the group waits, and whether the step was committed', async () => {

@@ -22,10 +22,19 @@ export interface CallProblem {
   readonly stepOutcome?: string | undefined;
 }
 
+/** The problem of a call whose step has marked its reply as a refusal. */
+export const refusedWith = (reply: Uint8Array): CallProblem => ({
+  code: 'REFUSED',
+  message: 'its step has refused it',
+  details: { reply },
+  stepOutcome: 'committed',
+});
+
 /**
- * The message of a call is stored, but the caller has no reply. Don't send the message again under
- * another id. Repeat the call with the same id, or pass `receipt` to `reply`.
+ * The message of a call is stored, but the caller has no result. Unless it was refused, don't send
+ * it again under another id. Repeat the call with the same id, or pass `receipt` to `reply`.
  *
+ * - REFUSED: the step has refused the call. `details.reply` has the bytes of its reply.
  * - DEADLINE, CANCELLED, CLOSED: the message can still be handled, however late.
  * - GROUP_BLOCKED: the group is parked or paused. The message can still be handled.
  * - NO_REPLY: the message is settled, and has no reply, or the reply has expired. Or the message's
@@ -38,7 +47,7 @@ export class CallError extends SeriatimError {
   readonly receipt: CallReceipt;
   /**
    * With NO_REPLY, it says whether the message's step was committed. It is `committed` with
-   * INVALID_MESSAGE, and `unknown` with all other codes.
+   * REFUSED and INVALID_MESSAGE, and `unknown` with all other codes.
    */
   readonly stepOutcome?: 'committed' | 'not-committed' | 'unknown';
   /**

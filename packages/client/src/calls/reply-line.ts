@@ -16,7 +16,7 @@ import {
 } from '../contracts/error.ts';
 import type { IncomingStream } from '../contracts/ports.ts';
 import { Backoff } from '../runtime/backoff.ts';
-import type { CallProblem } from './call-error.ts';
+import { type CallProblem, refusedWith } from './call-error.ts';
 import type { ReplyWait } from './reply-wait.ts';
 
 /** A line with this many streams is crowded. */
@@ -151,10 +151,12 @@ export class ReplyLine {
   }
 
   #answered(link: NodeLink, wait: ReplyWait, answer: CallAnswer): void {
-    const { reply, code, message, reason, stepOutcome } = answer;
+    const { reply, code, message, reason, stepOutcome, refused } = answer;
     if (code === '') {
       this.#backoff.succeeded();
-      wait.succeed(Buffer.isBuffer(reply) ? reply : Buffer.from(reply));
+      const bytes = Buffer.isBuffer(reply) ? reply : Buffer.from(reply);
+      if (refused) wait.fail(refusedWith(bytes));
+      else wait.succeed(bytes);
       return;
     }
     const problem = { code: code as SeriatimErrorCode, message, reason, stepOutcome };

@@ -1,4 +1,5 @@
 /** The JSON of an entity's messages and replies. `docs/build/entities.md` describes it. */
+import type { Buffer } from 'node:buffer';
 import type { StoredMessage } from '../contracts/record.ts';
 import { readValue, type ValueObserver } from '../typed/json-value.ts';
 import { ANY_JSON } from '../typed/schema-check.ts';
@@ -42,7 +43,13 @@ export function envelopeOf({ value, timer }: StoredMessage, warnings: ValueObser
 export const refusalJson = ({ code, message }: Refusal): string =>
   JSON.stringify({ refusal: { code, message } });
 
-/** The schema of a method's replies. */
+/** Reads a reply that its step has marked as a refusal. It takes any bytes. */
+export function refusalIn(reply: Buffer): Refusal {
+  const { refusal } = Object((readValue(ANY_JSON, reply) as { readonly value?: unknown }).value);
+  return new Refusal(refusal?.message ?? reply.toString(), { code: refusal?.code });
+}
+
+/** The schema of a method's replies. Below feature level 11, a refusal comes without its mark. */
 export function replySchema(
   outputSchema: StandardSchema | undefined,
 ): StandardSchema<unknown, ReplyEnvelope> {

@@ -1,3 +1,5 @@
+import type { Buffer } from 'node:buffer';
+import { CallError } from '../calls/call-error.ts';
 import { type MessageCallOptions, readCallOptions } from '../calls/call-options.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { DEFAULT_PRODUCER_CONFIG } from '../producer/producer-config.ts';
@@ -6,7 +8,7 @@ import type { SchemaIssue, StandardSchema } from '../typed/standard-schema.ts';
 import type { TypedTopic } from '../typed/typed-topic.ts';
 import type { CheckedMethod } from './definition.ts';
 import type { EntityCluster } from './entity-cluster.ts';
-import { ENTITY_SUBSCRIPTION, type ReplyEnvelope, replySchema } from './envelope.ts';
+import { ENTITY_SUBSCRIPTION, type ReplyEnvelope, refusalIn, replySchema } from './envelope.ts';
 import { andThen } from './eventually.ts';
 import { invalidInput, readInput, sortedInput } from './method-input.ts';
 import { Refusal } from './refusal.ts';
@@ -48,6 +50,8 @@ export class MethodCaller {
         if (refusal !== undefined) throw refusal;
         return output;
       } catch (error) {
+        if (error instanceof CallError && error.code === 'REFUSED')
+          throw refusalIn(error.details['reply'] as Buffer);
         if (!(error instanceof SeriatimError) || error.outcome !== 'not-applied') throw error;
         const hasTime = deadline - clock.now() > 2 * MISSING_PAUSE_MILLISECONDS;
         if (!isMissing(error) || !hasTime) throw this.#explained(error);

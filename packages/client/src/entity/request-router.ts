@@ -144,7 +144,7 @@ export class RequestRouter {
 function refuse({ type, message, step }: EntityRequest, refusal: Refusal): void {
   if (type === 'send')
     throw new RejectMessage(`a ${message.timer ? 'timer' : 'send'} was refused: ${refusal.message}`);
-  if (message.group !== '') step.reply(refusalJson(refusal));
+  if (message.group !== '') step.reply(refusalJson(refusal), { refused: true });
 }
 
 const unknownMethod = (name: string): Refusal =>

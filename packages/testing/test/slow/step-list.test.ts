@@ -17,7 +17,9 @@ function line(record: StepRecord): string {
       ({ topic, group, value, isMissing }) => `${topic}/${group}=${isMissing ? 'missing' : text(value)}`,
     ),
     ...timers.map(({ change, name, sequence }) => `${change}:${name}@${sequence}`),
-    ...replies.map(({ sequence, value }) => `reply${sequence}=${text(value)}`),
+    ...replies.map(
+      ({ sequence, value, refused }) => `${refused ? 'refusal' : 'reply'}${sequence}=${text(value)}`,
+    ),
   ]
     .filter(Boolean)
     .join(' ');
@@ -45,6 +47,7 @@ async function setUp(
         if (word === 'emit') step.emit('mail', { group: 'm', value });
         if (word === 'fan') step.emit('mail', { group: value, value });
         if (word === 'reply') step.reply(value);
+        if (word === 'refuse') step.reply(value, { refused: true });
         if (word === 'timer') step.setTimer(value, { at: message.timestamp + 60_000, value: 'set=fired' });
         if (word === 'cancel') step.cancelTimer(value);
         if (word === 'reject') message.reject('no');
@@ -91,11 +94,11 @@ describe('the steps of a group', () => {
     await create('other');
     for (const name of ['s', 'other']) work(name);
     await producer.send('t', { group: 'neighbour', value: 'set=x emit=x reply=x' });
-    await send('set=open emit=hello timer=a timer=b reply=ok', 'nothing', 'cancel=a reply=done', 'clear');
+    await send('set=open emit=hello timer=a timer=b reply=ok', 'nothing', 'cancel=a refuse=done', 'clear');
     await broker.advance('2m');
     expect(await lines()).toEqual([
       '1/1 state=open mail/m=hello set:a@1 set:b@1 reply1=ok',
-      '3/1 cancel:a@3 reply3=done',
+      '3/1 cancel:a@3 refusal3=done',
       '4/1 state=',
       expect.stringMatching(/^[56]\/[12] state=fired end:b@[56]$/),
     ]);

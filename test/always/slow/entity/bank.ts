@@ -46,7 +46,10 @@ export async function startBank() {
     },
     send: (value: string, group = 'ann') => producer.send('wallets', { group, value }),
     call: async (value: string | Uint8Array) =>
-      JSON.parse(`${await producer.call('wallets', 'entity', { group: 'ann', value })}`),
+      producer.call('wallets', 'entity', { group: 'ann', value }).then(
+        (reply) => ({ ...JSON.parse(`${reply}`), refusal: undefined }),
+        (error) => (error.code === 'REFUSED' ? JSON.parse(`${error.details.reply}`) : Promise.reject(error)),
+      ),
     stored: async (group = 'ann') =>
       (await cluster.admin.subscriptions.state('wallets', 'entity', group))?.toString(),
   };

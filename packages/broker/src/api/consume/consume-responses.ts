@@ -57,8 +57,7 @@ export class ConsumeResponses {
     partition: number,
     delivery: Delivery,
     generationOffset: number,
-    canReply = false,
-    canShareTimers = false,
+    { canReply = false, canRefuse = false, canShareTimers = false } = {},
   ): void {
     const columns = {
       partition,
@@ -76,6 +75,7 @@ export class ConsumeResponses {
       states: delivery.states,
       timerKeeping: delivery.timerKeeping,
       canReply,
+      canRefuse,
       canShareTimers,
       generation: delivery.generation + generationOffset,
       tokenEpoch: delivery.tokenEpoch,

@@ -162,10 +162,13 @@ export class ConsumeSession implements ConsumerStream {
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
     this.#steps?.learnFrom(delivery);
-    const canReply = this.#steps?.takesReplies === true;
-    const canShareTimers = this.#steps?.sharesTimers === true;
+    const abilities = {
+      canReply: this.#steps?.takesReplies === true,
+      canRefuse: this.#steps?.takesRefusals === true,
+      canShareTimers: this.#steps?.sharesTimers === true,
+    };
     const generationOffset = this.#context.state.generationOffset ?? 0;
-    this.#responses.deliver(partition, delivery, generationOffset, canReply, canShareTimers);
+    this.#responses.deliver(partition, delivery, generationOffset, abilities);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {

@@ -24,7 +24,7 @@ import type { Delivery } from '../../contracts/consume.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
 import { setsSharedTimer } from '../../contracts/timers.ts';
-import { REPLIES_LEVEL, SHARED_TIMERS_LEVEL } from '../../meta/model.ts';
+import { REFUSALS_LEVEL, REPLIES_LEVEL, SHARED_TIMERS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
 
 /** The most that a StoredState needs besides the application's state. */
@@ -69,6 +69,11 @@ export class StepChecker {
     return this.#hasDeliveryShownLevel || this.#context.state.featureLevel >= REPLIES_LEVEL;
   }
 
+  /** False below feature level 11, where some replicas could not read the mark. */
+  get takesRefusals(): boolean {
+    return this.#context.state.featureLevel >= REFUSALS_LEVEL;
+  }
+
   /** False at feature level 9. Below it, every timer is shared. */
   get sharesTimers(): boolean {
     return this.#context.state.featureLevel >= SHARED_TIMERS_LEVEL || !this.takesReplies;
@@ -92,10 +97,9 @@ export class StepChecker {
     const { firstSequence, checksum, effects, listsNoTimers = false } = step;
     const given = effects?.replies ?? NONE;
     // Another node has delivered the message. The consumer sends the step again on its next stream.
-    if (given.length > 0 && !this.takesReplies) {
-      const message = `a reply needs feature level ${REPLIES_LEVEL}, which this node has not heard of; try again`;
-      throw new RefusalError('NOT_READY', message);
-    }
+    if (given.length > 0 && !this.takesReplies) throw unheardOf('a reply', REPLIES_LEVEL);
+    if (!this.takesRefusals && given.some(({ refused }) => refused))
+      throw unheardOf('a refusal', REFUSALS_LEVEL);
     try {
       const sends = effects === null ? [] : this.#sends(view, effects);
       const stored = effects && storedOf(effects);
@@ -170,6 +174,12 @@ export class StepChecker {
   }
 }
 
+const unheardOf = (what: string, level: number): RefusalError =>
+  new RefusalError(
+    'NOT_READY',
+    `${what} needs feature level ${level}, which this node has not heard of; try again`,
+  );
+
 function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
   if (stored.length === 0) return clearsState ? stored : null;
   if (clearsState) throw new RangeError('it both sets and clears the state');
@@ -182,7 +192,7 @@ function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
 
 function repliesOf(given: readonly Reply[], first: number, last: number): Reply[] {
   const replies = given
-    .map(({ sequence, value }) => ({ sequence: sequence || last, value }))
+    .map((reply) => ({ ...reply, sequence: reply.sequence || last }))
     .sort((a, b) => a.sequence - b.sequence);
   for (const [at, { sequence, value }] of replies.entries()) {
     atMost(value.length, 'bytes in a reply', REPLY_BYTES_MAX);

@@ -453,3 +453,20 @@ it.each([
   expect(responses.find(({ runLengths }) => runLengths.length > 0)?.canReply).toBe(wanted.canReply);
   expect(wire.ended).toMatchObject(wanted.ended);
 });
+
+it.each([
+  { level: 10, canRefuse: false, ended: [{ code: 'NOT_READY' }] },
+  { level: 11, canRefuse: true, ended: [] },
+])('at level $level, takes the mark of a refusal: $canRefuse', async (wanted) => {
+  const { cluster, dispatch, responses, send, wire } = setUp();
+  cluster.setLevel(wanted.level);
+  cluster.definitions.set(definition(1, { steps: true }));
+  send({ open: { ...OPEN, steps: true }, creditMessages: 10, creditBytes: 1_000 });
+  await turn();
+  dispatch(0).attachment.sink.deliver({ ...delivery(1, 1), timerKeeping: TIMER_KEEPING_BROKER });
+  const replies = [{ sequence: 1, value: Buffer.from('no'), refused: true }];
+  const effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies };
+  send({ ...ack([[0, 1, 1]]), steps: [{ firstSequence: 1, checksum: 0, effects }] });
+  expect(responses.find(({ runLengths }) => runLengths.length > 0)?.canRefuse).toBe(wanted.canRefuse);
+  expect(wire.ended).toMatchObject(wanted.ended);
+});

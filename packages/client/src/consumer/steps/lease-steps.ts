@@ -32,6 +32,8 @@ export class LeaseSteps {
   timerKeeping: number = TIMER_KEEPING_CONSUMER;
   /** True if the node of the newest delivery takes replies. */
   canReply = false;
+  /** True if that node also takes the mark of a refusal. */
+  canRefuse = false;
   /** True if the node of the newest delivery takes shared timers. */
   canShareTimers = false;
   #firstDue = Number.POSITIVE_INFINITY;

@@ -36,7 +36,7 @@ import { plainName } from '../consumer-config.ts';
 import type { DeliveredMessage } from '../delivery.ts';
 import { type FinishedStep, type LeaseSteps, NO_STATE } from './lease-steps.ts';
 import { withTimer } from './listed-timers.ts';
-import { repliedSequence } from './reply-target.ts';
+import { readReplyOptions } from './reply-target.ts';
 import type { ReplyingStep } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
 import { TracedMessages } from './traced-messages.ts';
@@ -47,7 +47,7 @@ const NO_FIELD = new Uint8Array(0);
 const NO_REPLIES: readonly Reply[] = [];
 
 export type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'> &
-  Partial<Pick<LeaseSteps, 'canShareTimers'>>;
+  Partial<Pick<LeaseSteps, 'canRefuse' | 'canShareTimers'>>;
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements ReplyingStep {
@@ -71,6 +71,7 @@ export class OpenStep implements ReplyingStep {
   readonly #emits: Emit[] = [];
   #timers: readonly TimerChange[] = [];
   readonly #canReply: boolean;
+  readonly #canRefuse: boolean;
   readonly #canShareTimers: boolean;
   /** By the sequence that each one answers. */
   #replies: Map<number, Reply> | null = null;
@@ -80,7 +81,7 @@ export class OpenStep implements ReplyingStep {
   #hasEnded = false;
 
   constructor(
-    { stored, timerKeeping, canReply, canShareTimers = false }: StepStart,
+    { stored, timerKeeping, canReply, canRefuse = false, canShareTimers = false }: StepStart,
     first: DeliveredMessage,
     lastSequence: number,
     clock: ClientClock,
@@ -93,6 +94,7 @@ export class OpenStep implements ReplyingStep {
     this.#state = state;
     this.#live = timers;
     this.#canReply = canReply;
+    this.#canRefuse = canRefuse;
     this.#listsTimers = timerKeeping === TIMER_KEEPING_CONSUMER;
     this.#canShareTimers = canShareTimers || this.#listsTimers;
     if (!this.#listsTimers && timers.length === 0) return;
@@ -207,12 +209,12 @@ export class OpenStep implements ReplyingStep {
   /** `convert` turns a typed value into its JSON. */
   reply(value: unknown, options?: unknown, { convert }: MessageOverrides = {}): void {
     this.checkOpen();
-    const sequence = repliedSequence(options, this.#first, this.#lastSequence);
-    this.replyTo(sequence, Buffer.from(convert ? convert(value) : valueContent(value, 'value')));
+    const { sequence, refused } = readReplyOptions(options, this.#first, this.#lastSequence);
+    this.replyTo(sequence, Buffer.from(convert ? convert(value) : valueContent(value, 'value')), refused);
   }
 
   /** Keeps `value` without a copy. Sequence 0 is the last message. Not for applications. */
-  replyTo(given: number, value: Buffer): void {
+  replyTo(given: number, value: Buffer, refused = false): void {
     const sequence = given === 0 ? this.#lastSequence : given;
     if (!this.#canReply)
       throw new SeriatimError('UNSUPPORTED', 'replies need feature level 9; upgrade the cluster');
@@ -224,7 +226,7 @@ export class OpenStep implements ReplyingStep {
     checkLimit('MESSAGE_TOO_LARGE', value.length, 'bytes in a reply', REPLY_BYTES_MAX);
     this.#reserve(0, value.length);
     this.#replies ??= new Map();
-    this.#replies.set(sequence, { sequence, value });
+    this.#replies.set(sequence, { sequence, value, refused: refused && this.#canRefuse });
   }
 
   /** Not for applications. */

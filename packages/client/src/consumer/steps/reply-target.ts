@@ -1,13 +1,21 @@
-import { invalidArgument, object } from '../../contracts/arguments.ts';
+import { flag, invalidArgument, object } from '../../contracts/arguments.ts';
 import type { ConsumedMessage } from '../../contracts/consumed-message.ts';
 
-/** Gives the sequence that the options of `step.reply` name. Throws INVALID_ARGUMENT. */
-export function repliedSequence(options: unknown, first: ConsumedMessage, lastSequence: number): number {
+/** Checks the options of `step.reply`. Throws INVALID_ARGUMENT. */
+export function readReplyOptions(
+  options: unknown,
+  first: ConsumedMessage,
+  lastSequence: number,
+): { readonly sequence: number; readonly refused: boolean } {
   const given = object(options ?? {}, 'options');
-  const { to } = given;
+  if (Object.keys(given).some((name) => name !== 'to' && name !== 'refused') || 'sequence' in given)
+    throw invalidArgument('options', 'the only options are "to" and "refused"; write { to: message }');
+  const { to, refused = false } = given;
+  return { sequence: repliedSequence(to, first, lastSequence), refused: flag(refused, 'refused') };
+}
+
+function repliedSequence(to: unknown, first: ConsumedMessage, lastSequence: number): number {
   if (to === undefined || to === null) {
-    if (Object.keys(given).some((name) => name !== 'to') || 'sequence' in given)
-      throw invalidArgument('options', 'the only option is "to"; write { to: message }');
     // Any default would give one caller the reply that was meant for another.
     if (first.sequence === lastSequence) return lastSequence;
     throw invalidArgument('to', 'this step has several messages; write reply(value, { to: message })');

@@ -37,11 +37,11 @@ export class StepChain {
     clock: ClientClock,
     acknowledge: Acknowledge,
   ) {
-    const { stored, timerKeeping, canReply, canShareTimers } = steps;
+    const { stored, timerKeeping, canReply, canRefuse, canShareTimers } = steps;
     this.#task = task;
     this.#stepMessages = stepMessages;
     this.#steps = steps;
-    this.#start = { stored, timerKeeping, canReply, canShareTimers };
+    this.#start = { stored, timerKeeping, canReply, canRefuse, canShareTimers };
     this.#clock = clock;
     this.#acknowledge = acknowledge;
     this.step = this.#open();

@@ -9,7 +9,8 @@ import { Random } from '../../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3] as NodeId[];
 const PLACE = { topic: 't', name: 's' };
-const textOf = ({ code, reply }: CallAnswer): string => code || Buffer.from(reply).toString();
+const textOf = ({ code, reply, refused }: CallAnswer): string =>
+  code || `${refused ? 'refused ' : ''}${Buffer.from(reply)}`;
 
 async function withCalls(work: (scene: ReturnType<typeof sceneOf>) => Promise<void>) {
   const scene = sceneOf(new Random('replies'));
@@ -30,13 +31,13 @@ function sceneOf(random: Random) {
   const cluster = new Cluster({ ...clientPorts(world, IDS, random.fork('client')), quiet: true });
   const nodeOf = (id: number) => world.nodes.get(id as NodeId);
   const sleep = (milliseconds: number) => world.scheduler.sleep(milliseconds);
-  /** Replies with the value and the sequence. `poison` fails, and `silent` gets no reply. */
+  /** Replies with the value and the sequence. `poison` fails, `silent` gets none, `no` is refused. */
   const work = (): void => {
     const consumer = cluster.consumer({ topic: 't', subscription: 's', steps: true });
     for (const name of ['connected', 'disconnected'] as const) consumer.events.on(name, () => {});
     const running = consumer.run(({ value, sequence }, step) => {
       if (value.toString() === 'poison') throw new Error('no such account');
-      if (value.toString() !== 'silent') step.reply(`${value}${sequence}`);
+      if (value.toString() !== 'silent') step.reply(`${value}${sequence}`, { refused: `${value}` === 'no' });
     });
     running.catch(() => {});
   };
@@ -81,6 +82,25 @@ test('each node gives a repeat the first receipt and reply, and makes up an id i
     for (const { receipt } of answers) expect(receipt).toEqual(answers[0].receipt);
     await expect(call(1, 'a', 'y', { id: 'pay-17' })).rejects.toMatchObject({ code: 'ID_REUSED' });
     for (const text of ['x2', 'x3']) expect(textOf((await call(1, 'a', 'x')).answer)).toBe(text);
+  }));
+
+test('each node gives the mark of a refusal, also after a restart of all nodes', () =>
+  withCalls(async ({ world, cluster, sleep, work, call, awaitAll }) => {
+    work();
+    const { answer, receipt } = await call(1, 'a', 'no');
+    const receipts = [(await call(1, 'a', 'x')).receipt, receipt];
+    expect(textOf(answer)).toBe('refused no1');
+    for (const id of IDS) expect(await awaitAll(id, receipts)).toEqual(['x2', 'refused no1']);
+    for (const id of IDS) world.kill(id);
+    for (const id of IDS) world.start(id, IDS);
+    await sleep(10_000);
+    for (const id of IDS) expect(await awaitAll(id, receipts)).toEqual(['x2', 'refused no1']);
+    await expect(cluster.producer().reply('t', 's', receipt)).rejects.toMatchObject({
+      name: 'CallError',
+      code: 'REFUSED',
+      stepOutcome: 'committed',
+      details: { reply: Buffer.from('no1') },
+    });
   }));
 
 test('a wrong call stores nothing', () =>

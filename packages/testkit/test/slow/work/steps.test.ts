@@ -53,6 +53,15 @@ it("a worker's reply reaches its caller", () =>
     expect([reply.toString(), one.tasks[0]?.canReply]).toEqual(['kept', true]);
   }));
 
+it("a worker's refusal reaches its caller as an error", () =>
+  withWorkScene(STEPS, async ({ worker, cluster }) => {
+    const one = worker(1);
+    one.onTask = (task) =>
+      one.answer(task, { effects: { ...NONE, replies: [{ sequence: 0, value: state, refused: true }] } });
+    const call = cluster.producer().call(NAMES.topic, NAMES.subscription, { group: 'a', value: 'x' });
+    await expect(call).rejects.toMatchObject({ code: 'REFUSED', details: { reply: state } });
+  }));
+
 it('a failed task has no effects and no done messages', () =>
   withWorkScene(STEPS, async ({ worker, send, until }) => {
     await send(['a1', 'a2']);

@@ -19,13 +19,14 @@ export function storedReplies(
   const name = Buffer.from(state.names.view(group));
   const stored: StoredReply[] = [];
   let run = inFlight.first;
-  for (const { sequence, value } of replies) {
+  for (const { sequence, value, refused } of replies) {
     while (run !== NO_RUN && sequence >= (pool.sequence[run] as number) + (pool.count[run] as number))
       run = pool.next[run] as number;
     const place = run === NO_RUN ? -1 : sequence - (pool.sequence[run] as number);
     // Retention can leave a gap between two runs.
     if (place < 0) continue;
-    stored.push({ offset: (pool.offset[run] as number) + place, group, routeEpoch, sequence, name, value });
+    const offset = (pool.offset[run] as number) + place;
+    stored.push({ offset, group, routeEpoch, sequence, name, value, refused });
   }
   return stored;
 }

@@ -58,7 +58,11 @@ export function recordedEffects(
     timerCount: timers.length,
     replies: command.replies
       .filter((reply) => reply.group === group && isAsked(reply.sequence))
-      .map(({ sequence, value }) => ({ sequence, value: excerptOf(value) })),
+      .map(({ sequence, value, refused }) => ({
+        sequence,
+        value: excerptOf(value),
+        ...(refused && { refused }),
+      })),
   };
 }
 

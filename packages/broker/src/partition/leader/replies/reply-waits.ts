@@ -147,7 +147,7 @@ export class ReplyWaits {
 
   #answerWith(waiter: Waiter, reply: StoredReply, hasEnded = false): void {
     if (!isReplyTo(reply, waiter.message)) this.#answer(waiter, WRONG_RECEIPT);
-    else this.#answer(waiter, hasEnded ? GROUP_ENDED : replied(reply.value));
+    else this.#answer(waiter, hasEnded ? GROUP_ENDED : replied(reply.value, reply.refused));
   }
 
   #queueRead(waiter: Waiter): void {

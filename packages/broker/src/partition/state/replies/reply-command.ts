@@ -6,6 +6,7 @@
  * - 34 carryReplies: up to the end, each (v subscription, v index of the original, *reply*)
  *
  * A *reply* is: v offset, v group number, v route epoch, v sequence, bytes name, bytes value.
+ * Since feature level 11, a refusal has a 0 before its sequence. No message has that sequence.
  */
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { beginCommand } from '../command.ts';
@@ -18,6 +19,8 @@ export const COMMAND_EXPIRE_REPLIES = 33;
 /** Kind: copies of replies, so that retention can remove their old entries. */
 export const COMMAND_CARRY_REPLIES = 34;
 
+const REFUSAL_MARK = 0;
+
 /** A reply, and the message that it answers. So a receipt is checked without that message. */
 export interface StoredReply {
   readonly offset: number;
@@ -26,6 +29,7 @@ export interface StoredReply {
   readonly sequence: number;
   readonly name: Uint8Array;
   readonly value: Uint8Array;
+  readonly refused?: boolean | undefined;
 }
 
 /** A reply, and where its bytes lie in its entry. */
@@ -51,18 +55,25 @@ export interface ReplyCopy<Reply = StoredReply> {
 }
 
 export function writeReply(writer: ByteWriter, reply: StoredReply): void {
-  writer.varint(reply.offset).varint(reply.group).varint(reply.routeEpoch).varint(reply.sequence);
-  writer.delimited(reply.name).delimited(reply.value);
+  writer.varint(reply.offset).varint(reply.group).varint(reply.routeEpoch);
+  if (reply.refused) writer.varint(REFUSAL_MARK);
+  writer.varint(reply.sequence).delimited(reply.name).delimited(reply.value);
 }
 
 /** The reader must be on a whole entry. Name and value are views of it. */
 export function readReply(reader: ByteReader): PlacedReply {
   const start = reader.position;
+  const offset = reader.varint();
+  const group = reader.varint() as GroupNumber;
+  const routeEpoch = reader.varint();
+  const sequenceOrMark = reader.varint();
+  const refused = sequenceOrMark === REFUSAL_MARK;
   return {
-    offset: reader.varint(),
-    group: reader.varint() as GroupNumber,
-    routeEpoch: reader.varint(),
-    sequence: reader.varint(),
+    offset,
+    group,
+    routeEpoch,
+    refused,
+    sequence: refused ? reader.varint() : sequenceOrMark,
     name: reader.delimited(),
     value: reader.delimited(),
     start,
