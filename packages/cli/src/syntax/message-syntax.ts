@@ -19,7 +19,8 @@ Exit codes:
 - 1: the message is not stored, or the error says that it might be
 - 2: wrong usage
 - 3: the message is stored, and has no reply yet
-- 4: the message will never get a reply`;
+- 4: the message will never get a reply
+- 5: the step has refused the call, and its reply is on stdout`;
 
 const READ = `Print the stored messages of a topic. The command then waits for new ones, unless you give \
 --until-end. It needs no subscription, and acknowledges nothing.

@@ -517,7 +517,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 }
 
 function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
-  const { stateRuns, states, timerKeeping, canReply, canShareTimers } = response;
+  const { stateRuns, states, timerKeeping, canReply, canRefuse = false, canShareTimers } = response;
   let next = 0;
   runs.forEach((run, index) => {
     const { lease } = run;
@@ -527,6 +527,7 @@ function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRu
     lease.steps ??= new LeaseSteps();
     lease.steps.timerKeeping = timerKeeping;
     lease.steps.canReply = canReply;
+    lease.steps.canRefuse = canRefuse;
     lease.steps.canShareTimers = canShareTimers;
   });
 }

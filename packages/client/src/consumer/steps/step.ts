@@ -63,13 +63,19 @@ export interface Step {
   reply(value: string | Uint8Array, options?: ReplyTarget): void;
 }
 
-/** Which message a reply answers. */
+/** Which message a reply answers, and how. */
 export interface ReplyTarget {
   /**
    * One of the messages that the handler got.
    * @defaultValue its only message
    */
   readonly to?: Pick<ConsumedMessage, 'group' | 'sequence'> | undefined;
+  /**
+   * True: the caller gets the error REFUSED, which carries the reply. The step's other effects are
+   * still committed. Below feature level 11, the caller gets an ordinary reply.
+   * @defaultValue false
+   */
+  readonly refused?: boolean | undefined;
 }
 
 /**

@@ -44,6 +44,16 @@ it('refuses a reply that the node does not know, and sends none', async () => {
   expect(replies()).toEqual([]);
 });
 
+it.each([false, true])('marks a refusal only if the node takes the mark: %s', async (canRefuse) => {
+  const { consumer, deliver, delivery, steps } = setUp();
+  Object.assign(delivery, { canRefuse });
+  void consumer().run((_message, step) => step.reply('no', { refused: true }));
+  await deliver(stored(), ['a']);
+  expect(steps()).toMatchObject([
+    { effects: { replies: [{ value: Buffer.from('no'), refused: canRefuse }] } },
+  ]);
+});
+
 it('names each mistake, and keeps only the valid replies', async () => {
   const { consumer, deliver, replies } = setUp();
   const errors: string[] = [];
@@ -68,7 +78,7 @@ it('names each mistake, and keeps only the valid replies', async () => {
   await deliver(stored(), ['a', 'b']);
   expect(errors).toEqual([
     'INVALID_ARGUMENT: to: this step has several messages; write reply(value, { to: message })',
-    'INVALID_ARGUMENT: options: the only option is "to"; write { to: message }',
+    'INVALID_ARGUMENT: options: the only options are "to" and "refused"; write { to: message }',
     'INVALID_ARGUMENT: to: it is no message of this step',
     'INVALID_ARGUMENT: to: message 3 does not belong to this step',
     'INVALID_ARGUMENT: value: an object is not bytes or a string; use JSON.stringify for objects',
