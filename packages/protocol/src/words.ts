@@ -61,3 +61,12 @@ export const reasonInOneLine = (reason: string): string =>
     .map((line) => line.trim())
     .filter((line) => line !== '')
     .join(' ');
+
+const CONTROL = /[\p{Cc}\p{Bidi_Control}]/gu;
+
+/**
+ * Writes control characters as `\u001b`, so that a name or an error from a stranger can't steer a
+ * terminal or forge a line. JSON keeps its meaning if it has no white space between its tokens.
+ */
+export const escapeControls = (text: string): string =>
+  text.replace(CONTROL, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);

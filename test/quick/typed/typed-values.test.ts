@@ -216,7 +216,7 @@ it('a typed step can postpone its whole task, and share the value of a timer', a
   void topic.consumer({ subscription: 'other', steps: true }).run(({ value }) => seen.push(value));
   void topic.consumer({ subscription: 'own', steps: true }).run(
     (task, step) => {
-      if (sizes.push(task.length) === 1) throw new Postpone('30s', 'not yet', { whole: true });
+      if (sizes.push(task.length) === 1) throw new Postpone('30s', 'not yet');
       if (!task[0].timer) step.setTimer('a', { after: '1s', value: 3, shared: true });
     },
     { messagesPerTask: 10 },

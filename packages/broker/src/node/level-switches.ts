@@ -13,6 +13,9 @@ import {
 } from '../meta/model.ts';
 import type { PartitionOptions } from '../partition/index.ts';
 
+/** Rows say by how long their failing head was postponed. That does not count for the retries. */
+const POSTPONED_TIME_LEVEL = 11;
+
 type LevelSwitches = Pick<
   PartitionOptions,
   | 'hasSafeguards'
@@ -22,6 +25,7 @@ type LevelSwitches = Pick<
   | 'canCarrySends'
   | 'keepsHandlerTimers'
   | 'keepsStreaks'
+  | 'keepsPostponedTime'
   | 'knowsIds'
   | 'canExceedGroupIds'
   | 'canKeepNamed'
@@ -38,6 +42,7 @@ export function levelSwitches(featureLevel: () => number): LevelSwitches {
     canCarrySends: () => featureLevel() >= STUCK_SENDS_LEVEL,
     keepsHandlerTimers: () => featureLevel() >= HANDLER_TIMERS_LEVEL,
     keepsStreaks: () => featureLevel() >= RETRY_FOR_LEVEL,
+    keepsPostponedTime: () => featureLevel() >= POSTPONED_TIME_LEVEL,
     knowsIds: () => featureLevel() >= IDS_LEVEL,
     canExceedGroupIds: () => featureLevel() >= EXCESS_IDS_LEVEL,
     canKeepNamed: () => featureLevel() >= KEEP_NAMED_LEVEL,

@@ -1,4 +1,5 @@
 /** The log of a node: one JSON line on stderr for each event worth knowing. */
+import { escapeControls } from '@seriatim/protocol/words';
 import { type DestinationStream, pino } from 'pino';
 import { standardError } from './line-output.ts';
 
@@ -31,5 +32,7 @@ export function openLog(
 ): Logger {
   const timestamp = (): string => `,"time":"${new Date().toISOString()}"`;
   const mixin = (): object => (stream.dropped ? { linesLost: stream.dropped } : {});
-  return pino({ level, base: { node }, timestamp, mixin }, stream);
+  // JSON escapes only the control characters below U+0020.
+  const streamWrite = (line: string): string => `${escapeControls(line.trimEnd())}\n`;
+  return pino({ level, base: { node }, timestamp, mixin, hooks: { streamWrite } }, stream);
 }

@@ -15,3 +15,11 @@ test('the compiler refuses each key that a line has already', () => {
   expectTypeOf<{ peer: 2; msg: 2 }>().not.toExtend<Fields>();
   expectTypeOf<{ shard: 2 }>().not.toExtend<Parameters<Logger['child']>[0]>();
 });
+
+test('a line has no raw control character, and stays JSON with the same text', () => {
+  const lines: string[] = [];
+  const group = 'a\u001b[2J\u009b2J\u007f\u202e\nb';
+  openLog('info', 1, { write: (line) => void lines.push(line) }).info({ group }, 'event');
+  expect(lines).toEqual([expect.stringMatching(/^[ -~]+\n$/)]);
+  expect(JSON.parse(lines[0] ?? '')).toMatchObject({ group });
+});

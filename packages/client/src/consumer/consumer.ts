@@ -243,6 +243,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * - If it throws a {@link RejectMessage}, the message is not tried again.
    * - If it throws a {@link Postpone}, the group waits, and no failure is counted.
    * - Both also count as the `cause` of an error, and in an AggregateError that has no others.
+   * - An error that it returns counts as thrown.
    *
    * The consumer extends the lease while the handler runs. If the lease is lost anyway, the
    * message's signal aborts. A handler that blocks the event loop keeps its lease for two thirds
@@ -463,8 +464,6 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       refused: (sent, code) => this.#refused(sent, code),
       stepRefused: (event) => this.#stepRefused(event),
       unreadable: (event) => this.#reporter.tell('failed', event),
-      failuresNotKept: (address) => this.#reporter.failuresNotKept(address),
-      taskNotWhole: (address) => this.#reporter.taskNotWhole(address),
       streamError: (address, error) => {
         this.#reporter.tell('streamError', { topic, address, error });
         streamErrorChannel.publish({ topic, address, error });

@@ -336,9 +336,8 @@ export class DeliveredMessage implements ConsumedMessage {
 
   postpone(delay: Duration, reason: unknown = '', options?: PostponeOptions): boolean {
     const row = { sequence: this.sequence, milliseconds: postponeDelay(delay), reason: reasonOf(reason) };
-    const { keepFailures = false, whole = false } = readPostponeOptions(reason, options);
-    const kind = postponeKind(keepFailures, whole && this.#run.lease.steps !== null);
-    return this.#fail('nack', { kind, ...row });
+    const { keepFailures, whole } = readPostponeOptions(reason, options);
+    return this.#fail('nack', { kind: postponeKind(keepFailures, whole), ...row });
   }
 
   extend(milliseconds = 0): boolean {

@@ -40,7 +40,6 @@ export class EventReporter {
   readonly #consumer: string;
   #periodEnds = 0;
   #lines = 0;
-  readonly #warnedCodes = new Set<string>();
 
   constructor(emitter: EventEmitter<ConsumerEvents>, clock: ClientClock, consumer: string) {
     this.#emitter = emitter;
@@ -57,25 +56,6 @@ export class EventReporter {
         type: 'SeriatimWarning',
         code: 'SERIATIM_PARTIAL',
       });
-  }
-
-  /** Warns once that a node ignores the option `keepFailures`. */
-  failuresNotKept(address: string): void {
-    const what = 'keepFailures, so a postponed message might lose its failures';
-    this.#warnOfOldNode('SERIATIM_FAILURES_NOT_KEPT', address, what);
-  }
-
-  /** Warns once that a node ignores the option `whole`. */
-  taskNotWhole(address: string): void {
-    const what = 'whole, so the messages of a postponed step might come one by one after the delay';
-    this.#warnOfOldNode('SERIATIM_TASK_NOT_WHOLE', address, what);
-  }
-
-  #warnOfOldNode(code: string, address: string, what: string): void {
-    if (this.#warnedCodes.has(code) || this.isQuiet) return;
-    this.#warnedCodes.add(code);
-    const text = `${this.#consumer}: the node ${address} does not know ${what}; upgrade the cluster`;
-    emitWarning(text, { type: 'SeriatimWarning', code });
   }
 
   /** Above the limit, it says once how many lines it has left out. */

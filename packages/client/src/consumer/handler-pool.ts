@@ -15,7 +15,7 @@ import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
 import { RetryLimit } from './retry-limit.ts';
-import { ReturnedSignals } from './returned-signals.ts';
+import { throwIfError } from './returned-error.ts';
 import type { FinishedStep } from './steps/lease-steps.ts';
 import { OpenStep } from './steps/open-step.ts';
 import { StepChain } from './steps/step-chain.ts';
@@ -24,8 +24,8 @@ import { fillTask, type Task } from './task.ts';
 import { signalIn, unwrapped } from './wrapped-signals.ts';
 
 /**
- * Handles one message. If it returns, the message is acknowledged; if it throws, the message
- * failed.
+ * Handles one message. If it returns, the message is acknowledged. If it throws or returns an
+ * error, the message failed.
  */
 export type MessageHandler<Message = ConsumedMessage> = (message: Message) => void | Promise<void>;
 
@@ -111,7 +111,6 @@ export class HandlerPool {
   readonly #ramp: StartRamp;
   readonly #ahead = new Ahead();
   readonly #retryLimit: RetryLimit;
-  readonly #returned = new ReturnedSignals();
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
   readonly #ready = new Fifo<PooledGroup>();
@@ -283,8 +282,13 @@ export class HandlerPool {
     };
     const running = this.#watch.begin(task, group.begunAt, fail);
     const succeed = (result: unknown): void => {
+      try {
+        throwIfError(result);
+      } catch (error) {
+        fail(error);
+        return;
+      }
       if (!this.#watch.end(running)) return;
-      this.#returned.check(result);
       this.#handled(group, task);
       this.#work(group, rest);
     };
@@ -310,7 +314,7 @@ export class HandlerPool {
   #call(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
     const result = step === null ? this.#handler(task, step) : runStep(this.#handler, task, step);
     if (isPromise(result)) return Promise.resolve(result);
-    this.#returned.check(result);
+    throwIfError(result);
     return null;
   }
 
@@ -326,8 +330,7 @@ export class HandlerPool {
         inContext = AsyncResource.bind(handle);
       },
     };
-    const succeed = (result?: unknown): void => {
-      this.#returned.check(result);
+    const succeed = (): void => {
       processEndChannel.publish({ start, failed: false, error: undefined });
     };
     const fail = (error: unknown): never => {
@@ -338,7 +341,7 @@ export class HandlerPool {
     processChannel.publish(start);
     try {
       const working = inContext();
-      if (working !== null) return working.then(succeed, fail);
+      if (working !== null) return working.then(throwIfError).then(succeed, fail);
     } catch (error) {
       fail(error);
     }

@@ -12,10 +12,7 @@ import {
   decodeConsumeResponse,
   encodeConsumeRequest,
   NACK_BACKOFF,
-  postponeKind,
   postpones,
-  postponesKeepingFailures,
-  postponesWhole,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
@@ -23,7 +20,6 @@ import {
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
@@ -65,10 +61,6 @@ export interface DeliveryListener {
   stepRefused(event: ConsumeEvent): void;
   /** A message can't be decoded, so it fails. */
   unreadable(event: FailedEvent): void;
-  /** The node at this address gets a plain postponement in place of one that keeps failures. */
-  failuresNotKept(address: string): void;
-  /** The node at this address gets a postponement without the option `whole`. */
-  taskNotWhole(address: string): void;
 }
 
 /** What a stream tells the part that opened it. */
@@ -114,10 +106,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #knowsPostpone = false;
   /** The same for a PARK row. */
   #knowsPark = false;
-  /** The same for a POSTPONE_KEEPING_FAILURES row. */
+  /** True if the node can postpone a message and keep its failures. */
   #keepsFailures = false;
-  /** The same for the POSTPONE_WHOLE rows. */
-  #postponesWhole = false;
   /** The events RECALLED that the next request confirms. */
   #recallsObeyed = 0;
   /** Until then, a worker may start calls of a recalled lease; monotonic milliseconds. */
@@ -269,17 +259,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   /** The nearest settlement that the node knows. */
   #known(failure: Failure): Failure {
-    if (postponesWhole(failure.kind) && !this.#postponesWhole) {
-      this.#options.listener.taskNotWhole(this.address);
-      return this.#known({ ...failure, kind: postponeKind(postponesKeepingFailures(failure.kind), false) });
-    }
-    if (failure.kind === SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES && !this.#keepsFailures) {
-      this.#options.listener.failuresNotKept(this.address);
-      // With a NACK, a rate limit could park a healthy group.
-      return this.#known({ ...failure, kind: SETTLEMENT_KIND_POSTPONE });
-    }
-    if (failure.kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone)
-      return { ...failure, kind: SETTLEMENT_KIND_NACK };
+    if (postpones(failure.kind) && !this.#knowsPostpone) return { ...failure, kind: SETTLEMENT_KIND_NACK };
     if (failure.kind !== SETTLEMENT_KIND_PARK || this.#knowsPark) return failure;
     // A rejection could move a good message to the dead letters. Each node with steps can postpone.
     return this.#knowsPostpone
@@ -294,7 +274,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.fillsTasks) this.#knowsPostpone = true;
     if (event.parks) this.#knowsPark = true;
     if (event.keepsFailures) this.#keepsFailures = true;
-    if (event.postponesWhole) this.#postponesWhole = true;
     if (event.knowsSharedTimers) this.#ledger.knowsSharedTimers = true;
     if (event.limitsRetries) account.limitsRetries = true;
     if (event.takesTurns) account.takesTurns = true;

@@ -70,7 +70,7 @@ export class SuspectGate {
     const [run] = delivery.runs;
     if (run === undefined) return;
     if (this.policy === 'clear') {
-      run.take(this.#intake.takenAt)?.postpone(1);
+      run.take(this.#intake.takenAt)?.postpone(1, '', { keepFailures: false });
       return;
     }
     this.#kept.set(run.lease, delivery);

@@ -84,9 +84,8 @@ export interface ConsumedMessage extends StoredMessage {
    */
   reject(reason?: unknown): boolean;
   /**
-   * As {@link nack} with a delay of up to 24 hours, but it counts no failure, and ends a run of
-   * failures: `attempt` is 1 again, unless you set `keepFailures`. A cluster below feature level 8
-   * can't postpone. The consumer then sends a `nack` with this delay, which counts as a failure.
+   * As {@link nack} with a delay of up to 24 hours, but it counts no failure, so `attempt` stays
+   * as it is. Throws INVALID_ARGUMENT.
    */
   postpone(delay: Duration, reason?: unknown, options?: PostponeOptions): boolean;
   /**

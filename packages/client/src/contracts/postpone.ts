@@ -1,5 +1,13 @@
 import { NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { accepting, type Duration, fields, flag, fromDuration, orIgnored, warnIgnored } from './arguments.ts';
+import {
+  accepting,
+  type Duration,
+  fields,
+  flag,
+  fromDuration,
+  invalidArgument,
+  optional,
+} from './arguments.ts';
 import { isError, reasonOf } from './reason.ts';
 
 /** All copies of this package share the symbol, but each has its own class. */
@@ -8,31 +16,24 @@ const BRAND = Symbol.for('seriatim.Postpone');
 /** How a message is postponed. */
 export interface PostponeOptions {
   /**
-   * The message keeps its failures, so it still reaches `maxDeliveries` or `retryFor`. Set it if
-   * the handler has not tried the work, as behind a rate limit or an open circuit breaker.
-   *
-   * A node of a release before feature level 10 postpones without this option. The consumer then
-   * emits one process warning with the code SERIATIM_FAILURES_NOT_KEPT.
-   * @defaultValue false
+   * The message keeps its failures, so it still reaches `maxDeliveries` or `retryFor`. With
+   * `false`, its next attempt is the first one again.
+   * @defaultValue true
    */
   readonly keepFailures?: boolean | undefined;
   /**
-   * With steps and `messagesPerTask`: all messages of the task wait for the delay, and can then
-   * come in one task, with newer ones. A message that keeps failures still comes alone. Below
-   * feature level 10, the task's messages come one by one if the leader changes during the delay.
-   *
-   * A node of a release before feature level 10 keeps the delay, but might then deliver one by one.
-   * The consumer emits one process warning with the code SERIATIM_TASK_NOT_WHOLE.
-   * @defaultValue false
+   * With `messagesPerTask`: all messages of the task wait for the delay, and can then come in one
+   * task, with newer ones. A message that has failures still comes alone. With `false`, the
+   * messages of a step come again at once, one by one, so that the first ones can succeed.
+   * @defaultValue true
    */
   readonly whole?: boolean | undefined;
 }
 
 /**
- * A handler throws this to get its message again later, as with {@link ConsumedMessage.postpone}.
- * In a task, it applies to the first message that is not acknowledged. With steps, the task's
- * messages then come one by one, unless you set `whole`. It ends a run of failures, unless you set
- * `keepFailures`. Below feature level 8, it acts as `nack` with this delay.
+ * A handler throws or returns this to get its message again later, as with
+ * {@link ConsumedMessage.postpone}. In a task, it applies to the first message that is not
+ * acknowledged. It counts no failure, and its delay does not count for `retryFor`.
  *
  * You can postpone a message as often as you like. If the nodes restart, it might wait longer than
  * its delay. Retention keeps the messages of a postponed group, as it does for a parked one.
@@ -46,7 +47,7 @@ export class Postpone extends Error {
   /** See {@link PostponeOptions.whole}. */
   readonly whole: boolean;
 
-  /** Throws INVALID_ARGUMENT unless `delay` is a time up to 24 hours. `reason` is for people. */
+  /** `delay` is a time up to 24 hours, and `reason` is for people. Throws INVALID_ARGUMENT. */
   constructor(
     delay: Duration,
     reason: unknown = '',
@@ -55,7 +56,7 @@ export class Postpone extends Error {
     super(reasonOf(reason), options);
     this.name = 'Postpone';
     Object.defineProperty(this, 'delayMilliseconds', { value: postponeDelay(delay), enumerable: true });
-    const { keepFailures = false, whole = false } = readPostponeOptions(reason, options);
+    const { keepFailures, whole } = readPostponeOptions(reason, options);
     this.keepFailures = keepFailures;
     this.whole = whole;
     Object.defineProperty(this, BRAND, { value: true });
@@ -64,16 +65,22 @@ export class Postpone extends Error {
 
 export const isPostpone = (error: unknown): error is Postpone => isError(error) && BRAND in error;
 
-const OPTIONS = { keepFailures: orIgnored(flag), whole: orIgnored(flag) };
-const checkOptions = orIgnored(fields<PostponeOptions>(OPTIONS, ['cause']));
+const OPTIONS = { keepFailures: optional(flag), whole: optional(flag) };
+const checkOptions = optional(
+  fields<PostponeOptions & { readonly cause?: unknown }>({ ...OPTIONS, cause: (value) => value }),
+);
 
-/** A wrong or misplaced option only causes a warning, because an error would count as a failure. */
-export function readPostponeOptions(reason: unknown, options: PostponeOptions | undefined): PostponeOptions {
+/** Gives the options with their defaults. `reason` is here because it could hide an option. */
+export function readPostponeOptions(
+  reason: unknown,
+  options: PostponeOptions | undefined,
+): Record<keyof PostponeOptions, boolean> {
   for (const name of Object.keys(OPTIONS)) {
     if (hasOption(reason, name))
-      warnIgnored(name, 'it is in the place of the reason', `; pass (delay, reason, { ${name} })`);
+      throw invalidArgument(name, `it is in the place of the reason; pass (delay, reason, { ${name} })`);
   }
-  return checkOptions(options, 'options of postpone') ?? {};
+  const { keepFailures = true, whole = true } = checkOptions(options, 'options') ?? {};
+  return { keepFailures, whole };
 }
 
 function hasOption(reason: unknown, name: string): boolean {

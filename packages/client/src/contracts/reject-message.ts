@@ -1,4 +1,4 @@
-/** A handler throws this if a message can never be handled, however often it is tried. */
+/** A handler throws or returns this if a message can never be handled. */
 export class RejectMessage extends Error {
   constructor(reason: string, options: { readonly cause?: unknown } = {}) {
     super(reason, options);

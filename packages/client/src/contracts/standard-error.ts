@@ -1,3 +1,6 @@
+/** All that the SDK prints goes through here, because it can hold text from strangers. */
+import { escapeControls } from '@seriatim/protocol/words';
+
 let isGuarded = false;
 
 /**
@@ -13,12 +16,13 @@ function guardStandardError(): void {
 /** Writes a line to stderr, or drops it if nothing takes it. */
 export function writeLine(line: string): void {
   guardStandardError();
-  console.error(line);
+  console.error(escapeControls(line));
 }
 
 /** Like `process.emitWarning`, which also writes to stderr. */
 export function emitWarning(text: string, options: string | NodeJS.EmitWarningOptions): void {
   guardStandardError();
-  if (typeof options === 'string') process.emitWarning(text, options);
-  else process.emitWarning(text, options);
+  const escaped = escapeControls(text);
+  if (typeof options === 'string') process.emitWarning(escaped, options);
+  else process.emitWarning(escaped, options);
 }

@@ -9,7 +9,7 @@ import {
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import { isPromise, type TaskHandler } from '../consumer/handler-pool.ts';
-import { ReturnedSignals } from '../consumer/returned-signals.ts';
+import { throwIfError } from '../consumer/returned-error.ts';
 import type { ConsumerStatus } from '../consumer/status-watch.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { RunsSteps } from '../consumer/steps/step.ts';
@@ -63,7 +63,6 @@ export class TypedConsumer<Value> {
   readonly #warnings: TopicWarnings | undefined;
   readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
-  readonly #returned = new ReturnedSignals();
 
   /** @hidden Use {@link TypedTopic.consumer} to create one. */
   constructor(
@@ -169,7 +168,7 @@ export class TypedConsumer<Value> {
   }
 
   #endStep(step: JsonStep, result: unknown): unknown {
-    this.#returned.check(result);
+    throwIfError(result);
     return step.end();
   }
 
@@ -193,7 +192,7 @@ export class TypedConsumer<Value> {
     }
     const last = task.at(-1);
     // The lease may have ended while an asynchronous schema was at work.
-    if (last?.settled === false) this.#returned.check(await handler(task));
+    if (last?.settled === false) throwIfError(await handler(task));
     // After the acknowledgement, the error hits the message that caused it.
     if (failure !== null && last?.ack() !== false) throw failure.error;
   }

@@ -1,5 +1,11 @@
-import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_REJECT } from '@seriatim/protocol';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import {
+  postpones,
+  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
+  SETTLEMENT_KIND_REJECT,
+} from '@seriatim/protocol';
+import { expect, it, vi } from 'vitest';
 import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
 import { setUp } from './consumer-setup.ts';
@@ -35,11 +41,11 @@ it('recognises a subclass and the class of a second copy, but not the name alone
 
 it.each([
   ['of an earlier release', false, [SETTLEMENT_KIND_NACK]],
-  ['below feature level 8', true, [SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_NACK]],
+  ['below feature level 8', true, [SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES, SETTLEMENT_KIND_NACK]],
 ])('sends a NACK with the delay to a node %s', async (_node, fillsTasks, kinds) => {
   const { clock, subscriptions, consumer, publish } = setUp(1);
   subscriptions.fillsTasks = fillsTasks;
-  subscriptions.refuse = ({ kind }) => (kind === SETTLEMENT_KIND_POSTPONE ? 'UNSUPPORTED' : '');
+  subscriptions.refuse = ({ kind }) => (postpones(kind) ? 'UNSUPPORTED' : '');
   publish(1, 1);
   const member = consumer();
   const handler = vi.fn().mockRejectedValueOnce(new Postpone('5s', '429'));
@@ -67,42 +73,26 @@ it.each([
   await clock.until(Promise.all([member.close(), running]));
 });
 
-it.each([
-  [true, SETTLEMENT_KIND_POSTPONE],
-  [false, SETTLEMENT_KIND_NACK],
-])('warns once of a node that does not know keepFailures; it can postpone: %s', async (fillsTasks, kind) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const { clock, subscriptions, consumer, publish } = setUp(1);
-  subscriptions.fillsTasks = fillsTasks;
-  publish(2, 2);
-  const member = consumer();
-  const running = member.run(() => Promise.reject(new Postpone('5s', '429', { keepFailures: true })));
-  await clock.pass(500);
-  expect(subscriptions.rows).toMatchObject(Array(2).fill({ kind, milliseconds: 5_000, reason: '429' }));
-  expect(warn.mock.calls).toMatchObject([[expect.any(String), { code: 'SERIATIM_FAILURES_NOT_KEPT' }]]);
-  await clock.until(Promise.all([member.close(), running]));
-});
-
-it('ignores an invalid keepFailures with a warning, and takes null for no options', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  for (const options of [null, { keepFailures: 'perhaps' }])
-    expect(new Postpone(1, '', options as never).keepFailures).toBe(false);
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('"keepFailures"')]);
-});
+it.each([[undefined], [null], [{ cause: 1, keepFailures: undefined }]])(
+  'keeps the failures and the whole task with the options %j',
+  (options) => {
+    const postponement = new Postpone(1, new Postpone(1), options as never);
+    expect(postponement).toMatchObject({ keepFailures: true, whole: true });
+  },
+);
 
 it.each([
-  [{ keepFailures: true }, undefined, 'in the place of the reason'],
+  [{ keepFailures: false }, undefined, 'in the place of the reason'],
   ['x', true, 'an object'],
-  ['x', { keepFailure: true }, 'the nearest known one is "keepFailures"'],
-])('warns once of the reason %j with the options %j', (reason, options, text) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  expect(new Postpone(1, new Postpone(1), { cause: 1, keepFailures: true }).keepFailures).toBe(true);
-  expect(warn).not.toHaveBeenCalled();
-  fakeMessage({ group: 'a', value: '' }).postpone(1, reason, options as never);
-  expect(warn).toHaveBeenCalledOnce();
-  expect(new Postpone(1, reason, options as never).keepFailures).toBe(false);
-  expect(warn.mock.calls.map(([line]) => line)).toEqual([expect.stringContaining(text)]);
+  ['x', { whole: 'perhaps' }, 'whole'],
+  ['x', { keepFailure: false }, 'keepFailure'],
+])('refuses the reason %j with the options %j', (reason, options, text) => {
+  const refusal = expect.objectContaining({
+    code: 'INVALID_ARGUMENT',
+    message: expect.stringContaining(text),
+  });
+  const message = fakeMessage({ group: 'a', value: '' });
+  expect(() => new Postpone(1, reason, options as never)).toThrow(refusal);
+  expect(() => message.postpone(1, reason, options as never)).toThrow(refusal);
+  expect(message.settled).toBe(false);
 });

@@ -1,4 +1,8 @@
-import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_REJECT } from '@seriatim/protocol';
+import {
+  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
+  SETTLEMENT_KIND_REJECT,
+} from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { signalIn, unwrapped } from '../../src/consumer/wrapped-signals.ts';
 import { Postpone } from '../../src/contracts/postpone.ts';
@@ -24,9 +28,10 @@ it.each([
 });
 
 it('keeps the failures if any wrapped postponement asks for that', () => {
-  const keeping = new Postpone('1s', 'rate limit', { keepFailures: true });
+  const keeping = new Postpone('1s', 'rate limit');
+  const forgetting = new Postpone('1h', 'much later', { keepFailures: false });
   expect(
-    [wrap(keeping), all(keeping, long), all(long, keeping), all(short, long)].map(unwrapped),
+    [wrap(keeping), all(keeping, forgetting), all(forgetting, keeping), wrap(forgetting)].map(unwrapped),
   ).toMatchObject([
     { delayMilliseconds: 1_000, keepFailures: true },
     { delayMilliseconds: 3_600_000, keepFailures: true },
@@ -65,7 +70,11 @@ it.each(
       how,
       fail,
       error: wrap(short),
-      row: { kind: SETTLEMENT_KIND_POSTPONE, milliseconds: 5_000, reason: 'outer: not now' },
+      row: {
+        kind: SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
+        milliseconds: 5_000,
+        reason: 'outer: not now',
+      },
     },
     {
       how,

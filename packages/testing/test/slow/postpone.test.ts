@@ -74,13 +74,13 @@ it.each([
   { steps: false, messagesPerTask: 3 },
   { steps: true, messagesPerTask: 1 },
   { steps: true, messagesPerTask: 3 },
-])('parks a group behind a circuit breaker that keeps failures: %j', async ({ steps, messagesPerTask }) => {
+])('parks a group behind a circuit breaker: %j', async ({ steps, messagesPerTask }) => {
   const { broker, cluster, explain } = await setUp({ steps, maxDeliveries: 3, backoff: '10ms' });
   const worker = cluster.consumer({ topic: 't', subscription: 's', steps });
   for (const name of ['failed', 'parked'] as const) worker.events.on(name, () => {});
   let closesAt = 0;
   const handler = (): void => {
-    if (broker.now < closesAt) throw new Postpone('2s', 'open', { keepFailures: true });
+    if (broker.now < closesAt) throw new Postpone('2s', 'open');
     closesAt = broker.now + 3_000;
     throw new Error('HTTP 503');
   };
@@ -90,7 +90,44 @@ it.each([
 });
 
 it.each([
-  [true, [1, 2, 2]],
+  { steps: false, trouble: 'fails' },
+  { steps: true, trouble: 'fails' },
+  { steps: true, trouble: 'crashes' },
+])('gives a handler that waits for a full task one again: %j', async ({ steps, trouble }) => {
+  const { broker, cluster, explain } = await setUp({ steps, lease: '5s' });
+  const sizes: number[] = [];
+  const start = (): void => {
+    const worker = cluster.consumer({ topic: 't', subscription: 's', steps });
+    worker.events.on('failed', () => {});
+    const handler = (messages: readonly unknown[]): unknown => {
+      if (sizes.push(messages.length) > 1) return messages.length < 3 && new Postpone('1m', 'not full');
+      return trouble === 'fails' ? new Error('no driver') : broker.crashConsumer(worker).then(start);
+    };
+    worker.run(handler, { messagesPerTask: 3 }).catch(() => {});
+  };
+  start();
+  await broker.advance('5m');
+  expect(sizes).toEqual([3, 1, 1, 1, 3]);
+  expect(await explain()).toMatchObject({ settledSequence: 3 });
+});
+
+it('does not count postponed time for retryFor', async () => {
+  const { broker, consumer, explain } = await setUp({ retryFor: '1m' });
+  const worker = consumer();
+  for (const name of ['failed', 'parked'] as const) worker.events.on(name, () => {});
+  let calls = 0;
+  void worker.run(() => Promise.reject(++calls === 2 ? new Postpone('1h') : new Error('HTTP 503')));
+  await broker.advance('30m');
+  await broker.restart();
+  await broker.advance(30 * 60_000 + 30_000);
+  expect(calls).toBeGreaterThan(3);
+  expect(await explain()).toMatchObject({ state: 'delayed', failures: calls - 1 });
+  await broker.advance('2m');
+  expect(await explain()).toMatchObject({ state: 'parked' });
+});
+
+it.each([
+  [undefined, [1, 2, 2]],
   [false, [1, 2, 1]],
 ])('passes on keepFailures: %s of a typed message', async (keepFailures, expected) => {
   const { broker, cluster } = await setUp({ maxDeliveries: 3 });

@@ -450,26 +450,28 @@ describe('postponing', () => {
     expect(await broker.messages('t')).toEqual([]);
   });
 
-  it('ends a run of failures', async () => {
+  it('ends a run of failures if keepFailures is off', async () => {
     const { broker, send, consumer, waiting } = await setUp({ backoff: '50ms' });
     let calls = 0;
     void consumer().run(() => {
       if (++calls === 70) return;
-      throw calls % 10 === 0 ? new Error('connection reset') : new Postpone('20ms');
+      throw calls % 10 === 0
+        ? new Error('connection reset')
+        : new Postpone('20ms', '', { keepFailures: false });
     });
     await send('a1');
     await broker.advance('1m');
     expect([calls, await waiting()]).toEqual([70, []]);
   });
 
-  it('holds up only the message that has to wait, in a step of several', async () => {
+  it('holds up only the message that has to wait, in a step with whole off', async () => {
     const { broker, groups, send, consumer, waiting } = await setUp(STEPS);
     const handled: string[] = [];
     await send('a1 a2 a3');
     void consumer().run(
       (messages) => {
         const values = messages.map(({ value }) => `${value}`);
-        if (values.includes('a2')) throw new Postpone('1h');
+        if (values.includes('a2')) throw new Postpone('1h', '', { whole: false });
         handled.push(...values);
       },
       { messagesPerTask: 3 },

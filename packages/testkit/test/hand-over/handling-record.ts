@@ -10,7 +10,7 @@ export const POSTPONE_MILLISECONDS = 300;
 interface GroupRecord {
   /** The number of the last message that is done. */
   done: number;
-  /** Failures of the message after it, since its last postponement. */
+  /** Failures of the message after it. */
   failures: number;
   notBefore: number;
   isBusy: boolean;
@@ -55,8 +55,8 @@ export class HandlingRecord {
     this.counts[outcome]++;
     if (outcome === 'done') Object.assign(group, { done: number, failures: 0 });
     else if (outcome === 'fail') group.failures++;
-    // A postponement ends a run of failures. Timers can fire up to a millisecond early.
-    else Object.assign(group, { failures: 0, notBefore: this.#now() + POSTPONE_MILLISECONDS - 1 });
+    // Timers can fire up to a millisecond early.
+    else group.notBefore = this.#now() + POSTPONE_MILLISECONDS - 1;
     return outcome;
   }
 

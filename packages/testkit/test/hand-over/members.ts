@@ -87,7 +87,11 @@ export const MEMBERS = {
         current.onTask = async (task) => {
           const outcome = await handle(surroundings, { ...task, value: task.values[0] });
           const postponeMs = outcome === 'postpone' ? POSTPONE_MILLISECONDS : 0;
-          current.answer(task, { outcome: TASK_OUTCOMES[outcome], postponeMs });
+          current.answer(task, {
+            outcome: TASK_OUTCOMES[outcome],
+            postponeMs,
+            keepsFailures: postponeMs > 0,
+          });
         };
         while (current.status === null) await surroundings.sleep(10);
         if (current.lost.length > 0) record.note(`a worker lost ${current.lost.length} tasks`);

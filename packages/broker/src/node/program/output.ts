@@ -1,4 +1,5 @@
 /** How a node's process tells what happens: as JSON for collectors of logs, or as plain lines. */
+import { escapeControls } from '@seriatim/protocol/words';
 import { standardError } from '../../runtime/line-output.ts';
 import { type Logger, openLog } from '../../runtime/log.ts';
 import type { NodeConfig } from '../config/config.ts';
@@ -35,7 +36,8 @@ export function plainOutput(portFlag: string, say: (line: string) => void): Node
   const write = (json: string): void => {
     const { level, time: _time, node: _node, msg, err, ...fields } = JSON.parse(json);
     // The last line gives the reason of a fatal event. Only the report of a bug needs more.
-    if (level === FATAL_LEVEL && msg === BUG_EVENT) say(String(err?.stack));
+    if (level === FATAL_LEVEL && msg === BUG_EVENT)
+      say(String(err?.stack).split('\n').map(escapeControls).join('\n'));
     if (level < WARN_LEVEL || level === FATAL_LEVEL) return;
     const facts = Object.entries(fields).map(([name, value]) => `${name}: ${textOf(value)}`);
     const line = [msg, err?.message, facts.join(', ')].filter(Boolean).join('; ');
@@ -52,7 +54,7 @@ export function plainOutput(portFlag: string, say: (line: string) => void): Node
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
 /** Paths and names come from the user, and can have line breaks or control characters. */
-const oneLine = (text: string): string => text.replace(/\p{Cc}+/gu, ' ');
+const oneLine = (text: string): string => escapeControls(text.replace(/[\t\n\r]+/g, ' '));
 
 function writeLine(line: string): void {
   standardError.write(`${oneLine(line)}\n`);

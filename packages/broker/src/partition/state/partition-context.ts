@@ -89,6 +89,8 @@ export interface NodeServices {
   readonly keepsHandlerTimers: () => boolean;
   /** True when all nodes know the streaks of failures in rows, and FLAG_WHOLE. */
   readonly keepsStreaks: () => boolean;
+  /** True when all nodes know the postponed time of a streak. */
+  readonly keepsPostponedTime: () => boolean;
   /** False while a replica might be short of memory without saying so. */
   readonly allReportMemory: () => boolean;
   /** True when all nodes know ids, and the route epochs in the answer to an append. */

@@ -15,6 +15,7 @@
  * - v flags · 2, plus 1 if the next line follows
  * - v failures, v delay, v dead letters, text reason
  * - if the flags have {@link STREAK_FOLLOWS}: v time of the first failure, v crashes
+ * - if they also have {@link POSTPONED_FOLLOWS}: v postponed milliseconds
  */
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
@@ -34,6 +35,10 @@ export const COMMAND_SESSIONS = 10;
 
 /** A flag that a row has only in a command. Needs feature level 10. */
 export const STREAK_FOLLOWS = 512;
+/** Another such flag. Needs feature level 11. */
+export const POSTPONED_FOLLOWS = 8192;
+/** The flags that a row has only in a command. */
+export const FLAGS_OF_COMMAND: number = STREAK_FOLLOWS | POSTPONED_FOLLOWS;
 
 const PIN = 0;
 const DROP = 1;
@@ -151,7 +156,9 @@ function writeStanding(
     const row = rows.find(key);
     const more = rows.hasMore(row) || rows.details.get(key) !== undefined;
     const streak = more ? rows.streaks.get(key) : undefined;
-    const flags = rows.flags(row) | (streak === undefined ? 0 : STREAK_FOLLOWS);
+    const hasPostponed = streak !== undefined && streak.postponed > 0;
+    const follows = (streak === undefined ? 0 : STREAK_FOLLOWS) | (hasPostponed ? POSTPONED_FOLLOWS : 0);
+    const flags = rows.flags(row) | follows;
     writer.varint(key);
     writer.varint(rows.routeEpoch(row));
     writer.varint(rows.settled(row));
@@ -162,7 +169,7 @@ function writeStanding(
     writer.varint(rows.delay(row));
     writer.varint(rows.deadLetters(row));
     writer.string(rows.details.get(key)?.reason ?? '');
-    if (streak !== undefined) writer.varint(streak.since).varint(streak.crashes);
+    if (streak !== undefined) writeStreak(writer, streak, hasPostponed);
   }
 }
 
@@ -239,17 +246,22 @@ export function findRow(
     reader.varint();
     const packed = reader.varint();
     const flags = Math.floor(packed / 2);
-    if (found === key) return { routeEpoch, settled, flags: flags & ~STREAK_FOLLOWS };
+    if (found === key) return { routeEpoch, settled, flags: flags & ~FLAGS_OF_COMMAND };
     if (packed % 2 === 0) continue;
     for (let field = 0; field < 3; field++) reader.varint();
     reader.delimited();
-    if ((flags & STREAK_FOLLOWS) !== 0) readStreak(reader);
+    if ((flags & STREAK_FOLLOWS) !== 0) readStreak(reader, (flags & POSTPONED_FOLLOWS) !== 0);
   }
   return null;
 }
 
-export function readStreak(reader: ByteReader): Streak {
-  return { since: reader.varint(), crashes: reader.varint() };
+export function writeStreak(writer: ByteWriter, streak: Streak, hasPostponed: boolean): void {
+  writer.varint(streak.since).varint(streak.crashes);
+  if (hasPostponed) writer.varint(streak.postponed);
+}
+
+export function readStreak(reader: ByteReader, hasPostponed: boolean): Streak {
+  return { since: reader.varint(), crashes: reader.varint(), postponed: hasPostponed ? reader.varint() : 0 };
 }
 
 function readHead(reader: ByteReader): CommandHead {

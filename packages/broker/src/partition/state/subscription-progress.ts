@@ -1,7 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { ActionRecord, SubscriptionId } from '../../contracts/subscription.ts';
 import { ENDED, type GroupKey } from './group-key.ts';
-import { readStreak } from './subscription-command.ts';
+import { readStreak, writeStreak } from './subscription-command.ts';
 import { FLAG_BEHIND, SubscriptionRows } from './subscription-rows.ts';
 
 /**
@@ -15,6 +15,8 @@ export const GENERATION_START_SINCE = 4;
 export const ENDED_NAMES_SINCE = 6;
 /** The first image version that has the streaks of rows, and `streakEnds`. */
 export const STREAKS_SINCE = 16;
+/** The first image version that has the postponed time of streaks. */
+export const POSTPONED_TIME_SINCE = 17;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
@@ -133,8 +135,8 @@ export function* writeSubscription(
   writer.varint(streakEnds.size);
   for (const [bits, time] of streakEnds) writer.varint(bits).varint(time);
   writer.varint(rows.streaks.size);
-  for (const [key, { since, crashes }] of rows.streaks.entries()) {
-    writer.varint(key).varint(since).varint(crashes);
+  for (const [key, streak] of rows.streaks.entries()) {
+    writeStreak(writer.varint(key), streak, version >= POSTPONED_TIME_SINCE);
     yield;
   }
 }
@@ -176,7 +178,8 @@ export function* readSubscription(
     subscription.retryEnds.set(bits, { continuedAt });
   }
   for (let left = reader.varint(); left > 0; left--) {
-    subscription.rows.streaks.set(reader.varint() as GroupKey, readStreak(reader));
+    const key = reader.varint() as GroupKey;
+    subscription.rows.streaks.set(key, readStreak(reader, version >= POSTPONED_TIME_SINCE));
     yield;
   }
   return subscription;

@@ -57,6 +57,8 @@ export interface Streak {
   readonly since: number;
   /** How many of the failures were crashes or hangs of a consumer, and are not forgiven. */
   readonly crashes: number;
+  /** Milliseconds by which the head was postponed since the first failure. Needs level 11. */
+  readonly postponed: number;
 }
 
 /** A row as plain values. */

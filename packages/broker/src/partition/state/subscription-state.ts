@@ -12,6 +12,8 @@ import { mustHold } from './shard-fault.ts';
 import {
   ACTION_NAMES,
   type CommandHead,
+  FLAGS_OF_COMMAND,
+  POSTPONED_FOLLOWS,
   type Position,
   readStreak,
   type Sessions,
@@ -22,6 +24,7 @@ import {
   ENDED_NAMES_SINCE,
   GENERATION_START_SINCE,
   type KeptAction,
+  POSTPONED_TIME_SINCE,
   readSubscription,
   STREAKS_SINCE,
   SubscriptionProgress,
@@ -155,6 +158,8 @@ export class SubscriptionsState {
   /** The lowest image version that can hold the subscriptions; 0: any. */
   get versionMin(): number {
     const all = [...this.all()];
+    for (const { rows } of all)
+      for (const [, { postponed }] of rows.streaks.entries()) if (postponed > 0) return POSTPONED_TIME_SINCE;
     if (all.some(({ rows, streakEnds }) => rows.streaks.size > 0 || streakEnds.size > 0))
       return STREAKS_SINCE;
     return all.some(({ actions }) => actions.some(({ key }) => key === ENDED)) ? ENDED_NAMES_SINCE : 0;
@@ -311,15 +316,16 @@ function applyRow(
   const sameHead = settled === rows.settled(row) && routeEpoch === rows.routeEpoch(row);
   rows.setPosition(row, routeEpoch, settled, reader.varint());
   const packed = reader.varint();
-  const flags = Math.floor(packed / 2) & ~STREAK_FOLLOWS;
-  const hasStreak = (Math.floor(packed / 2) & STREAK_FOLLOWS) !== 0;
+  const written = Math.floor(packed / 2);
+  const flags = written & ~FLAGS_OF_COMMAND;
+  const hasStreak = (written & STREAK_FOLLOWS) !== 0;
   rows.setFlags(row, flags);
   let reason = '';
   if (packed % 2 === 1) {
     rows.setFailures(row, reader.varint(), reader.varint());
     rows.setDeadLetters(row, reader.varint());
     reason = reader.string();
-    if (hasStreak) rows.streaks.set(key, readStreak(reader));
+    if (hasStreak) rows.streaks.set(key, readStreak(reader, (written & POSTPONED_FOLLOWS) !== 0));
     else rows.streaks.delete(key);
   } else {
     rows.setFailures(row, 0, 0);

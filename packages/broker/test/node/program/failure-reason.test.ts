@@ -47,5 +47,5 @@ test('plain output has warnings and errors as lines of text, and no audit', () =
   log.warn({ shard: 3, err: new Error('no\nspace') }, 'it failed');
   log.fatal({ err: new Error('busy') }, 'the start failed');
   output.fail('\u001b[2Jbusy');
-  expect(lines).toEqual(['warning: it failed; no space; shard: 3', 'error:  [2Jbusy']);
+  expect(lines).toEqual(['warning: it failed; no space; shard: 3', 'error: \\u001b[2Jbusy']);
 });

@@ -230,7 +230,7 @@ describe('the image of a partition', () => {
     const state = newState();
     state.apply([entry(1, append(0, [{ group: 0, sequence: 1 }], [0]))]);
     const bytes = Buffer.concat([...state.image()]);
-    expect(() => newState().restore([Uint8Array.of(17), bytes])).toThrow(/version 17/);
+    expect(() => newState().restore([Uint8Array.of(99), bytes])).toThrow(/version 99/);
     expect(() => newState().restore([bytes.subarray(0, -1)])).toThrow(DecodeError);
     expect(() => newState().restore([bytes, Uint8Array.of(0)])).toThrow(ShardFault);
   });

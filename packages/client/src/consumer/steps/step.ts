@@ -89,9 +89,9 @@ export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
   /**
    * Each task is one step. The message of a timer that a step has set comes alone.
    *
-   * If the step fails or is postponed, its messages come again at once, one by one. With
+   * If the step fails, its messages come again at once, one by one. With
    * `timersInOrder`, they also do if the step sets a timer that is due at or before the `timestamp`
-   * of its last message. A {@link Postpone} with `whole` lets all of them wait instead.
+   * of its last message. A {@link Postpone} lets all of them wait.
    */
   run<Handler extends (messages: [Message, ...Message[]], step: Effects) => unknown>(
     handler: Handler,

@@ -23,6 +23,7 @@ export interface SubscriptionsContext
       | 'askHandlerTimers'
       | 'holdsTimers'
       | 'keepsHandlerTimers'
+      | 'keepsPostponedTime'
       | 'keepsStreaks'
       | 'quietTopics'
       | 'stateCache'

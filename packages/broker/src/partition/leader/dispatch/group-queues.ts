@@ -52,8 +52,11 @@ export class GroupQueues {
   /** Consumers that hold a group with more messages to deliver. */
   readonly wanting: Set<LeaseHolder> = new Set();
   readonly delays: DelayHeap = new DelayHeap();
-  /** Postponed groups whose task had failed. Their messages must still come one by one. */
-  readonly split: Set<GroupKey> = new Set();
+  /**
+   * Postponed groups whose task had failed or crashed, each with its {@link Lease.aloneSince}.
+   * Their messages must still come one by one.
+   */
+  readonly split: Map<GroupKey, number> = new Map();
   /** Stands in for FLAG_WHOLE below feature level 10. A new leader does not know these groups. */
   readonly whole: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
@@ -421,9 +424,10 @@ export class GroupQueues {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
       const isWhole = this.whole.delete(key) || (flags & FLAG_WHOLE) !== 0;
+      lease.aloneSince = this.split.get(key) ?? null;
       // A step can't end early, so the same task could be postponed at the same place for ever.
-      const splits = this.split.delete(key) || this.#options.settings().steps;
-      if (splits && !isWhole) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
+      const splits = this.split.delete(key) || (this.#options.settings().steps && !isWhole);
+      if (splits) lease.group.singleMessages ||= lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

@@ -25,6 +25,8 @@ export class Lease {
   isTriedTogether = false;
   /** True if its holder tries the suspect apart from all others. */
   isTriedAlone = false;
+  /** When the head, which comes alone, was first postponed; milliseconds of `delayTime`. */
+  aloneSince: number | null = null;
   /** True if the group is paused. The holder can settle its messages, but gets no more. */
   paused = false;
   /**

@@ -20,9 +20,14 @@ interface Failure {
 /** Adds a failure to a streak. It keeps no time that only a wrong clock can have given. */
 export function extendStreak(clock: Time, before: Streak | undefined, isCrash: boolean): Streak {
   const crashes = (before?.crashes ?? 0) + (isCrash ? 1 : 0);
-  const since = before?.since ?? 0;
-  if (!canStamp(clock)) return { since, crashes };
-  return { since: since === 0 || isFuture(clock, since) ? clock.wallTime() : since, crashes };
+  const { since = 0, postponed = 0 } = before ?? {};
+  const beginsNow = canStamp(clock) && (since === 0 || isFuture(clock, since));
+  return beginsNow ? { since: clock.wallTime(), crashes, postponed: 0 } : { since, crashes, postponed };
+}
+
+/** Milliseconds until the time for retries is over. Postponed time does not count. */
+export function retryTimeLeft(clock: Time, retryFor: number, { since, postponed }: Streak): number {
+  return Math.min(retryFor, since - timeAgo(clock, retryFor + postponed));
 }
 
 /** After so many crashes, the poison policy applies. */
@@ -40,7 +45,7 @@ export function isLastFailure(
   if (!retryForMilliseconds) return failures >= countMax;
   if (isCrash && streak.crashes >= countMax) return true;
   if (retryForMilliseconds === RETRY_FOREVER || streak.since === 0) return false;
-  return streak.since <= timeAgo(clock, retryForMilliseconds);
+  return retryTimeLeft(clock, retryForMilliseconds, streak) <= 0;
 }
 
 /**

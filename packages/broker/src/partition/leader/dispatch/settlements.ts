@@ -43,6 +43,12 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 const POLICY_SKIP = 1;
 /** A busy group that is given back gets no priority if this many groups are queued for a read. */
 const RETURNED_BUSY_MAX = 128;
+/**
+ * After its task has failed or crashed, a head comes alone for this long, while its handler
+ * postpones it as a whole. That outlasts a circuit breaker. A handler that waits for a full task
+ * then gets one again.
+ */
+const ALONE_MILLISECONDS_MAX = 120_000;
 
 /** One settlement of a consumer. The caller reuses the object, so copy it to keep it. */
 export interface Settlement {
@@ -69,6 +75,7 @@ export interface SettlementsOptions
     DispatchContext,
     | 'applied'
     | 'clock'
+    | 'keepsPostponedTime'
     | 'keepsStreaks'
     | 'limits'
     | 'outboxes'
@@ -335,8 +342,8 @@ export class Settlements {
 
   /**
    * Ends the lease and delays the group. The suspicion and the run of failures end, unless the
-   * holder asks to keep them because it has not tried the work. The failures also stay if it has
-   * postponed a suspect without handling it.
+   * holder asks to keep them. The failures also stay if it has postponed a suspect without handling
+   * it.
    */
   #postpone(group: ActiveGroup, { kind, milliseconds, reason }: Settlement): null {
     const { groups, progress, clock, limits } = this.#options;
@@ -346,17 +353,26 @@ export class Settlements {
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     const asksToKeep = postponesKeepingFailures(kind);
-    const cleared = asksToKeep ? 0 : FLAG_SUSPECT | FLAGS_OF_EXCUSES;
+    const wantsTask = postponesWhole(kind) && (lease?.holder.sink.taskMessages ?? 0) > 1;
+    const aloneSince = lease?.aloneSince ?? delayTime(clock);
+    const mayStayAlone =
+      asksToKeep && !(wantsTask && delayTime(clock) - aloneSince >= ALONE_MILLISECONDS_MAX);
+    const isSuspected = rows.tries(row) > rows.failures(row);
+    // The failure of a whole task does not count, so the next attempt must not be one again.
+    if (mayStayAlone && (group.singleMessages > 0 || (wantsTask && isSuspected)))
+      groups.split.set(key, aloneSince);
+    const cleared = mayStayAlone ? 0 : FLAG_SUSPECT | FLAGS_OF_EXCUSES;
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
-    // The failure of a whole task does not count, so the next attempt must not be one again.
-    if (asksToKeep && group.singleMessages > 0) groups.split.add(key);
     groups.whole.delete(key);
     if (postponesWhole(kind) && this.#options.settings().steps) {
       if (this.#options.keepsStreaks()) rows.setFlags(row, rows.flags(row) | FLAG_WHOLE);
       else groups.whole.add(key);
     }
     rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);
+    const streak = rows.streaks.get(key);
+    if (streak !== undefined && this.#options.keepsPostponedTime())
+      rows.streaks.set(key, { ...streak, postponed: streak.postponed + milliseconds });
     // The error is the cause of the trouble, so a rate limit must not hide it.
     const error = asksToKeep && rows.isRetrying(row) ? rows.details.get(key)?.reason : '';
     rows.details.set(key, {

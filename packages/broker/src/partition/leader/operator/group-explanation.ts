@@ -13,11 +13,17 @@ import {
   POISON_POLICY_SKIP,
 } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
-import { delayTime, monotonicOf, timeAgo } from '../../../contracts/node-time.ts';
+import { delayTime, monotonicOf } from '../../../contracts/node-time.ts';
 import { type GroupExplanation, RETRY_FOREVER } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
-import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
-import { crashesMax } from '../dispatch/retry-policy.ts';
+import {
+  FLAG_POSTPONED,
+  FLAG_REPLACED,
+  FLAGS_WAITING,
+  type Row,
+  type Streak,
+} from '../../state/subscription-rows.ts';
+import { crashesMax, retryTimeLeft } from '../dispatch/retry-policy.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { orElse } from '../term/refusals.ts';
 import { isHeadGone, pauseReasonOf, standingOf, stateOf } from './group-standing.ts';
@@ -64,9 +70,9 @@ export async function explain(
   const blocked =
     state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
   const outlook =
-    blocked || failingSinceMs === 0
+    blocked || failingSinceMs === 0 || row.streak === undefined
       ? next
-      : `${next} ${endOfRetries(dispatcher, failingSinceMs)}${crashNote(dispatcher, row)}`;
+      : `${next} ${endOfRetries(dispatcher, row.streak)}${crashNote(dispatcher, row)}`;
   return {
     routeEpoch: row.routeEpoch,
     state,
@@ -101,10 +107,10 @@ function nextOfGroup(dispatcher: SubscriptionDispatcher, key: GroupKey, state: n
   return nextOf(dispatcher, GROUP_STATE_READY);
 }
 
-function endOfRetries({ clock, settings }: SubscriptionDispatcher, failingSince: number): string {
+function endOfRetries({ clock, settings }: SubscriptionDispatcher, streak: Streak): string {
   const { poisonPolicy, retryForMilliseconds = 0 } = settings();
   if (retryForMilliseconds === RETRY_FOREVER) return 'The retries have no time limit.';
-  const left = Math.min(retryForMilliseconds, failingSince - timeAgo(clock, retryForMilliseconds));
+  const left = retryTimeLeft(clock, retryForMilliseconds, streak);
   const result =
     poisonPolicy === POISON_POLICY_SKIP ? 'it goes to the dead-letter topic' : 'the group is parked';
   return `If the message ${left > 0 ? `still fails in ${about(left)}` : 'fails again'}, ${result}.`;

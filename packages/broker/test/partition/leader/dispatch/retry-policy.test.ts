@@ -6,7 +6,10 @@ import {
   type SubscriptionId,
 } from '../../../../src/contracts/subscription.ts';
 import { pauseAfter } from '../../../../src/partition/leader/dispatch/retry-policy.ts';
-import { STREAKS_SINCE } from '../../../../src/partition/state/subscription-progress.ts';
+import {
+  POSTPONED_TIME_SINCE,
+  STREAKS_SINCE,
+} from '../../../../src/partition/state/subscription-progress.ts';
 import { definition } from '../../fake-definitions.ts';
 import { consumer, pass, produce, progress, restart, subscribed, turn } from './subscribed.ts';
 
@@ -26,12 +29,12 @@ async function setUp(retryForMilliseconds: number, level = 10) {
   const answer = async <T>(asked: Promise<T>): Promise<T> => (await Promise.all([asked, turn(setup)]))[0];
   const act = (action: GroupAction) => answer(leader().act(ID, 'a', action, setup.clock.time + 1_000));
   /** A new consumer makes the next attempt. Returns the explanation of the group after it. */
-  const attempt = async (end: 'fail' | 'crash' | 'next fails' | 'rate limit' = 'fail') => {
+  const attempt = async (end: 'fail' | 'crash' | 'next fails' | 'rate limit' = 'fail', delay = 10_000) => {
     await pass(setup, 30_000);
     const one = await consumer(setup, `at-${setup.clock.time}`);
     if (end === 'next fails') one.ack(one.open[0]);
     if (end === 'crash' || end === 'rate limit') one.begin(one.open[0]);
-    if (end === 'rate limit') one.postpone(one.open[0], 10_000, end, true);
+    if (end === 'rate limit') one.postpone(one.open[0], delay, end, true);
     else if (end !== 'crash') one.nack(one.open[0], 10_000);
     const at = setup.clock.wall;
     await progress(setup);
@@ -75,6 +78,34 @@ it('parks by the time since the first failure, through a pause and a restart', a
   setup.shard.lose();
   setup.partition.state.restore(image);
   expect(setup.partition.state.hash()).toBe(hash);
+});
+
+it('leaves postponed time out, also through a restart and an image', async () => {
+  const { setup, attempt } = await setUp(HOUR, 11);
+  const { at } = await attempt();
+  await attempt('rate limit', 2 * HOUR);
+  const hash = setup.partition.state.hash();
+  const image = [...setup.partition.state.image()];
+  expect(image[0]?.[0]).toBe(POSTPONED_TIME_SINCE);
+  await restart(setup);
+  await pass(setup, 2 * HOUR);
+  await attempt('rate limit', HOUR);
+  await pass(setup, HOUR);
+  const second = await attempt();
+  expect(second).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 2, failingSinceMs: at });
+  expect(second.next).toMatch(/still fails in 5\d min/);
+  await pass(setup, HOUR);
+  expect(await attempt()).toMatchObject({ state: GROUP_STATE_PARKED, failures: 3 });
+  setup.shard.lose();
+  setup.partition.state.restore(image);
+  expect(setup.partition.state.hash()).toBe(hash);
+});
+
+it('stores no postponed time at feature level 10', async () => {
+  const { setup, attempt } = await setUp(HOUR, 10);
+  await attempt();
+  expect(await attempt('rate limit')).toMatchObject({ postponed: true, failures: 1 });
+  expect([...setup.partition.state.image()][0]?.[0]).toBe(STREAKS_SINCE);
 });
 
 it('gives each message its own time', async () => {
