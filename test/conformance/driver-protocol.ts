@@ -1,4 +1,7 @@
-/** The lines between the runner and a driver (test/conformance/README.md). */
+/**
+ * The lines between the runner and a driver (test/conformance/README.md). A driver passes no option
+ * that a command does not name, because the scenarios test the client's defaults.
+ */
 import { z } from 'zod';
 import type { ValueName } from './values/values.ts';
 
@@ -78,8 +81,6 @@ export interface Finish {
   readonly task: number;
   readonly outcome: 'done' | 'fail' | 'reject' | 'postpone';
   readonly postponeMs?: number;
-  readonly keepFailures?: true;
-  readonly whole?: true;
   readonly reason?: string;
   readonly doneMessages?: number;
   /** The handler records these effects first, whatever its outcome. An empty state clears it. */
@@ -101,7 +102,7 @@ export interface Finish {
   readonly callAddress?: string;
   /**
    * The step first calls this group of its own topic and subscription, with the value `inner`, and
-   * waits for the reply.
+   * waits for the reply. If the call fails, the handler fails with its error.
    */
   readonly callGroup?: string;
 }
@@ -117,11 +118,11 @@ interface GroupPlace extends Place {
   readonly group: string;
 }
 
+/** A reply that its step has marked as a refusal is the error REFUSED. */
 export interface Call extends GroupPlace {
   readonly op: 'call';
   readonly value: string;
   readonly sendId?: string;
-  readonly independent?: true;
   readonly timeoutMs: number;
 }
 
@@ -132,6 +133,7 @@ export interface Call extends GroupPlace {
 export interface Read {
   readonly op: 'read';
   readonly topic: string;
+  /** Without it, read the whole topic. Pass an empty one on as a group. */
   readonly group?: string;
   readonly from?: 'latest';
   readonly fromMs?: number;
@@ -139,7 +141,10 @@ export interface Read {
   /** Begin after the message that had this `position`. It comes only with `resets`. */
   readonly position?: string;
   readonly last?: number;
-  /** Write the event `reset` for each reset, and give each message its `position`. */
+  /**
+   * Listen for resets: write the event `reset` for each, and give each message its `position`.
+   * Otherwise use the plain read, which fails at a break.
+   */
   readonly resets?: true;
   /** Follow, and end after this many messages. Without it, the read ends at the present end. */
   readonly follow?: number;
@@ -150,21 +155,22 @@ export type RetryFor = number | 'forever';
 
 /** A call that shows or changes topics, subscriptions, groups or states. */
 export type AdminQuestion =
-  | { readonly op: 'createTopic'; readonly topic: string; readonly partitions: number }
+  | {
+      readonly op: 'createTopic';
+      readonly topic: string;
+      readonly partitions: number;
+      readonly retentionMs?: number;
+    }
   | { readonly op: 'listTopics' }
   | { readonly op: 'describeTopic' | 'deleteTopic' | 'listSubscriptions'; readonly topic: string }
   | (Place & { readonly op: 'createSubscription'; readonly retryFor?: RetryFor })
   | (Place & { readonly op: 'alterSubscription'; readonly retryFor: RetryFor })
   | (Place & { readonly op: 'describeSubscription' | 'deleteSubscription' })
-  | (Place & { readonly op: 'listParked' | 'listWaiting' | 'listRetrying' })
+  | (Place & { readonly op: 'listParked' | 'listWaiting' })
   | (Place & { readonly op: 'listStates'; readonly prefix: string })
   | (GroupPlace & { readonly op: 'state'; readonly json?: true })
   | (GroupPlace & { readonly op: 'explain' })
-  | (GroupPlace & {
-      readonly op: 'resolve';
-      readonly resolution: 'retry' | 'skip';
-      readonly withRetrying?: true;
-    })
+  | (GroupPlace & { readonly op: 'resolve'; readonly resolution: 'retry' | 'skip' })
   | (GroupPlace & { readonly op: 'rewind'; readonly sequence: number })
   | { readonly op: 'deleteGroup'; readonly topic: string; readonly group: string };
 

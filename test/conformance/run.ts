@@ -3,13 +3,13 @@ import { parseArgs } from 'node:util';
 import { play } from './runner/play.ts';
 import { isNamed } from './runner/scenario.ts';
 import { Testbed } from './runner/testbed.ts';
-import { NAMED_SCENARIOS, OPTIONAL_SCENARIOS, SCENARIOS } from './scenarios/index.ts';
+import { SCENARIOS } from './scenarios/index.ts';
 
 const LOG_LINES_SHOWN = 8;
 
 function refuse(mistake: string): never {
   console.error(
-    `${mistake}\nUsage: npm run conformance -- [--all | --only NAME[,NAME]] [--proxy] [--patience SECONDS] -- COMMAND…`,
+    `${mistake}\nUsage: npm run conformance -- [--only NAME[,NAME]] [--proxy] [--patience SECONDS] -- COMMAND…`,
   );
   console.error(`Scenarios:\n${SCENARIOS.map(({ name }) => `  ${name}`).join('\n')}`);
   process.exit(2);
@@ -18,7 +18,6 @@ function refuse(mistake: string): never {
 function readArguments() {
   try {
     const options = {
-      all: { type: 'boolean' },
       only: { type: 'string', multiple: true },
       proxy: { type: 'boolean' },
       patience: { type: 'string', default: '30' },
@@ -34,9 +33,6 @@ const { proxy = false } = values;
 const only = values.only?.flatMap((words) => words.split(','));
 const unknown = only?.find((word) => !SCENARIOS.some((scenario) => isNamed(scenario, word)));
 if (unknown !== undefined) refuse(`No scenario or family is called "${unknown}".`);
-const leftOut = values.all || only ? [] : OPTIONAL_SCENARIOS;
-const unnamed = only ? [] : NAMED_SCENARIOS;
-const scenarios = SCENARIOS.filter((scenario) => !leftOut.includes(scenario) && !unnamed.includes(scenario));
 const patienceSeconds = Number(values.patience);
 if (!Number.isInteger(patienceSeconds) || patienceSeconds < 1)
   refuse('--patience needs a whole number above 0.');
@@ -50,7 +46,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 }
 const counts = { passed: 0, failed: 0 };
 try {
-  await play(testbed, scenarios, [{ name: 'driver', command, proxy, only, patienceSeconds }], (result) => {
+  await play(testbed, SCENARIOS, [{ name: 'driver', command, proxy, only, patienceSeconds }], (result) => {
     const { scenario, seconds, failure, log } = result;
     counts[failure === undefined ? 'passed' : 'failed']++;
     console.log(
@@ -62,6 +58,5 @@ try {
 } finally {
   await testbed.destroy();
 }
-if (leftOut.length > 0) console.error(`With --all, the run plays ${leftOut.length} more scenarios.`);
 console.log(`${counts.passed} passed, ${counts.failed} failed`);
 process.exit(counts.failed === 0 ? 0 : 1);

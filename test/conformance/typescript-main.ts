@@ -13,7 +13,15 @@ async function read(cluster: Cluster, command: Read, id: number): Promise<undefi
   const from = fromMs === undefined ? command.from : { time: fromMs };
   const onReset =
     command.resets && (({ reason }: { reason: string }): void => write({ event: 'reset', id, reason }));
-  const options = { topic, group, from, after, last, untilEnd: !follow, onReset };
+  const options = {
+    topic,
+    ...(group !== undefined && { group }),
+    from,
+    after,
+    last,
+    untilEnd: !follow,
+    onReset,
+  };
   let count = 0;
   for await (const message of cluster.reader().read(options)) {
     const { sequence, routeEpoch, messageId, position } = message;
@@ -58,7 +66,7 @@ await serveDriver(
             return void (await producer.flush());
           case 'close':
             return {
-              lost: await producer.close({ throwIfLost: true }).then(
+              lost: await producer.close().then(
                 () => false,
                 () => true,
               ),
@@ -69,7 +77,7 @@ await serveDriver(
             };
           case 'call': {
             const { topic, subscription, group, value, sendId, timeoutMs: timeout } = command;
-            const options = { id: sendId, timeout, independent: command.independent };
+            const options = { id: sendId, timeout };
             return {
               reply: `${await producer.call(topic, subscription, { group, value }, options)}`,
             };
@@ -98,7 +106,7 @@ await serveDriver(
       stop: () => stopping.abort(),
       async close() {
         stopping.abort();
-        await producer.close();
+        await producer.close().catch(() => {});
         cluster.close();
       },
     };

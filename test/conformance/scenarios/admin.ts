@@ -8,9 +8,11 @@ import { expectReason } from './worker.ts';
 
 /** A page of states ends at 1 MiB, so these need two pages. */
 const STATES = { groups: 20, bytes: 60_000 };
+const DAY_MILLISECONDS = 86_400_000;
 
 export const ADMIN_SCENARIOS: readonly PlainScenario[] = [
   { name: 'admin/topics', play: topics },
+  { name: 'admin/existing-topic', play: existingTopic },
   { name: 'admin/groups', play: groups },
   { name: 'admin/states', play: states },
 ];
@@ -43,6 +45,20 @@ async function topics(trial: Trial): Promise<void> {
     (await cluster.admin.topics.list()).every(({ name }) => name !== topic),
   );
   await trial.refuse(driver, { op: 'describeTopic', topic }, 'UNKNOWN_TOPIC');
+}
+
+async function existingTopic(trial: Trial): Promise<void> {
+  const { topic, cluster } = trial;
+  const driver = await trial.driver();
+  const create = (days: number) =>
+    ({ op: 'createTopic', topic, partitions: 1, retentionMs: days * DAY_MILLISECONDS }) as const;
+  await trial.succeed(driver, create(2));
+  await trial.succeed(driver, create(2));
+  await trial.refuse(driver, create(30), 'TOPIC_EXISTS');
+  // An operator may have raised the retention, and that must not stop the program's next start.
+  await trial.succeed(driver, create(1));
+  const { retentionMs } = (await cluster.admin.topics.get(topic)).settings;
+  expectEqual('the retention', retentionMs, 2 * DAY_MILLISECONDS);
 }
 
 async function groups(trial: Trial): Promise<void> {

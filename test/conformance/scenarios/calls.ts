@@ -9,6 +9,7 @@ import { storedValues } from './sending.ts';
 
 export const CALL_SCENARIOS: readonly PlainScenario[] = [
   { name: 'calls/reply', play: reply },
+  { name: 'calls/refusal', play: refusal },
   { name: 'calls/blocked-group', play: blockedGroup },
   { name: 'calls/lost-reply', play: lostReply },
   { name: 'calls/replying-step', play: replyingStep },
@@ -28,11 +29,14 @@ export const callOf = (trial: Trial, group: string, value: string): Call => ({
   timeoutMs: trial.longMilliseconds,
 });
 
-/** Replies with the value and the sequence, except to `silent`. It rejects if `rejects` says so. */
+/**
+ * Replies with the value and the sequence. It refuses `unwelcome`, and does not reply to `silent`.
+ * It rejects if `rejects` says so.
+ */
 export function serve(trial: Trial, rejects: () => boolean = () => false): void {
   runSteps(trial, ({ value, sequence }, step) => {
     if (rejects()) throw new RejectMessage(REJECTION);
-    if (value.toString() !== 'silent') step.reply(`${value} #${sequence}`);
+    if (`${value}` !== 'silent') step.reply(`${value} #${sequence}`, { refused: `${value}` === 'unwelcome' });
   });
 }
 
@@ -61,6 +65,19 @@ async function reply(trial: Trial): Promise<void> {
   expectError('a call whose step does not reply', silent, 'NO_REPLY');
   expectEqual('the sequence in its receipt', receiptOf(silent).sequence, 4);
   expectEqual('what is stored', await storedValues(trial), [value, 'waiting', 'grüß', 'silent']);
+}
+
+async function refusal(trial: Trial): Promise<void> {
+  const [, driver] = await beginCalls(trial);
+  serve(trial);
+  const call = callOf(trial, 'a', 'unwelcome');
+  const refused = await trial.answer('call', driver.ask(call));
+  expectError('a call that its step refuses', refused, 'REFUSED');
+  const { topic, subscription, timeoutMs } = call;
+  const receipt = receiptOf(refused);
+  await trial.refuse(driver, { op: 'reply', topic, subscription, receipt, timeoutMs }, 'REFUSED');
+  const next = await trial.succeed(driver, callOf(trial, 'a', 'welcome'));
+  expectEqual('the reply to the next call', next.reply, 'welcome #2');
 }
 
 async function blockedGroup(trial: Trial): Promise<void> {

@@ -39,9 +39,3 @@ export const SCENARIOS: readonly Scenario[] = [
   ...TIMER_SCENARIOS,
   ...FAULT_SCENARIOS,
 ];
-
-/** A run plays these only on request, so that a driver for an earlier release still passes. */
-export const OPTIONAL_SCENARIOS: readonly Scenario[] = [...OUTAGE_SCENARIOS, ...STRANGER_SCENARIOS];
-
-/** A run plays these only by name, so that such a driver also still passes with `--all`. */
-export const NAMED_SCENARIOS: readonly Scenario[] = [...OPTION_SCENARIOS, ...VALUE_SCENARIOS];

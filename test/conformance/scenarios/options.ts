@@ -1,4 +1,4 @@
-/** The options of steps: `whole`, `shared` and `replace`. */
+/** What a step can do besides the usual: wait as a whole, share a timer, and replace its state. */
 import { DONE, Handlers, type Result, SUBSCRIPTION } from '../runner/handlers.ts';
 import type { PlainScenario } from '../runner/scenario.ts';
 import { expectEqual, type Trial } from '../runner/trial.ts';
@@ -17,16 +17,11 @@ const begin = (trial: Trial) => Promise.all([Handlers.create(trial, { steps: tru
 async function wholePostponement(trial: Trial): Promise<void> {
   const [handlers, driver] = await begin(trial);
   const later: Result = { outcome: 'postpone', reason: 'not full', postponeMs: HOUR_MILLISECONDS };
-  const postponements: Record<string, Result> = {
-    plain: later,
-    whole: { ...later, whole: true },
-    wrapped: { ...later, whole: true, wrapped: true },
-  };
+  const postponements: Record<string, Result> = { plain: later, wrapped: { ...later, wrapped: true } };
   handlers.rule = ({ group, messages }) => (messages.length > 1 ? (postponements[group] ?? DONE) : DONE);
   await handlers.send(Object.keys(postponements), 2);
   handlers.work(driver, { steps: true, messagesPerTask: 2 });
-  await handlers.untilHandled(['plain']);
-  for (const group of ['whole', 'wrapped']) {
+  for (const group of Object.keys(postponements)) {
     await trial.until(`a task of the group ${group} to be postponed as a whole`, async () => {
       const { postponed, state } = await handlers.explain(group);
       // After a lost lease, messages come one by one.
@@ -35,8 +30,8 @@ async function wholePostponement(trial: Trial): Promise<void> {
     });
   }
 
-  // The option also counts for a task of one message.
-  handlers.rule = ({ messages }) => (messages.length > 1 ? DONE : { ...later, postponeMs: 100, whole: true });
+  // A task of one message can grow while it waits.
+  handlers.rule = ({ messages }) => (messages.length > 1 ? DONE : { ...later, postponeMs: 100 });
   await handlers.send(['growing']);
   await trial.until('a task of one message', () => handlers.begun.some(({ group }) => group === 'growing'));
   await handlers.send(['growing']);

@@ -43,22 +43,20 @@ async function retryingGroups(trial: Trial): Promise<void> {
   const pauses = { backoffMilliseconds: HOUR_MILLISECONDS, backoffMaxMilliseconds: HOUR_MILLISECONDS };
   const [handlers, driver] = await Promise.all([Handlers.create(trial, pauses), trial.driver()]);
   const place = { topic: trial.topic, subscription: SUBSCRIPTION };
-  const list = async (op: 'listWaiting' | 'listRetrying') =>
-    (await trial.succeed(driver, { op, ...place })).names ?? [];
+  const list = async (op: 'listWaiting' | 'listParked') =>
+    (await trial.succeed(driver, { op, ...place })).names?.toSorted() ?? [];
   handlers.rule = ({ group }) => (group === 'parked' ? { ...FAIL, outcome: 'reject' } : FAIL);
   await handlers.send(['parked', 'retrying']);
   handlers.work(driver);
   await handlers.untilState('parked', 'parked');
   await trial.until(
-    'only the retrying group in its list',
-    async () => (await list('listRetrying')).join() === 'retrying',
+    'both groups in the list of waiting groups',
+    async () => (await list('listWaiting')).join() === 'parked,retrying',
   );
-  expectEqual('the waiting groups', await list('listWaiting'), ['parked']);
+  expectEqual('the parked groups', await list('listParked'), ['parked']);
 
-  const retry = { op: 'resolve', ...place, group: 'retrying', resolution: 'retry' } as const;
-  await trial.refuse(driver, retry, 'GROUP_NOT_PARKED');
   handlers.finishAll();
-  await trial.succeed(driver, { ...retry, withRetrying: true });
+  await trial.succeed(driver, { op: 'resolve', ...place, group: 'retrying', resolution: 'retry' });
   await handlers.untilHandled(['retrying']);
   await handlers.endWorker();
 }
@@ -66,11 +64,7 @@ async function retryingGroups(trial: Trial): Promise<void> {
 async function keepFailures(trial: Trial): Promise<void> {
   const [handlers, driver] = await Promise.all([Handlers.create(trial), trial.driver()]);
   const later: Result = { outcome: 'postpone', reason: 'rate limit', postponeMs: HOUR_MILLISECONDS };
-  const postponements: Record<string, Result> = {
-    plain: later,
-    keeps: { ...later, keepFailures: true },
-    wrapped: { ...later, keepFailures: true, wrapped: true },
-  };
+  const postponements: Record<string, Result> = { plain: later, wrapped: { ...later, wrapped: true } };
   handlers.rule = ({ group, attempt }) => (attempt === 1 ? FAIL : (postponements[group] ?? DONE));
   await handlers.send(Object.keys(postponements));
   handlers.work(driver);
@@ -79,7 +73,7 @@ async function keepFailures(trial: Trial): Promise<void> {
       const explanation = await handlers.explain(group);
       return explanation.untilMs > Date.now() + HOUR_MILLISECONDS / 2 && explanation;
     });
-    expectEqual(`whether the group ${group} has failures`, failures > 0, group !== 'plain');
+    expectEqual(`whether the group ${group} has failures`, failures > 0, true);
   }
   await handlers.endWorker();
 }

@@ -3,7 +3,7 @@ import type { Read } from '../driver-protocol.ts';
 import type { Call } from '../runner/driver.ts';
 import type { Wire } from '../runner/network.ts';
 import type { PlainScenario } from '../runner/scenario.ts';
-import { expectEqual, expectOk, type Trial } from '../runner/trial.ts';
+import { expectEqual, expectError, expectOk, type Trial } from '../runner/trial.ts';
 import { numbered } from './samples.ts';
 
 export const READING_SCENARIOS: readonly PlainScenario[] = [
@@ -11,6 +11,10 @@ export const READING_SCENARIOS: readonly PlainScenario[] = [
   { name: 'reading/broken-stream', play: (trial) => interrupted(trial, (wire) => wire.cut()) },
   { name: 'reading/starts', play: starts },
   { name: 'reading/from-latest', play: fromLatest },
+  { name: 'reading/empty-group', play: emptyGroup },
+  { name: 'reading/moved-group', play: movedGroup },
+  { name: 'reading/deleted-group', play: deletedGroup },
+  { name: 'reading/removed-messages', play: removedMessages },
 ];
 
 interface Placed {
@@ -40,6 +44,22 @@ async function expectRead(
 ): Promise<void> {
   expectOk(what, await trial.answer(what, call));
   expectEqual(`the messages of ${what}`, listed(call.messages), listed(expected));
+}
+
+/** Expects that the read gives these values, and then fails with one of the codes. */
+async function expectBreak(
+  trial: Trial,
+  what: string,
+  call: Call,
+  values: readonly string[],
+  ...codes: readonly string[]
+): Promise<void> {
+  expectError(what, await trial.answer(what, call), ...codes);
+  expectEqual(
+    `the messages of ${what}`,
+    call.messages.map(({ value }) => value),
+    values,
+  );
 }
 
 async function starts(trial: Trial): Promise<void> {
@@ -88,6 +108,69 @@ async function fromLatest(trial: Trial): Promise<void> {
   const own = (await trial.stored()).filter(({ group }) => group === 'a');
   const skipped = Math.max(1, (call.messages[0]?.sequence ?? 0) - 1);
   await expectRead(trial, 'the read from the end', call, own.slice(skipped, skipped + 2));
+}
+
+async function emptyGroup(trial: Trial): Promise<void> {
+  const [driver] = await Promise.all([trial.driver(), trial.createTopic()]);
+  await store(trial, ['a'], ['private']);
+  const call = driver.ask({ op: 'read', topic: trial.topic, group: '' });
+  await expectBreak(trial, 'a read of the empty group', call, [], 'INVALID_ARGUMENT', 'INVALID_GROUP');
+}
+
+/** The groups move in opposite directions, so no order of the partitions is right by luck. */
+async function movedGroup(trial: Trial): Promise<void> {
+  const { topic, cluster } = trial;
+  const [driver] = await Promise.all([trial.driver(), trial.createTopic(2)]);
+  const groups = ['a', 'b'];
+  const values = ['created', 'paid', 'shipped', 'refunded'];
+  await store(trial, groups, values.slice(0, 1));
+  const live = driver.ask({ op: 'read', topic, follow: groups.length * values.length });
+  for (const [round, value] of values.slice(1).entries()) {
+    for (const [at, group] of groups.entries())
+      await cluster.admin.routes.move(topic, [group], (round + at) % 2);
+    await store(trial, groups, [value]);
+  }
+  const reads = { 'the live read': live, 'the later read': driver.ask({ op: 'read', topic }) };
+  for (const [what, call] of Object.entries(reads)) {
+    expectOk(what, await trial.answer(what, call));
+    for (const group of groups) {
+      const own = call.messages.filter((message) => message.group === group).map(({ value }) => value);
+      expectEqual(`the group ${group} in ${what}`, own, values);
+    }
+  }
+}
+
+async function deletedGroup(trial: Trial): Promise<void> {
+  const { topic, cluster } = trial;
+  const [driver] = await Promise.all([trial.driver(), trial.createTopic()]);
+  const read = { op: 'read', topic, group: 'a' } as const;
+  await store(trial, ['a'], ['old']);
+  const live = driver.ask({ ...read, follow: 2 });
+  const { routeEpoch, sequence } = await trial.until('the first message', () => live.messages[0]);
+  await cluster.admin.groups.delete(topic, 'a');
+  await store(trial, ['a'], ['new']);
+  await expectBreak(trial, 'a live read of a deleted group', live, ['old'], 'READ_RESET');
+  const resumed = driver.ask({ ...read, after: { routeEpoch, sequence } });
+  await expectBreak(trial, 'a read after a deleted message', resumed, [], 'READ_RESET');
+  await expectRead(trial, 'a read from the oldest message', driver.ask(read), await trial.stored());
+}
+
+async function removedMessages(trial: Trial): Promise<void> {
+  const { topic, cluster } = trial;
+  const { topics } = cluster.admin;
+  const [driver] = await Promise.all([trial.driver(), trial.createTopic()]);
+  await store(trial, ['a'], numbered('old', 3));
+  const [{ routeEpoch = 0 } = {}] = await trial.stored();
+  await topics.alter(topic, { retention: '1s' });
+  await trial.until('retention to remove the messages', async () => (await trial.stored()).length === 0);
+  await topics.alter(topic, { retention: '1h' });
+  await store(trial, ['a'], ['new']);
+  const read = { op: 'read', topic, group: 'a' } as const;
+  const resumed = driver.ask({ ...read, after: { routeEpoch, sequence: 1 } });
+  await expectBreak(trial, 'a read that would skip messages', resumed, [], 'OFFSET_OUT_OF_RANGE');
+  const left = await trial.stored();
+  await expectRead(trial, 'a read of the group from its oldest message', driver.ask(read), left);
+  await expectRead(trial, 'a read of the topic', driver.ask({ op: 'read', topic }), left);
 }
 
 function silence(wire: Wire): void {

@@ -62,7 +62,7 @@ async function independentSends(trial: Trial): Promise<void> {
 async function reusedId(trial: Trial): Promise<void> {
   const [, driver] = await beginCalls(trial);
   serve(trial);
-  const call = { ...callOf(trial, 'a', 'first'), ...INDEPENDENT, sendId: 'key' };
+  const call = { ...callOf(trial, 'a', 'first'), sendId: 'key' };
   await trial.succeed(driver, call);
   const reusing = failureOf(trial, driver, { ...call, value: 'other' }, 'ID_REUSED');
   const [{ firstReceipt: receipt }, valid] = await Promise.all([
@@ -146,9 +146,13 @@ async function callInStep(trial: Trial): Promise<void> {
   handlers.rule = ({ group }) => (group === 'a' ? { ...DONE, callGroup: 'b' } : { ...DONE, reply: 'ok' });
   handlers.work(driver, { steps: true, concurrency: 2 });
   await handlers.send(['a']);
-  await trial.until('a warning that names emit', () => /inside a step.*emit/i.test(driver.log));
-  await trial.until('the step of the call', () => handlers.begun.some(({ group }) => group === 'b'));
-  await handlers.complete();
+  await trial.until('the step to fail with an error that names emit', async () => {
+    const { failures, why } = await handlers.explain('a');
+    return failures > 0 && /emit/i.test(why);
+  });
+  await handlers.endWorker();
+  const groups = (await trial.stored()).map(({ group }) => group);
+  expectEqual('the groups of the stored messages', groups, ['a']);
 }
 
 async function reset(trial: Trial): Promise<void> {

@@ -10,7 +10,11 @@ export async function administer(cluster: Cluster, command: AdminQuestion): Prom
   const { topic } = command;
   switch (command.op) {
     case 'createTopic':
-      await topics.create({ name: topic, partitions: command.partitions });
+      await topics.create({
+        name: topic,
+        partitions: command.partitions,
+        retention: command.retentionMs === undefined ? undefined : `${command.retentionMs}ms`,
+      });
       return {};
     case 'describeTopic':
       return { count: (await topics.get(topic)).partitions.length };
@@ -43,22 +47,12 @@ export async function administer(cluster: Cluster, command: AdminQuestion): Prom
       const waiting = await listOf(groups.listWaiting(topic, command.subscription));
       return { names: waiting.map(({ group }) => group) };
     }
-    case 'listRetrying': {
-      const retrying = await listOf(groups.listWaiting(topic, command.subscription, { kind: 'retrying' }));
-      return { names: retrying.map(({ group }) => group) };
-    }
     case 'explain': {
       const { state, why } = await groups.get(topic, command.subscription, command.group);
       return { state, why };
     }
     case 'resolve':
-      await groups.resolve(
-        topic,
-        command.subscription,
-        command.group,
-        { type: command.resolution },
-        { withRetrying: command.withRetrying },
-      );
+      await groups.resolve(topic, command.subscription, command.group, { type: command.resolution });
       return {};
     case 'rewind':
       return { count: await groups.rewind(topic, command.subscription, command.group, command.sequence) };

@@ -101,24 +101,12 @@ function fill(step: Step, { state, emits = [], timers = [], reply }: Finish): vo
 
 /** Returns or throws, as the handler must. */
 async function end(finish: Finish, messages: readonly Pick<ConsumedMessage, 'ack'>[]): Promise<void> {
-  const {
-    outcome,
-    reason = '',
-    doneMessages = 0,
-    postponeMs = 0,
-    callAddress,
-    wrapped,
-    keepFailures,
-    whole,
-  } = finish;
+  const { outcome, reason = '', doneMessages = 0, postponeMs = 0, callAddress, wrapped } = finish;
   if (callAddress !== undefined) await checkHealth(callAddress);
   if (outcome === 'done') return;
   messages[doneMessages - 1]?.ack();
   if (outcome === 'fail') throw new Error(reason);
-  const cause =
-    outcome === 'reject'
-      ? new RejectMessage(reason)
-      : new Postpone(postponeMs, reason, { keepFailures, whole });
+  const cause = outcome === 'reject' ? new RejectMessage(reason) : new Postpone(postponeMs, reason);
   throw wrapped
     ? new AggregateError([new Error('the inner wrapper', { cause })], 'the outer wrapper')
     : cause;

@@ -160,5 +160,3 @@ export class JsonStep implements TypedStep<unknown> {
     this.#checks.push(check);
   }
 }
-
-export type { TypedStep as TypedReplacingStep, TypedStep as TypedReplyingStep };
