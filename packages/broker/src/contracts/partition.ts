@@ -55,6 +55,8 @@ export interface Partition {
    * result for a group may have only a `nextOffset` to go on from.
    */
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange>;
+  /** Like {@link read} for all groups. It also names those that have moved here. */
+  readWithArrivals(offset: Offset, bytesMax: number): Promise<RangeWithArrivals>;
   /**
    * Continues a search in a stay, with a bounded amount of work. Null: the partition has no record
    * of the stay, or can't read an entry that the search needs.
@@ -142,6 +144,28 @@ export interface GroupStay {
   readonly routeEpoch: number;
 }
 
+/** A stay that its group has left, and that had messages. */
+export interface EarlierStay extends GroupStay {
+  readonly lastSequence: number;
+}
+
+/** The first run that a range has of a group which has moved to this partition. */
+export interface ArrivedGroup {
+  readonly offset: number;
+  readonly group: string;
+  /** The group's number in this partition. With `routeEpoch`, it identifies the stay. */
+  readonly number: number;
+  readonly routeEpoch: number;
+  /** The oldest first. */
+  readonly earlier: readonly EarlierStay[];
+}
+
+export interface RangeWithArrivals {
+  readonly range: RecordRange;
+  /** In the order of their offsets. */
+  readonly arrivals: readonly ArrivedGroup[];
+}
+
 /** What a replica knows of a group's stay in its partition. */
 export interface StayStatus {
   /** True if the group has moved away or ended: nothing is added to this stay. */
@@ -159,7 +183,10 @@ export interface SequenceSearch {
   readonly outcome: 'open' | 'found' | 'none';
   /** The stay's stored messages below this offset have a lower sequence. */
   readonly low: number;
-  /** Those from this offset on have `sequence` or a higher one. */
+  /**
+   * Those from this offset on have `sequence` or a higher one. With `none`, it is the offset after
+   * the stay's last message, also if that is removed. A leader of 0.2.0 leaves it as asked then.
+   */
   readonly high: number;
   /** The last probe began here, and has found no message below `probeNext`. */
   readonly probeFrom: number;

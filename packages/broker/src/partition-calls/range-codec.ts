@@ -1,7 +1,13 @@
 /** Encodes the request for a range of records, and its answer. */
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import type { RecordRange, SequenceSearch, StayStatus } from '../contracts/partition.ts';
+import type {
+  ArrivedGroup,
+  EarlierStay,
+  RecordRange,
+  SequenceSearch,
+  StayStatus,
+} from '../contracts/partition.ts';
 import { type Codec, type Field, flag, list, oneOf, record, text, varint } from '../peer/codec.ts';
 
 const VERSION = 1;
@@ -27,6 +33,8 @@ export interface ReadRequest {
   readonly confirm: boolean;
   /** A search that the leader continues. It needs a route epoch. Earlier releases ignore it. */
   readonly search?: SequenceSearch;
+  /** Asks for `arrivals`, in a read of all groups. A leader of 0.2.0 ignores it. */
+  readonly withArrivals?: boolean;
 }
 
 /** The records from the requested start. The range is empty if there are none yet. */
@@ -37,9 +45,10 @@ export interface ReadAnswer {
   readonly stay: StayStatus | null;
   /** How far the search has come. Missing if the leader can't search. */
   readonly search?: SequenceSearch;
+  readonly arrivals?: readonly ArrivedGroup[];
 }
 
-const requestFields = record<Omit<ReadRequest, 'routeEpoch' | 'search'>>({
+const requestFields = record<Omit<ReadRequest, 'routeEpoch' | 'search' | 'withArrivals'>>({
   shard: varint,
   from: oneOf(['offset', 'earliest', 'latest'], 'an unknown start'),
   offset: varint,
@@ -60,7 +69,8 @@ const searchFields = record<SequenceSearch>({
 
 /**
  * A request has the version, then `requestFields`, and in version 2 the route epoch.
- * `searchFields` may follow. Earlier releases neither send nor read them.
+ * `searchFields` may follow, or in version 1 the flag `withArrivals`. A release that does not know
+ * them ignores them.
  */
 export const readRequestCodec: Codec<ReadRequest> = {
   encode(request) {
@@ -69,14 +79,16 @@ export const readRequestCodec: Codec<ReadRequest> = {
     requestFields.write(writer, request);
     if (routeEpoch > 0) writer.varint(routeEpoch);
     if (request.search !== undefined) searchFields.write(writer, request.search);
+    if (request.withArrivals) flag.write(writer, true);
     return [writer.view()];
   },
   decode(bytes) {
     const reader = new ByteReader(bytes);
     const version = readVersion(reader);
     const fields = requestFields.read(reader);
-    const routeEpoch = version === VERSION ? 0 : reader.varint();
-    return { ...fields, routeEpoch, ...(routeEpoch === 0 ? null : readSearch(reader)) };
+    if (version === VERSION_WITH_STAY)
+      return { ...fields, routeEpoch: reader.varint(), ...readSearch(reader) };
+    return { ...fields, routeEpoch: 0, ...(reader.done ? null : { withArrivals: flag.read(reader) }) };
   },
 };
 
@@ -105,18 +117,29 @@ const stayFields = record<Omit<StayStatus, 'lastSequence'>>({
   isOver: flag,
   earlier: list(record({ partition: varint, routeEpoch: varint })),
 });
+const arrivalList = list(
+  record<ArrivedGroup>({
+    offset: varint,
+    group: text,
+    number: varint,
+    routeEpoch: varint,
+    earlier: list(record<EarlierStay>({ partition: varint, routeEpoch: varint, lastSequence: varint })),
+  }),
+);
 
 /**
  * An answer has the length of its header as u32, the header, and the records, which are not copied.
  * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
  * The stay's last sequence may follow, then the two numbers of `deletion` or zeros, and then
- * `searchFields`. A release that does not know them ignores them.
+ * `searchFields`. In version 1, the arrivals may follow. A release that does not know them ignores
+ * them.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
-  encode({ highWatermark, range, stay, search }) {
+  encode({ highWatermark, range, stay, search, arrivals }) {
     const writer = new ByteWriter(64 + range.runLengths.length * 24).u32(0);
     writer.varint(stay === null ? VERSION : VERSION_WITH_STAY).varint(highWatermark);
     rangeFields.write(writer, range);
+    if (arrivals !== undefined) arrivalList.write(writer, arrivals);
     if (stay !== null) stayFields.write(writer, stay);
     if (stay?.lastSequence !== undefined) {
       writer.varint(stay.lastSequence);
@@ -133,7 +156,13 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     const version = readVersion(header);
     const highWatermark = header.varint();
     const range = { ...rangeFields.read(header), body: [outer.view(outer.remaining)] };
-    if (version === VERSION) return { highWatermark, range, stay: null };
+    if (version === VERSION)
+      return {
+        highWatermark,
+        range,
+        stay: null,
+        ...(header.done ? null : { arrivals: arrivalList.read(header) }),
+      };
     const stay = readStay(header);
     const deletion = header.done ? undefined : { end: header.varint(), sequence: header.varint() };
     return {

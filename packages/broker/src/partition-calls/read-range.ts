@@ -75,8 +75,10 @@ async function readHere(
     request.search && hasRecord ? await partition.search(group, routeEpoch, request.search) : null;
   for (let from = offset; ; ) {
     try {
-      const range = await partition.read(from, bytesMax, group === '' ? null : group, routeEpoch);
-      const answer = { highWatermark: Math.max(confirmed, partition.highWatermark), range, stay };
+      const read = request.withArrivals
+        ? await partition.readWithArrivals(from, bytesMax)
+        : { range: await partition.read(from, bytesMax, group === '' ? null : group, routeEpoch) };
+      const answer = { highWatermark: Math.max(confirmed, partition.highWatermark), stay, ...read };
       return search === null ? answer : { ...answer, search };
     } catch (error) {
       // Retention can overtake each attempt. It stops at the end of the log, and so does this loop.

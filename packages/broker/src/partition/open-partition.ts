@@ -16,6 +16,7 @@ import type {
   GroupStatus,
   IdHolder,
   Partition,
+  RangeWithArrivals,
   RecordRange,
   RetentionChange,
   RetentionPreview,
@@ -38,6 +39,7 @@ import { AcrossTerms } from './leader/term/across-terms.ts';
 import { confirmBy } from './leader/term/confirm-by.ts';
 import { forCaller, notLeading } from './leader/term/refusals.ts';
 import { Term, type TermPorts } from './leader/term/term.ts';
+import { arrivalsIn } from './read/arrivals.ts';
 import { ChangeLog } from './read/change-log.ts';
 import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
@@ -51,7 +53,7 @@ import { findGroups, listGroups, screenGroups } from './sleep/group-directory.ts
 import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
 import { slowedAnswer } from './slowed-answer.ts';
-import type { GroupNumber } from './state/group-key.ts';
+import type { GroupKey, GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
 import { heldIds } from './state/ids/held-ids.ts';
 import type { NodeServices } from './state/partition-context.ts';
@@ -294,6 +296,13 @@ class LocalPartition implements OpenPartition {
     const read = (stays?: readonly StayView[]): Promise<RecordRange> =>
       readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, stays);
     return group === null ? read() : this.#sleeping.staysFor(group, routeEpoch || 'messages', read);
+  }
+
+  async readWithArrivals(offset: Offset, bytesMax: number): Promise<RangeWithArrivals> {
+    const keys: GroupKey[] = [];
+    const { scanBytesMax } = this.#options.config;
+    const range = await readRange(this.#log, offset, bytesMax, null, scanBytesMax, 0, [], keys);
+    return { range, arrivals: await arrivalsIn(this.state, this.#sleeping, range, keys) };
   }
 
   search(group: string, routeEpoch: number, search: SequenceSearch): Promise<SequenceSearch | null> {

@@ -45,6 +45,12 @@ export interface FetchPart
 
 export const encodePart = (part: FetchPart): Buffer => encodeFetchResponse(part, part.body ?? []);
 
+/** The same stream, as if its request had these fields. */
+export const asking = (stream: FetchStream, fields: Partial<FetchRequest>): FetchStream => ({
+  ...stream,
+  request: { ...stream.request, ...fields },
+});
+
 /** Throws UNKNOWN_TOPIC or UNKNOWN_PARTITION. */
 export const partitionOf = ({ context, request }: FetchStream, number: number): PartitionView =>
   requirePartition(requireTopic(context.state, request.topic), number);

@@ -10,6 +10,7 @@ import { timeSlices } from '../../runtime/time-slices.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, readLed, routedStay } from './fetch-stream.ts';
 import type { GroupWatch } from './group-watch.ts';
+import { TopicOrder } from './topic-order.ts';
 import { withoutGaps } from './without-gaps.ts';
 
 /**
@@ -33,7 +34,7 @@ export async function* fetchRecords(
   place: FetchPlace,
 ): AsyncGenerator<FetchPart, boolean, undefined> {
   const { context, followers, request, signal } = stream;
-  const { group, untilEnd } = request;
+  const { group, untilEnd, wholeTopic = false } = request;
   const { routeEpoch } = place;
   const topic = requireTopic(context.state, request.topic);
   const partition = requirePartition(topic, place.partition);
@@ -42,6 +43,7 @@ export async function* fetchRecords(
   // A group that ends leaves no seal. Its reader hears of the route with which it begins again.
   const watched = { group, shard, topic: routeEpoch === 0 ? null : topic.id };
   const slices = timeSlices(context.clock, 'records');
+  const order = wholeTopic ? new TopicOrder(stream) : null;
   let { from, offset } = place;
   let end = Number.POSITIVE_INFINITY;
   let lastSequence = 0;
@@ -55,7 +57,7 @@ export async function* fetchRecords(
       const reportedEnd = followers.reportedEnd(shard);
       // Answer at once, if need be without messages. So the reader knows that it was heard. If the
       // stream breaks before the first message, the reader continues from this answer's offset.
-      const pins = first && !untilEnd;
+      const pins = first && (!untilEnd || wholeTopic);
       const answer = await readLed(stream, partition, {
         from,
         offset,
@@ -63,6 +65,7 @@ export async function* fetchRecords(
         routeEpoch,
         waitMilliseconds: untilEnd || pins || watch !== null ? 0 : WAIT_MILLISECONDS,
         confirm,
+        withArrivals: wholeTopic,
       });
       if (answer === null) return false;
       context.clock.work?.begin('requests');
@@ -76,13 +79,18 @@ export async function* fetchRecords(
       if (first && untilEnd && !hasLeft) end = highWatermark;
       from = 'offset';
       const range = cutRange(answer.range, end);
+      const reportsProgress = wholeTopic && range.nextOffset > offset;
       // With a group filter, an empty range can still move on. One that does not move is the end.
       offset = range.nextOffset;
       const skipsDeleted = group === '' && range.nextOffset > range.baseOffset;
-      const responds = range.runLengths.length > 0 || skipsDeleted || pins;
+      const responds = range.runLengths.length > 0 || skipsDeleted || pins || reportsProgress;
       if (responds) {
-        for (const part of group === '' ? withoutGaps(range) : [range])
-          yield { ...partOf(group, place, highWatermark, part), firstRouteEpoch, deletion };
+        const holds = order === null ? undefined : await order.holdsOf(answer, end);
+        if (order !== null && signal.aborted) return false;
+        for (const part of group === '' ? withoutGaps(range, holds) : [range]) {
+          const hold = holds?.get(part.baseOffset);
+          yield { ...partOf(group, place, highWatermark, part), ...hold, firstRouteEpoch, deletion };
+        }
       }
       const stops = !responds && !hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset;
       if (lastSequence > 0 && (stops || offset >= Math.min(end, highWatermark))) {

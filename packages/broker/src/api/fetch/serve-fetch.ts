@@ -35,6 +35,7 @@ function checkRequest(request: FetchRequest, groupBytesMax: number): void {
     throw invalid(`from is ${from}; known are ${known}`);
   }
   if (followGroup && group === '') throw invalid('follow_group needs a group');
+  if (request.wholeTopic && group !== '') throw invalid('whole_topic reads all groups, so it takes no group');
   if (!followGroup && (from === FETCH_FROM_AFTER_SEQUENCE || from === FETCH_FROM_LAST_MESSAGES))
     throw invalid('a start after a sequence, or with the last messages, needs follow_group');
   if (request.position && !request.notices) throw invalid('position needs notices');

@@ -2,6 +2,8 @@ import { ByteReader } from '@seriatim/bytes';
 import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordRange } from '../../contracts/partition.ts';
 
+type Cuts = ReadonlyMap<number, unknown>;
+
 const NO_RUNS = {
   runLengths: [],
   runSequences: [],
@@ -14,22 +16,26 @@ const NO_RUNS = {
 /**
  * Splits a range of a whole partition where deleted records are missing. Readers count the offsets
  * from the start of a response, so a response must have no gap. If the range ends with a gap, the
- * last part is empty, and tells the reader where to continue.
+ * last part is empty, and tells the reader where to continue. A part also begins at each run whose
+ * offset is in `cuts`.
  */
-export function withoutGaps(range: RecordRange): readonly RecordRange[] {
+export function withoutGaps(range: RecordRange, cuts?: Cuts): readonly RecordRange[] {
   const { nextOffset, runLengths, runOffsets } = range;
   const empty = { ...NO_RUNS, baseOffset: nextOffset, nextOffset };
   if (runLengths.length === 0) return [empty];
-  const parts = splitAtGaps(range);
+  const parts = splitAtGaps(range, cuts);
   const end = (runOffsets.at(-1) as number) + (runLengths.at(-1) as number);
   return end < nextOffset ? [...parts, empty] : parts;
 }
 
-function splitAtGaps(range: RecordRange): readonly RecordRange[] {
+function splitAtGaps(range: RecordRange, cuts?: Cuts): readonly RecordRange[] {
   const { runLengths, runOffsets } = range;
   const endOf = (run: number): number => (runOffsets[run] as number) + (runLengths[run] as number);
   const starts = [0];
-  for (let run = 1; run < runOffsets.length; run++) if (runOffsets[run] !== endOf(run - 1)) starts.push(run);
+  for (let run = 1; run < runOffsets.length; run++) {
+    const offset = runOffsets[run] as number;
+    if (offset !== endOf(run - 1) || cuts?.has(offset)) starts.push(run);
+  }
   if (starts.length === 1) return [range];
   const body = new ByteReader(Buffer.concat(range.body));
   return starts.map((from, at) => {

@@ -16,7 +16,8 @@ const READS_MAX = 4;
 /**
  * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, or
  * READS_MAX reads, and returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like
- * LogReader.read. `known` has the group's stays in this partition, the oldest first.
+ * LogReader.read. `known` has the group's stays in this partition, the oldest first. `keys` gets the
+ * key of each run.
  */
 export async function readRange(
   log: LogReader,
@@ -26,9 +27,10 @@ export async function readRange(
   lookBytesMax: number,
   routeEpoch = 0,
   known: readonly StayView[] = [],
+  keys: GroupKey[] | null = null,
 ): Promise<RecordRange> {
   const { nextOffset: end } = log.state;
-  const range = new GrowingRange(offset, bytesMax);
+  const range = new GrowingRange(offset, bytesMax, keys);
   passRemoved(range, log);
   const stays = staysOf(known, routeEpoch);
   for (let looked = 0, reads = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
@@ -104,6 +106,7 @@ class GrowingRange implements RecordRange {
   readonly runOffsets: number[] = [];
   readonly body: Uint8Array[] = [];
   readonly #bytesMax: number;
+  readonly #keys: GroupKey[] | null;
   readonly #runs = new RunCursor();
   #bytes = 0;
   /** Part of an entry or block that was taken and is not in `body` yet. */
@@ -111,10 +114,11 @@ class GrowingRange implements RecordRange {
   #from = 0;
   #to = 0;
 
-  constructor(offset: Offset, bytesMax: number) {
+  constructor(offset: Offset, bytesMax: number, keys: GroupKey[] | null) {
     this.baseOffset = offset;
     this.nextOffset = offset;
     this.#bytesMax = bytesMax;
+    this.#keys = keys;
   }
 
   get isFull(): boolean {
@@ -142,6 +146,7 @@ class GrowingRange implements RecordRange {
     this.runRouteEpochs.push(run.routeEpoch);
     this.runTimestampsMs.push(run.timestamp);
     this.runOffsets.push(run.offset);
+    this.#keys?.push(run.key);
     this.nextOffset = (run.offset + run.count) as Offset;
     this.#bytes += run.end - run.start;
     if (run.start !== this.#to || run.data !== this.#data) {

@@ -31,7 +31,7 @@ export async function searchSequence(
   const firstReadable = (): number => Math.max(state.lowWatermark, state.deleted.endOf(key));
   const sequence = Math.max(asked.sequence, (stay.earlier.at(-1)?.lastSequence ?? 0) + 1);
   if (sequence > stay.lastSequence || end <= firstReadable())
-    return { ...asked, outcome: 'none', low: state.nextOffset };
+    return { ...asked, outcome: 'none', low: state.nextOffset, high: end };
   const low = Math.max(asked.low, firstReadable());
   const search: Progress = { ...asked, sequence, low, high: Math.min(asked.high, end) };
   for (let probes = 0, looked = 0; search.low < search.high; probes++) {

@@ -1,5 +1,5 @@
 /** What the two kinds of reads with notices share. */
-import type { FetchRequest, ReadPosition } from '@seriatim/protocol';
+import type { ReadPosition } from '@seriatim/protocol';
 import type { FetchPart, FetchStream } from '../fetch-stream.ts';
 
 /** See `FetchResponse.reset_reason`. */
@@ -33,9 +33,3 @@ export const UNKNOWN_TIMESTAMP = 1;
 /** True if the position is of another topic or cluster, or older than a restore or a recovery. */
 export const isForeign = (position: ReadPosition, history: string): boolean =>
   position.history !== undefined && position.history !== history;
-
-/** The same stream, as if its request had these fields. */
-export const asking = (stream: FetchStream, fields: Partial<FetchRequest>): FetchStream => ({
-  ...stream,
-  request: { ...stream.request, ...fields },
-});

@@ -1,28 +1,30 @@
 /** The read of one partition with notices. */
 import { FETCH_FROM_EARLIEST, FETCH_FROM_OFFSET, type ReadPosition, RefusalError } from '@seriatim/protocol';
 import type { ReadAnswer, ReadFrom } from '../../../partition-calls/range-codec.ts';
-import { type FetchPart, type FetchStream, partitionOf, readLed } from '../fetch-stream.ts';
+import { asking, type FetchPart, type FetchStream, partitionOf, readLed } from '../fetch-stream.ts';
 import { fetchPartition, firstPlace } from '../partition-fetch.ts';
-import { asking, BEGINNING, isForeign, type NoticeRead, type PositionedPart } from './notice.ts';
+import { BEGINNING, isForeign, type NoticeRead, type PositionedPart } from './notice.ts';
 
 /** Its only reason for a reset is `replaced`. */
 export const readPartition: NoticeRead = async function* (stream, given, history) {
-  const { partition } = stream.request;
+  const { partition, wholeTopic } = stream.request;
   const start = await firstNotice(stream, given, history);
   let { position } = start;
   const from = position === BEGINNING ? FETCH_FROM_EARLIEST : FETCH_FROM_OFFSET;
   let hasBegun = false;
   for await (const part of fetchPartition(asking(stream, { from, offset: position.passed }))) {
     // Clients take a response for progress, so a refusal of the offset must come first.
-    if (!hasBegun) yield start;
+    if (!hasBegun)
+      yield wholeTopic ? { ...start, part: { ...start.part, baseOffset: part.baseOffset ?? 0 } } : start;
+    const isFirst = !hasBegun;
     hasBegun = true;
     const passed = offsetAfter(part);
     const timestamp = part.runTimestampsMs?.at(-1);
     const passesDeleted = position !== BEGINNING && passed > position.passed;
     if (timestamp !== undefined || passesDeleted)
       position = { partition, routeEpoch: 0, passed, timestamp: timestamp ?? 0 };
-    // An empty part can also say where the group is.
-    else if (!part.groupRouteEpoch) continue;
+    // An empty part can also say where the group is, or how far the stream is.
+    else if (!part.groupRouteEpoch && (isFirst || !wholeTopic)) continue;
     yield { part, position };
   }
   if (!hasBegun) yield start;

@@ -4,11 +4,11 @@ import type { GroupStay } from '../../../contracts/partition.ts';
 import type { ReadAnswer } from '../../../partition-calls/range-codec.ts';
 import { placeOfGroup } from '../../../partition-calls/sleeping-groups.ts';
 import { requireTopic } from '../../look-up.ts';
-import { askAboutStay, type FetchStream, partitionOf, staysIn } from '../fetch-stream.ts';
+import { askAboutStay, asking, type FetchStream, partitionOf, staysIn } from '../fetch-stream.ts';
 import { firstOffsetOf } from '../find-sequence.ts';
 import { CATCH_UP_MILLISECONDS } from '../group-fetch.ts';
 import { firstMessage, lastSequenceOf, requireCurrentRoute, searchAfterSequence } from '../group-start.ts';
-import { asking, BEGINNING } from './notice.ts';
+import { BEGINNING } from './notice.ts';
 
 /** A group since it last began. */
 export interface StoredGroup {
