@@ -37,7 +37,7 @@ const NOT_WRAPPED = new Set([
   ...['Consume', 'Call', 'AwaitReplies', 'AwaitRepliesStream', 'ListSteps', 'GetTrend'],
 ]);
 /** Calls that change nothing, or whose repeat has no further effect. */
-const REPEATABLE = /^(?:Get|List|Describe|Explain|Find|Preview|Watch|Create(?:Topic|Subscription)$)/;
+const REPEATABLE = /^(?:Get|List|Describe|Explain|Find|Preview|Watch|Declare|Create(?:Topic|Subscription)$)/;
 const INSTANTS = new Set(
   ['at', 'created', 'due', 'ended', 'first', 'last', 'last_access', 'producer_timestamp', 'since']
     .concat('failing_since', 'start_time', 'started', 'time', 'timestamp', 'until')

@@ -41,38 +41,6 @@ export function readTimeOption(text: string): number | undefined {
   return Number.isSafeInteger(milliseconds) ? milliseconds : undefined;
 }
 
-/**
- * Says how to give an existing thing what `wanted` names, with a command to paste. Empty: it has
- * all of that. Values that are 0, false or empty name nothing. `what` is as in `topic orders`.
- */
-export function alterHint<Name extends string>(
-  what: string,
-  settings: Readonly<Record<Name, Setting>>,
-  wanted: Readonly<Partial<Record<NoInfer<Name>, unknown>>>,
-  found: Readonly<Partial<Record<NoInfer<Name>, unknown>>>,
-): string {
-  const names = Object.keys(settings) as Name[];
-  const options = names
-    .filter(
-      (name) => Boolean(comparable(wanted[name])) && comparable(wanted[name]) !== comparable(found[name]),
-    )
-    .map((name) => ` ${optionWith(settings[name], wanted[name])}`);
-  if (options.length === 0) return '';
-  const [kind = '', ...place] = what.split(' ');
-  const command = `npx seriatim ${kind} alter ${place.join(' ')}${options.join('')}`;
-  return `${what} exists and stays as it is. To change it: ${command}`;
-}
-
-const comparable = (value: unknown): unknown =>
-  Array.isArray(value) ? [...new Set(value)].sort().join() : value;
-
-function optionWith({ option, words }: Setting, value: unknown): string {
-  const [flag = '', argument] = option.split(' ');
-  if (argument === undefined) return flag;
-  if (flag === '--retry-for' && value === Number.MAX_SAFE_INTEGER) return `${flag} forever`;
-  return `${flag} ${argument === '<time>' ? timeOption(Number(value)) : (words?.[Number(value)] ?? value)}`;
-}
-
 /** The name of a field in the proto file: `retentionMs` is `retention_ms`. */
 export const protoName = (field: string): string =>
   field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);

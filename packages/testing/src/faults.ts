@@ -31,7 +31,7 @@ const CODE = checks.accepting(
 );
 const FAULT_OPTIONS = checks.options<FaultOptions>({
   call: checks.optional(
-    checks.accepting('a call that can get a fault, such as OrderedProduce or CreateTopic', (value) =>
+    checks.accepting('a call that can get a fault, such as OrderedProduce or DeclareTopic', (value) =>
       Object.entries(METHODS).some(
         ([name, { responseStream }]) => name === value && !responseStream && name !== 'DescribeCluster',
       ),

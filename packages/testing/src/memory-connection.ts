@@ -45,8 +45,7 @@ export class MemoryConnection implements BrokerConnection {
     timeoutMilliseconds: number,
   ): Promise<protocol.SmallCalls[Name][1]> {
     return this.#unary(name, timeoutMilliseconds, async ({ api, caller }, deadline) => {
-      // Code that asks for three replicas must run unchanged on this single node.
-      const single = name === 'CreateTopic' ? { ...request, replicas: 1 } : request;
+      const single = withOneReplica(name, request);
       return copyAnswer(name, await api.answer(name, caller, copyRequest(name, single), deadline));
     });
   }
@@ -181,6 +180,14 @@ export class MemoryConnection implements BrokerConnection {
         .finally(() => this.#open.delete(reject));
     });
   }
+}
+
+/** Code that asks for three replicas must run unchanged on this single node. */
+function withOneReplica(name: protocol.MethodName, request: object): object {
+  if (name === 'CreateTopic') return { ...request, replicas: 1 };
+  if (name !== 'DeclareTopic') return request;
+  const { topic } = request as protocol.DeclareTopicRequest;
+  return { ...request, topic: topic && withOneReplica('CreateTopic', topic) };
 }
 
 const broken = (message: string, code: protocol.ErrorCode = 'PEER_UNREACHABLE'): UnreachableError =>

@@ -60,8 +60,8 @@ export class Caller {
     return allows(this.identity.grants, { rights: RIGHTS, topic });
   }
 
-  /** Throws PERMISSION_DENIED. */
-  require(action: string, need: Need): void {
+  /** Throws PERMISSION_DENIED. `task` is the part of the call that has this need. */
+  require(action: string, need: Need, task?: string): void {
     const { name, grants } = this.identity;
     if (allows(grants, need)) return;
     const { rights, topic } = need;
@@ -69,7 +69,7 @@ export class Caller {
       topic === null
         ? `the right ${rights.join(' or ')} on at least one topic`
         : `the grant ${rights.map((right) => `${right}:${topic.slice(0, 128)}`).join(' or ')}`;
-    const message = `"${name}" may not call ${action}: it needs ${wanted}`;
+    const message = `"${name}" may not call ${action}${task === undefined ? '' : ` to ${task}`}: it needs ${wanted}`;
     this.#refuse(action, new RefusalError('PERMISSION_DENIED', message));
   }
 

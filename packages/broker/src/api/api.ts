@@ -1,4 +1,10 @@
-import { type MethodName, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
+import {
+  type DeclarationReport,
+  type MethodName,
+  RefusalError,
+  type SmallCalls,
+  toRefusal,
+} from '@seriatim/protocol';
 import type { Attempt } from '@seriatim/protocol/attempts';
 import type { WorkHost, WorkStreams } from '@seriatim/work';
 import type { Caller } from '../access/caller.ts';
@@ -167,11 +173,9 @@ export class Api {
     const followsName = name !== 'DeleteSubscription';
     const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline), { followsName });
     if (audited) {
-      const code = await answered.then(
-        () => 'OK',
-        (error: unknown) => toRefusal(error).code,
-      );
-      caller.acted(name, summaryOf(request), code);
+      const result = await answered.catch(toRefusal);
+      const code = result instanceof RefusalError ? result.code : 'OK';
+      if (!isIdleEnsure(request, result)) caller.acted(name, summaryOf(request), code);
     }
     return answered;
   }
@@ -295,6 +299,14 @@ export class Api {
 
 /** The calls that store messages. */
 export type ProduceName = 'OrderedProduce' | 'OrderedProduceStream' | 'Produce';
+
+/** Each worker may call `ensure` at its start. That is an action only if it may change something. */
+function isIdleEnsure(request: object, result: object): boolean {
+  if (!('ensure' in request) || request.ensure !== true) return false;
+  if (result instanceof RefusalError) return result.outcome === 'not-applied';
+  const { report } = result as { readonly report: DeclarationReport };
+  return !report.created && report.changed.length === 0;
+}
 
 /** A caller can write anything into `who`. So the name that it has proved comes first. */
 function signed<Request extends object>(request: Request, { identity: { name } }: Caller): Request {

@@ -92,7 +92,7 @@ const clusterAdmin = (): Need[] => need('*', 'admin');
 const backupRight = (): Need[] => [{ rights: ['admin', 'backup'], topic: '*' }];
 
 /** The broker writes to the dead-letter topic and to the targets of emits for the caller. */
-function subscriptionAdmin(request: CreateSubscriptionRequest | null): Need[] {
+export function subscriptionAdmin(request: Partial<CreateSubscriptionRequest> | null): Need[] {
   const { topic = '', deadLetterTopic = '', emitsTo = [] } = request ?? {};
   const targets = deadLetterTopic === '' ? emitsTo : [deadLetterTopic, ...emitsTo];
   return [...need(topic, 'admin'), ...targets.flatMap((target) => need(target, 'produce'))];
@@ -105,6 +105,11 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   DescribeCluster: harmless(nothing, { work: 'requests' }),
   ListTopics: harmless(nothing, { freshness: 'list' }),
   CreateTopic: action(onNamedTopic('admin'), { freshness: 'level', needsOpenNode: true }),
+  // `ensure` needs `admin` only when it finds something to change. Its handler checks that.
+  DeclareTopic: action(
+    ({ topic, ensure }) => need(topic?.name ?? '', ...(ensure ? RIGHTS : ['admin' as const])),
+    { needsOpenNode: true },
+  ),
   DescribeTopic: harmless(onNamedTopic(...RIGHTS)),
   AlterTopic: action(onNamedTopic('admin'), { freshness: 'level', needsOpenNode: true }),
   DeleteTopic: action(onNamedTopic('admin'), { freshness: 'level', needsOpenNode: true }),
@@ -138,6 +143,9 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   Consume: withEpoch(onTopic('consume')),
   Work: withEpoch(onTopic('consume'), { level: RELAY_LEVEL }),
   CreateSubscription: action(subscriptionAdmin, { freshness: 'level' }),
+  DeclareSubscription: action(({ subscription, ensure }) =>
+    ensure ? need(subscription?.topic ?? '', ...RIGHTS) : subscriptionAdmin(subscription),
+  ),
   AlterSubscription: action(({ subscription }) => subscriptionAdmin(subscription)),
   ListSubscriptions: harmless(({ topic }) => (topic === '' ? [] : need(topic, ...RIGHTS)), {
     freshness: 'list',

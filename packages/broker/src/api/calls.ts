@@ -9,6 +9,8 @@ import { VERSION } from '../runtime/version.ts';
 import { type ActionControls, runAction, runRecovery } from './action.ts';
 import { BACKUP_WATCH_HANDLERS } from './admin/backup-watch.ts';
 import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
+import { SUBSCRIPTION_DECLARATION_HANDLERS } from './admin/declaration/subscription.ts';
+import { TOPIC_DECLARATION_HANDLERS } from './admin/declaration/topic.ts';
 import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
 import { discardDamagedGroups } from './admin/discard-damaged.ts';
@@ -89,6 +91,7 @@ export function callsOf(
       ...backup,
       ...handlers,
       CreateTopic: renewingForNewShards(context, overviews, handlers.CreateTopic),
+      DeclareTopic: renewingForNewShards(context, overviews, handlers.DeclareTopic),
       AlterTopic: renewingForNewShards(context, overviews, handlers.AlterTopic),
       DeleteGroup: async (request, deadline, ...rest) => {
         const response = await handlers.DeleteGroup(request, deadline, ...rest);
@@ -146,6 +149,7 @@ const HANDLERS: Handlers<
   Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'GetTrend' | 'Call' | 'ListSteps'>
 > = {
   // The service Broker.
+  ...TOPIC_DECLARATION_HANDLERS,
   ...TOPIC_HANDLERS,
   ...TOPIC_DELETION_HANDLERS,
   ...DESCRIBE_HANDLERS,
@@ -168,6 +172,7 @@ const HANDLERS: Handlers<
   ListOperations: async ({ operations }) => ({ operations: operations.list() }),
 
   // The service Subscriptions.
+  ...SUBSCRIPTION_DECLARATION_HANDLERS,
   ...SUBSCRIPTION_HANDLERS,
   ...GROUP_HANDLERS,
 

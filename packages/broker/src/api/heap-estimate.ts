@@ -44,6 +44,15 @@ export function presentBytes(state: MetaState): HeapBytes {
 /** The bytes that a call would add. None if it asks for too many partitions. */
 export function addedBytes(state: MetaState, name: keyof SmallCalls, request: unknown): HeapBytes {
   switch (name) {
+    case 'DeclareTopic': {
+      const { topic, ensure } = request as SmallCalls[typeof name][0];
+      if (topic === null) return NO_BYTES;
+      return addedBytes(state, ensure && state.topic(topic.name) ? 'AlterTopic' : 'CreateTopic', topic);
+    }
+    case 'DeclareSubscription': {
+      const { subscription } = request as SmallCalls[typeof name][0];
+      return subscription === null ? NO_BYTES : addedBytes(state, 'CreateSubscription', subscription);
+    }
     case 'CreateTopic': {
       const wanted = request as SmallCalls[typeof name][0];
       if (state.topic(wanted.name) !== undefined || wanted.partitions > PARTITIONS_MAX) return NO_BYTES;

@@ -46,11 +46,22 @@ export interface BrokerService extends ServiceDefinition {
    */
   readonly DescribeCluster: MethodDefinition<DescribeClusterRequest, DescribeClusterResponse>;
   /**
-   * Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-   * as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-   * INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-   * number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-   * outcome unknown.
+   * Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+   * call compares the named settings with it, and reports the differences. A repeat is harmless.
+   * - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+   *   retention or id window, a smaller size limit, or another number of replicas.
+   * - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+   *   `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+   *   topic is enough.
+   *
+   * INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+   * INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+   * NOT_COMMITTED with outcome unknown.
+   */
+  readonly DeclareTopic: MethodDefinition<DeclareTopicRequest, DeclareTopicResponse>;
+  /**
+   * For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+   * but another number of replicas, and only names the differences in `hint`.
    */
   readonly CreateTopic: MethodDefinition<CreateTopicRequest, CreateTopicResponse>;
   /** All topics, as the answering node knows them. */
@@ -204,12 +215,13 @@ export interface BrokerService extends ServiceDefinition {
 }
 
 /** Any RPC of Broker. */
-export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'GetTimerMessages' | 'CancelTimer' | 'DeleteGroup' | 'DiscardDamagedGroups';
+export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'DeclareTopic' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'GetTimerMessages' | 'CancelTimer' | 'DeleteGroup' | 'DiscardDamagedGroups';
 
 /** For clients, and for `server.addService`. */
 export const brokerService: BrokerService = {
   GetCapabilities: smallMethod(BROKER_SERVICE_NAME, 'GetCapabilities'),
   DescribeCluster: smallMethod(BROKER_SERVICE_NAME, 'DescribeCluster'),
+  DeclareTopic: smallMethod(BROKER_SERVICE_NAME, 'DeclareTopic'),
   CreateTopic: smallMethod(BROKER_SERVICE_NAME, 'CreateTopic'),
   ListTopics: smallMethod(BROKER_SERVICE_NAME, 'ListTopics'),
   DescribeTopic: smallMethod(BROKER_SERVICE_NAME, 'DescribeTopic'),
@@ -271,12 +283,24 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly Consume: MethodDefinition<Buffer, Buffer>;
   /**
-   * Creates a subscription; answers when every partition has stored its start. A subscription that
-   * exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-   * topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-   * ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-   * RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-   * node of the cluster does not support subscriptions yet).
+   * Creates a subscription, and answers when every partition has stored its start. If it exists,
+   * the call compares the named settings with it, and reports the differences. It adds the topics
+   * of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+   * - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+   *   subscription has another start or other `steps`, also if these are not named; if it lacks
+   *   `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+   * - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+   *   `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+   *   fails for other named `steps`. With nothing to change, any right on the topic is enough.
+   *
+   * INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+   * SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+   * UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+   */
+  readonly DeclareSubscription: MethodDefinition<DeclareSubscriptionRequest, DeclareSubscriptionResponse>;
+  /**
+   * For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+   * any settings but another start or other `steps`, and only names the differences in `hint`.
    */
   readonly CreateSubscription: MethodDefinition<CreateSubscriptionRequest, CreateSubscriptionResponse>;
   /**
@@ -403,11 +427,12 @@ export interface SubscriptionsService extends ServiceDefinition {
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
+export type SubscriptionsMethod = 'Consume' | 'DeclareSubscription' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
   Consume: opaqueMethod(SUBSCRIPTIONS_SERVICE_NAME, 'Consume'),
+  DeclareSubscription: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'DeclareSubscription'),
   CreateSubscription: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'CreateSubscription'),
   AlterSubscription: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'AlterSubscription'),
   ListSubscriptions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptions'),
@@ -761,6 +786,7 @@ export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...
 export interface SmallCalls {
   readonly GetCapabilities: [GetCapabilitiesRequest, GetCapabilitiesResponse];
   readonly DescribeCluster: [DescribeClusterRequest, DescribeClusterResponse];
+  readonly DeclareTopic: [DeclareTopicRequest, DeclareTopicResponse];
   readonly CreateTopic: [CreateTopicRequest, CreateTopicResponse];
   readonly ListTopics: [ListTopicsRequest, ListTopicsResponse];
   readonly DescribeTopic: [DescribeTopicRequest, DescribeTopicResponse];
@@ -779,6 +805,7 @@ export interface SmallCalls {
   readonly CancelTimer: [CancelTimerRequest, CancelTimerResponse];
   readonly DeleteGroup: [DeleteGroupRequest, DeleteGroupResponse];
   readonly DiscardDamagedGroups: [DiscardDamagedGroupsRequest, DiscardDamagedGroupsResponse];
+  readonly DeclareSubscription: [DeclareSubscriptionRequest, DeclareSubscriptionResponse];
   readonly CreateSubscription: [CreateSubscriptionRequest, CreateSubscriptionResponse];
   readonly AlterSubscription: [AlterSubscriptionRequest, AlterSubscriptionResponse];
   readonly ListSubscriptions: [ListSubscriptionsRequest, ListSubscriptionsResponse];
@@ -899,6 +926,8 @@ export const REQUEST_TYPES = {
   AWAIT_REPLIES_STREAM: 70,
   LIST_STEPS: 71,
   GET_TIMER_MESSAGES: 72,
+  DECLARE_TOPIC: 73,
+  DECLARE_SUBSCRIPTION: 74,
 } as const;
 
 // MessageStatus
@@ -1345,7 +1374,7 @@ export interface DeclareTopicRequest {
   readonly topic: CreateTopicRequest | null;
   /**
    * The settings that the caller has given, by the names of their fields, such as `retention_ms`.
-   * Only these are compared, also if they are 0.
+   * The call compares these, also if they are 0, and each other setting that is not 0.
    */
   readonly named: readonly string[];
   /** False: a topic that exists stays as it is. True: its settings rise in the safe direction. */
@@ -1359,7 +1388,7 @@ export interface DeclareTopicResponse {
 
 /** What a declaration has done. */
 export interface DeclarationReport {
-  /** It was missing. */
+  /** It was missing. Calls at the same moment can all get true, and a repeated call gets false. */
   readonly created: boolean;
   /** The settings that have changed. */
   readonly changed: readonly SettingDifference[];
@@ -1373,6 +1402,7 @@ export interface SettingDifference {
   readonly setting: string;
   /**
    * Both as the command line takes them: `30d`, `forever`, `0`, `8`, `true`, `park`, `mail,audit`.
+   * The wanted `emits_to` includes the topics that were found.
    */
   readonly found: string;
   readonly wanted: string;
@@ -2753,7 +2783,7 @@ export interface CreateSubscriptionResponse {
 
 export interface DeclareSubscriptionRequest {
   readonly subscription: CreateSubscriptionRequest | null;
-  /** As in DeclareTopicRequest. */
+  /** As in DeclareTopicRequest. It can also have `steps` and the fields of the start. */
   readonly named: readonly string[];
   readonly ensure: boolean;
 }

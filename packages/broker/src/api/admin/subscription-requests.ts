@@ -85,20 +85,33 @@ export function settingsOf(
   topic: TopicView,
   request: CreateSubscriptionRequest,
 ): SubscriptionSettings {
+  const { maxDeliveries, leaseMs, retainUnread, backoffMs, backoffMaxMs } = withDefaults(request);
+  return {
+    start: startOf(request),
+    maxDeliveries,
+    poisonPolicy: request.poisonPolicy,
+    deadLetterTopic: deadLetterTopic(state, topic, request),
+    leaseMilliseconds: leaseMs,
+    retainUnread,
+    backoffMilliseconds: backoffMs,
+    backoffMaxMilliseconds: backoffMaxMs,
+    ...(request.retryForMs && { retryForMilliseconds: request.retryForMs }),
+    ...stepSettings(state, request),
+  };
+}
+
+/** The request with defaults in place of 0. */
+export function withDefaults(request: CreateSubscriptionRequest): CreateSubscriptionRequest {
   const { maxDeliveries, leaseMs, backoffMs, backoffMaxMs } = SUBSCRIPTION_SETTINGS;
   const backoff = request.backoffMs || backoffMs.default;
   return {
-    start: startOf(request),
+    ...request,
     maxDeliveries: request.maxDeliveries || maxDeliveries.default,
-    poisonPolicy: request.poisonPolicy,
-    deadLetterTopic: deadLetterTopic(state, topic, request),
-    leaseMilliseconds: request.leaseMs || leaseMs.default,
+    leaseMs: request.leaseMs || leaseMs.default,
     retainUnread: request.retainUnread || request.steps === true,
-    backoffMilliseconds: backoff,
+    backoffMs: backoff,
     // A back-off above the default maximum is also its own maximum.
-    backoffMaxMilliseconds: request.backoffMaxMs || Math.max(backoff, backoffMaxMs.default),
-    ...(request.retryForMs && { retryForMilliseconds: request.retryForMs }),
-    ...stepSettings(state, request),
+    backoffMaxMs: request.backoffMaxMs || Math.max(backoff, backoffMaxMs.default),
   };
 }
 
@@ -132,7 +145,7 @@ export function changesOf(
   state: MetaView,
   topic: TopicView,
   subscription: SubscriptionView,
-  { subscription: wanted, changed }: AlterSubscriptionRequest,
+  { subscription: wanted, changed }: Pick<AlterSubscriptionRequest, 'subscription' | 'changed'>,
 ): SubscriptionChanges {
   const names = changed.map(subscriptionSettingNamed);
   const values = Object.fromEntries(names.map((name) => [name, wanted?.[name]]));

@@ -1,28 +1,20 @@
 import type { ShardId } from '@seriatim/multiraft';
 import {
-  alterHint,
-  type CreateSubscriptionRequest,
-  EMIT_TOPICS_MAX,
   ERRORS,
   type GroupLag,
   type PartitionLag,
   type PartitionReset,
   RefusalError,
   type SmallCalls,
-  SUBSCRIPTION_SETTINGS,
-  type SubscriptionInfo,
   type SubscriptionsMethod,
   toRefusal,
 } from '@seriatim/protocol';
-import type { Caller } from '../../access/caller.ts';
-import type { TopicId } from '../../contracts/cluster.ts';
-import type { PositionChange, SubscriptionView } from '../../contracts/subscription.ts';
+import type { PositionChange } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { deletedMeanwhile } from '../../control/admin/subscriptions.ts';
-import { REPAIRS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
+import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
-import { catchUpAll } from './catch-up-all.ts';
+import { requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpIfPossible } from './catch-up-if-possible.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
 import { pauseSubscription } from './pause.ts';
@@ -30,7 +22,6 @@ import { listStates } from './state-list.ts';
 import {
   changesOf,
   requireSubscription,
-  settingsOf,
   startOf,
   stateChoiceOf,
   subscriptionInfo,
@@ -44,23 +35,16 @@ const ACTIONS_DEFAULT = 100;
 /** Pause before a partition without a leader is asked again. */
 const RETRY_MILLISECONDS = 25;
 
-type SubscriptionCall = Exclude<SubscriptionsMethod & keyof SmallCalls, GroupCall | 'Call'>;
+type SubscriptionCall = Exclude<
+  SubscriptionsMethod & keyof SmallCalls,
+  GroupCall | 'Call' | 'CreateSubscription' | 'DeclareSubscription'
+>;
 
 /**
  * The RPCs on whole subscriptions. The meta leader changes their definitions. Each partition's
  * leader knows their progress there.
  */
 export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
-  async CreateSubscription(context, request, deadline, caller) {
-    const { state, subscriptions } = context;
-    const topic = readyTopic(state, request.topic);
-    const settings = settingsOf(state, topic, request);
-    const created = await subscriptions.create(topic.id, request.name, settings, deadline);
-    const widened = await withTargets(context, created, settings.emitsTo ?? [], caller, deadline);
-    const subscription = subscriptionInfo(state, widened);
-    return { subscription, hint: hintOf(request, subscription) };
-  },
-
   async AlterSubscription({ catchUp, state, subscriptions }, request, deadline) {
     const { topic: topicName = '', name = '' } = request.subscription ?? {};
     // Only values that differ are sent, so this node has to know the present ones.
@@ -181,43 +165,6 @@ export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
     return { actions: actions.map(({ time, ...action }) => ({ ...action, timeMs: time })) };
   },
 };
-
-/** Says how to give an existing subscription the declared settings. Empty if it has them. */
-function hintOf(declared: CreateSubscriptionRequest, found: SubscriptionInfo): string {
-  const { topic, name, emitsTo } = found;
-  const what = `subscription ${topic} ${name}`;
-  const targets = [...new Set(declared.emitsTo)];
-  // The command for the settings removes no target, because that can break a running program.
-  const wanted = { ...declared, emitsTo: [...new Set([...emitsTo, ...targets])] };
-  const ofSettings = alterHint(what, SUBSCRIPTION_SETTINGS, wanted, found);
-  const others = emitsTo.filter((target) => !targets.includes(target));
-  if (targets.length === 0 || others.length === 0) return ofSettings;
-  const command = `npx seriatim subscription alter ${topic} ${name} --emits-to ${targets.join(',')}`;
-  const ofTargets = `${what} can also emit to ${others.join(', ')}. If no running program needs that: ${command}`;
-  return ofSettings === '' ? ofTargets : `${ofSettings}\n${ofTargets}`;
-}
-
-/**
- * Adds the wanted targets that an existing subscription lacks. Without them, each step that emits
- * there would fail. Leaves the subscription as it is below feature level 9, and at its limit.
- */
-async function withTargets(
-  context: ApiContext,
-  subscription: SubscriptionView,
-  wanted: readonly TopicId[],
-  { identity }: Caller,
-  deadline: number,
-): Promise<SubscriptionView> {
-  const { id, emitsTo = [] } = subscription;
-  const missing = wanted.filter((topic) => !emitsTo.includes(topic));
-  const fits = emitsTo.length + missing.length <= EMIT_TOPICS_MAX;
-  if (missing.length === 0 || !fits || context.state.featureLevel < WAITING_GROUPS_LEVEL) return subscription;
-  const actor = { who: identity.name, why: 'a declaration has added topics to emitsTo' };
-  await context.subscriptions.addTargets(id, missing, actor, deadline);
-  // Each partition's leader checks the emits of steps.
-  await catchUpAll(context, deadline);
-  return context.state.subscriptionById(id) ?? subscription;
-}
 
 /**
  * Returns where a partition began a generation that it already has: it answers a repeated step

@@ -10,9 +10,11 @@ import type {
   SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf, startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
+import { expecting } from '../../meta/commands/condition.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import {
   ALTERATIONS_LEVEL,
+  DECLARATIONS_LEVEL,
   HANDLER_TIMERS_LEVEL,
   RETRY_FOR_LEVEL,
   STEPS_LEVEL,
@@ -24,6 +26,15 @@ import type { ControlContext } from '../context.ts';
 
 /** A command that begins an operation on a subscription. */
 type Beginning = MetaCommand & { readonly type: SubscriptionOperation['kind'] };
+
+/** What the condition of a change covers: the settings that decide whether it is a safe one. */
+const READ_FIELDS = [
+  'maxDeliveries',
+  'retryForMilliseconds',
+  'backoffMilliseconds',
+  'backoffMaxMilliseconds',
+  'leaseMilliseconds',
+] as const;
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'>;
 
@@ -78,18 +89,39 @@ export class MetaSubscriptionAdmin {
   }
 
   /**
-   * Adds topics to `emitsTo`, and keeps those that another call adds at the same time. It needs
-   * feature level 9. Resolves and rejects as {@link alter} does.
+   * Like {@link alter}, but only if the settings are still those of `found`; otherwise it changes
+   * nothing, and gives false. Below feature level 11, there is no such condition. `moreTargets`
+   * join those that `emitsTo` has by then, and need feature level 9.
    */
-  async addTargets(
-    subscription: SubscriptionId,
-    moreTargets: readonly TopicId[],
+  async raise(
+    found: SubscriptionView,
+    changes: { readonly settings: SubscriptionChanges; readonly moreTargets?: readonly TopicId[] },
     actor: Actor,
     deadline: number,
-  ): Promise<void> {
-    const { clock, submitChecked } = this.#context;
-    const change = { subscription, settings: {}, moreTargets, time: clock.wallTime() };
-    await submitChecked({ type: 'alterSubscription', ...change, ...actorOf(actor) }, deadline);
+  ): Promise<boolean> {
+    const { clock, state, submitChecked, waits } = this.#context;
+    await waits.untilEveryNodeKnows('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
+    await this.#requireLevels(changes.settings, deadline);
+    const hasCondition = state.featureLevel >= DECLARATIONS_LEVEL && Object.keys(changes.settings).length > 0;
+    const condition = hasCondition && { expected: expecting(found, READ_FIELDS) };
+    const change = { subscription: found.id, ...changes, ...condition, time: clock.wallTime() };
+    const { type } = await submitChecked(
+      { type: 'alterSubscription', ...change, ...actorOf(actor) },
+      deadline,
+    );
+    return type !== 'outdated';
+  }
+
+  /** The subscription in this node's meta state. It waits while an operation on it runs. */
+  async find(topic: TopicId, name: string, deadline: number): Promise<SubscriptionView | undefined> {
+    const { state, waits } = this.#context;
+    const isSettled = (): true | undefined => state.subscription(topic, name)?.ready !== false || undefined;
+    await waits.until(
+      deadline,
+      isSettled,
+      () => `subscription "${name}" is still being created, reset or deleted`,
+    );
+    return state.subscription(topic, name);
   }
 
   /** Rejects with INVALID_SUBSCRIPTION, UNKNOWN_SUBSCRIPTION, SUBSCRIPTION_NOT_READY. */

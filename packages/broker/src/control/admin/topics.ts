@@ -10,9 +10,12 @@ import {
   topicSettings,
 } from '@seriatim/protocol';
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
+import { expecting } from '../../meta/commands/condition.ts';
+import type { MetaCommand } from '../../meta/execute.ts';
 import { memberOf } from '../../meta/membership.ts';
 import {
   COMPRESSION_LEVEL,
+  DECLARATIONS_LEVEL,
   GATHERED_PARTITIONS_MAX,
   HOME_LEVEL,
   IDS_LEVEL,
@@ -54,6 +57,12 @@ type Context = Pick<
 
 /** A topic that is to be created. 0 stands for the default. */
 type NewTopic = Pick<CreateTopicRequest, 'name' | 'partitions' | 'replicas'> & Partial<TopicSettings>;
+
+/** Without `partitions`, or with 0, their number stays. */
+type TopicChanges = Partial<TopicSettings & { readonly partitions: number }>;
+
+/** What the condition of a change covers. The id tells a topic from a later one of its name. */
+const READ_FIELDS = ['id', ...(Object.keys(TOPIC_SETTINGS) as (keyof TopicSettings)[])] as const;
 
 /** Changes topics and gives out producer ids. It asks the meta leader, whichever node that is. */
 export class MetaAdmin {
@@ -110,7 +119,7 @@ export class MetaAdmin {
 
   /**
    * Changes settings of a topic; 0 stands for the default. Resolves when it has the partitions that
-   * `changes` asks for. Without `partitions`, or with 0, their number stays. Rejects with:
+   * `changes` asks for. Rejects with:
    * - UNKNOWN_TOPIC;
    * - INVALID_PARTITION_COUNT: the topic has more partitions; then no setting is changed either;
    * - NOT_READY: a node of the cluster does not know topics that grow;
@@ -118,36 +127,55 @@ export class MetaAdmin {
    */
   async alterTopic(
     name: string,
-    { partitions = 0, ...changes }: Partial<TopicSettings & { readonly partitions: number }>,
+    { partitions = 0, ...changes }: TopicChanges,
     deadline: number,
   ): Promise<TopicView> {
-    const wanted = Object.fromEntries(
-      Object.entries(changes).map(([key, value]) => {
-        checkWhole('INVALID_REQUEST', key, value, 0);
-        return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
-      }),
-    );
-    const settings = this.#storable(name, this.#withKnownWindow(name, wanted));
-    const { state, submitChecked, waits } = this.#context;
+    const command = this.#alteration(name, changes);
     if (partitions !== 0) {
       checkPartitions(name, partitions);
-      await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
-      const replicas = state.topic(name)?.replicas ?? REPLICAS_DEFAULT;
-      const grows = partitions > (state.topic(name)?.partitions.length ?? 0);
-      const placing = this.#placing(replicas, grows ? await this.#unfitNodes(replicas, deadline) : []);
-      await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
+      await this.#grow(name, partitions, deadline);
     }
-    const stamp = state.featureLevel >= IDS_LEVEL ? { time: this.#context.clock.wallTime() } : {};
-    const altering = submitChecked({ type: 'alterTopic', name, settings, ...stamp }, deadline);
+    const altering = this.#context.submitChecked(command, deadline);
     await (partitions === 0 ? altering : laterStage(altering));
-    const look = (): TopicView | undefined => {
-      const topic = state.topic(name);
-      if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);
-      return topic.partitions.length >= partitions ? topic : undefined;
-    };
-    const late = () =>
-      `topic "${name}" gets ${partitions} partitions, but the new ones are not ready yet; this goes on`;
-    return waits.until(deadline, look, late);
+    return this.#untilGrown(name, partitions, deadline);
+  }
+
+  /**
+   * Like {@link alterTopic}, but only if the settings are still those of `found`; otherwise it
+   * changes nothing, and gives false. Below feature level 11, there is no such condition. It
+   * accepts a topic that has got even more partitions.
+   */
+  async raiseTopic(
+    found: TopicView,
+    { partitions = 0, ...changes }: TopicChanges,
+    deadline: number,
+  ): Promise<boolean> {
+    const { state, submitChecked } = this.#context;
+    const { name } = found;
+    if (partitions !== 0) checkPartitions(name, partitions);
+    const alters = Object.keys(changes).length > 0;
+    if (alters) {
+      const condition = state.featureLevel >= DECLARATIONS_LEVEL && {
+        expected: expecting(found, READ_FIELDS),
+      };
+      const { type } = await submitChecked({ ...this.#alteration(name, changes), ...condition }, deadline);
+      if (type === 'outdated') return false;
+    }
+    if (partitions === 0) return true;
+    const growing = this.#grow(name, partitions, deadline).catch((error: unknown) => {
+      if (!(error instanceof RefusalError) || error.code !== 'INVALID_PARTITION_COUNT') throw error;
+    });
+    await (alters ? laterStage(growing) : growing);
+    await this.#untilGrown(name, partitions, deadline);
+    return true;
+  }
+
+  /** The topic of this name in this node's meta state. It waits while that is being created. */
+  async findTopic(name: string, deadline: number): Promise<TopicView | undefined> {
+    const { state, waits } = this.#context;
+    const isSettled = (): true | undefined => state.topic(name)?.ready !== false || undefined;
+    await waits.until(deadline, isSettled, () => `topic "${name}" is still being created`);
+    return state.topic(name);
   }
 
   /**
@@ -193,6 +221,41 @@ export class MetaAdmin {
    */
   async openWriter(request: WriterRequest, deadline: number): Promise<OpenedWriter> {
     return this.#context.submitChecked({ type: 'openWriter', ...request }, deadline);
+  }
+
+  /** The command that changes settings. Throws if they are invalid. */
+  #alteration(name: string, changes: Partial<TopicSettings>): MetaCommand & { readonly type: 'alterTopic' } {
+    const { clock, state } = this.#context;
+    const wanted = Object.fromEntries(
+      Object.entries(changes).map(([key, value]) => {
+        checkWhole('INVALID_REQUEST', key, value, 0);
+        return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
+      }),
+    );
+    const settings = this.#storable(name, this.#withKnownWindow(name, wanted));
+    const stamp = state.featureLevel >= IDS_LEVEL ? { time: clock.wallTime() } : {};
+    return { type: 'alterTopic', name, settings, ...stamp };
+  }
+
+  async #grow(name: string, partitions: number, deadline: number): Promise<void> {
+    const { state, submitChecked, waits } = this.#context;
+    await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
+    const replicas = state.topic(name)?.replicas ?? REPLICAS_DEFAULT;
+    const grows = partitions > (state.topic(name)?.partitions.length ?? 0);
+    const placing = this.#placing(replicas, grows ? await this.#unfitNodes(replicas, deadline) : []);
+    await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
+  }
+
+  #untilGrown(name: string, partitions: number, deadline: number): Promise<TopicView> {
+    const { state, waits } = this.#context;
+    const look = (): TopicView | undefined => {
+      const topic = state.topic(name);
+      if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);
+      return topic.partitions.length >= partitions ? topic : undefined;
+    };
+    const late = () =>
+      `topic "${name}" gets ${partitions} partitions, but the new ones are not ready yet; this goes on`;
+    return waits.until(deadline, look, late);
   }
 
   /** Leaves out the default of `idWindowMs` while a node may not know it. Refuses other values. */

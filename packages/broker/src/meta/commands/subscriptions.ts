@@ -24,6 +24,7 @@ import {
   type SubscriptionOperation,
   type SubscriptionRecord,
 } from '../model.ts';
+import { type Expected, isAsExpected, OUTDATED, type Outdated } from './condition.ts';
 
 /** A topic notes the cleared timers of this many deleted subscriptions, and forgets the oldest. */
 const CLEARINGS_MAX = 256;
@@ -91,12 +92,14 @@ export function alterSubscription(
     readonly settings: SubscriptionChanges;
     /** Topics to add to `emitsTo`. Since feature level 9. */
     readonly moreTargets?: readonly TopicId[];
+    readonly expected?: Expected;
     readonly time: number;
   } & Actor,
-): Done | Refused {
+): Done | Outdated | Refused {
   const { subscription: id, settings, moreTargets, time, who, why } = command;
   const known = tables.subscriptions.get(id);
   if (known === undefined) return unknown(id);
+  if (!isAsExpected(known, command.expected)) return OUTDATED;
   const widened = moreTargets && { emitsTo: [...new Set([...(known.emitsTo ?? []), ...moreTargets])] };
   const altered = { ...known, ...settings, ...widened };
   if (isDeepStrictEqual(altered, known)) return DONE;

@@ -21,6 +21,7 @@ import {
 } from '../model.ts';
 import { chooseHome, placeReplicas } from '../placement.ts';
 import { RouteTable } from '../route-table.ts';
+import { type Expected, isAsExpected, OUTDATED, type Outdated } from './condition.ts';
 import { endSubscriptionOperation } from './subscriptions.ts';
 import { endSending } from './topic-deletion.ts';
 import { takeTopicId } from './topic-id.ts';
@@ -134,11 +135,17 @@ function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: n
 /** Changes some settings of a topic. Commands before feature level 9 have no `time`. */
 export function alterTopic(
   tables: MetaTables,
-  command: { readonly name: string; readonly settings: Partial<TopicSettings>; readonly time?: number },
-): Done | Refused {
+  command: {
+    readonly name: string;
+    readonly settings: Partial<TopicSettings>;
+    readonly time?: number;
+    readonly expected?: Expected;
+  },
+): Done | Outdated | Refused {
   const { name, settings, time } = command;
   const topic = tables.topicsByName.get(name);
   if (topic === undefined) return unknown(name);
+  if (!isAsExpected(topic, command.expected)) return OUTDATED;
   const altered = { ...topic, ...settings };
   if (time !== undefined && changesMemory(topic, altered)) altered.formerMemory = formerMemory(topic, time);
   const routes = tables.routes.get(topic.id);

@@ -71,6 +71,7 @@ const undoing = (fields: object, step: Step, ...first: Step[]): Case => ({
 
 const CASES: Partial<Record<MethodName, Case>> = {
   CreateTopic: { fields: NEW_TOPIC, again: call('DeleteTopic', { name: 'n' }) },
+  DeclareTopic: { fields: { topic: NEW_TOPIC }, again: call('DeleteTopic', { name: 'n' }) },
   AlterTopic: undoing(retention(3_600_000), call('AlterTopic', retention(7_200_000))),
   DeleteTopic: undoing({ name: 'n' }, call('CreateTopic', NEW_TOPIC)),
   DiscardEmits: undoing({ name: 'n' }, deleteWithEmit),
@@ -88,6 +89,10 @@ const CASES: Partial<Record<MethodName, Case>> = {
   DiscardDamagedGroups: { fields: { topic: 't', entry: 1 }, again: null, refusal: 'nothing was discarded' },
   CancelTimer: undoing({ ...GROUP, name: 'due' }, setTimer),
   CreateSubscription: { fields: SUBSCRIPTION, again: call('DeleteSubscription', SUBSCRIPTION) },
+  DeclareSubscription: {
+    fields: { subscription: SUBSCRIPTION },
+    again: call('DeleteSubscription', SUBSCRIPTION),
+  },
   AlterSubscription: undoing(lease(5_000), call('AlterSubscription', lease(9_000)), subscribe),
   DeleteSubscription: undoing(SUBSCRIPTION, call('CreateSubscription', SUBSCRIPTION)),
   ResetSubscription: undoing({ ...SUBSCRIPTION, state: KEEP_STATE }, send('x'), subscribe),

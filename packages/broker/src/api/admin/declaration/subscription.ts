@@ -1,0 +1,204 @@
+/** The calls that create a subscription, and the rule for each of its settings. */
+import {
+  type CreateSubscriptionRequest,
+  EMIT_TOPICS_MAX,
+  POISON_POLICY_PARK,
+  POISON_POLICY_SKIP,
+  protoName,
+  RefusalError,
+  SUBSCRIPTION_SETTINGS,
+  type SubscriptionInfo,
+  type SubscriptionSetting,
+} from '@seriatim/protocol';
+import type { Caller } from '../../../access/caller.ts';
+import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import {
+  HANDLER_TIMERS_LEVEL,
+  RETRY_FOR_LEVEL,
+  STEPS_LEVEL,
+  WAITING_GROUPS_LEVEL,
+} from '../../../meta/model.ts';
+import { subscriptionAdmin } from '../../call-table.ts';
+import type { ApiContext, Handlers } from '../../context.ts';
+import { requireFeatureLevel } from '../../feature-level.ts';
+import { readyTopic, requireTopic } from '../../look-up.ts';
+import { catchUpAll } from '../catch-up-all.ts';
+import { changesOf, settingsOf, subscriptionInfo, withDefaults } from '../subscription-requests.ts';
+import {
+  always,
+  compareSettings,
+  type Difference,
+  hintOf,
+  isHigher,
+  namedFields,
+  type Rules,
+  shortName,
+} from './comparison.ts';
+import { type Declared, declare } from './declare.ts';
+
+type Values = Required<Pick<SubscriptionInfo, SubscriptionSetting>>;
+
+const NAMES = Object.keys(SUBSCRIPTION_SETTINGS) as SubscriptionSetting[];
+/** These can be named, but never change. The meta command compares them. */
+const FIXED = ['steps', 'start', 'startOffset', 'startTimeMs'] as const;
+type Field = SubscriptionSetting | (typeof FIXED)[number];
+
+/** A parked group only waits. With `skip`, fewer attempts leave out messages that could succeed. */
+const skips = ({ poisonPolicy }: Values): boolean => poisonPolicy === POISON_POLICY_SKIP;
+const isOn = (wanted: boolean): boolean => wanted;
+
+const RULES: Rules<Values> = {
+  maxDeliveries: { isSafer: isHigher, isRisk: skips },
+  // It replaces `maxDeliveries`, so turning it on can end the retries earlier.
+  retryForMs: { isSafer: (wanted, found, all) => wanted >= (found || sumOfBackoffs(all)), isRisk: skips },
+  poisonPolicy: { isSafer: (wanted) => wanted === POISON_POLICY_PARK, isRisk: always },
+  retainUnread: { isSafer: isOn, isRisk: always },
+  timersInOrder: { isSafer: isOn, isRisk: always },
+  // The wanted list includes the found one.
+  emitsTo: { isSafer: always },
+  leaseMs: { isSafer: isHigher },
+  deadLetterTopic: {},
+  backoffMs: {},
+  backoffMaxMs: {},
+};
+
+export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' | 'CreateSubscription'> = {
+  async DeclareSubscription(context, { subscription: request, named, ensure }, deadline, caller) {
+    const { state, subscriptions } = context;
+    if (request === null) throw new RefusalError('INVALID_REQUEST', 'subscription is missing');
+    const fields = namedFields<Field>([...NAMES, ...FIXED], request, named);
+    const require = (asked: Partial<CreateSubscriptionRequest>, task: string): void => {
+      for (const need of subscriptionAdmin(asked)) caller.require('DeclareSubscription', need, task);
+    };
+    const declared: Declared<SubscriptionView, SubscriptionSetting> = {
+      what: whatOf(request),
+      existsCode: 'SUBSCRIPTION_EXISTS',
+      growing: 'emitsTo',
+      // Without a target, each step that emits there would fail.
+      createGrows: true,
+      find: () => subscriptions.find(readyTopic(state, request.topic).id, request.name, deadline),
+      async create() {
+        require(request, 'create the subscription');
+        await requireLevels(context, request, deadline);
+        return create(context, request, deadline);
+      },
+      compare(found) {
+        if (fields.includes('steps')) refuseOtherSteps(request, found);
+        return compare(request, fields, subscriptionInfo(state, found));
+      },
+      async raise(found, differences) {
+        const names = differences.map(({ name }) => name);
+        const emitsTo = names.includes('emitsTo') ? (request.emitsTo ?? []) : [];
+        require({ topic: request.topic, emitsTo }, `raise ${names.map(shortName).join(', ')}`);
+        await requireLevels(context, request, deadline);
+        return raise(context, found, request, names, caller, deadline);
+      },
+    };
+    const { found, report } = await declare(context, declared, ensure, deadline);
+    return { subscription: subscriptionInfo(state, found), report };
+  },
+
+  /** Clients of 0.2.0 call this. They expect a hint for each difference, and no refusal. */
+  async CreateSubscription(context, request, deadline, caller) {
+    const { state } = context;
+    const found = await create(context, request, deadline);
+    const present = subscriptionInfo(state, found).emitsTo ?? [];
+    const { size } = new Set([...present, ...(request.emitsTo ?? [])]);
+    const grows = size > present.length && size <= EMIT_TOPICS_MAX;
+    const canGrow = grows && state.featureLevel >= WAITING_GROUPS_LEVEL;
+    if (canGrow) await raise(context, found, request, ['emitsTo'], caller, deadline);
+    const subscription = subscriptionInfo(state, (canGrow && state.subscriptionById(found.id)) || found);
+    const differences = compare(request, namedFields(NAMES, request, []), subscription);
+    const hints = [hintOf(whatOf(request), differences), targetsHint(request, subscription)];
+    return { subscription, hint: hints.filter((hint) => hint !== '').join('\n') };
+  },
+};
+
+const whatOf = ({ topic, name }: CreateSubscriptionRequest): string => `subscription ${topic} ${name}`;
+
+function create(
+  { state, subscriptions }: ApiContext,
+  request: CreateSubscriptionRequest,
+  deadline: number,
+): Promise<SubscriptionView> {
+  const topic = readyTopic(state, request.topic);
+  return subscriptions.create(topic.id, request.name, settingsOf(state, topic, request), deadline);
+}
+
+/** Further targets are no difference, because several programs may add theirs. */
+function compare(
+  request: CreateSubscriptionRequest,
+  fields: readonly Field[],
+  subscription: SubscriptionInfo,
+): Difference<SubscriptionSetting>[] {
+  const { steps = false, emitsTo = [], timersInOrder = false, retryForMs = 0 } = subscription;
+  const found: Values = { ...subscription, emitsTo, timersInOrder, retryForMs };
+  const all = {
+    ...withDefaults({ timersInOrder: false, retryForMs: 0, ...request, steps }),
+    emitsTo: [...new Set([...emitsTo, ...(request.emitsTo ?? [])])],
+  };
+  const wanted = Object.fromEntries(fields.map((name) => [name, all[name]]));
+  return compareSettings<SubscriptionSetting, Values>(SUBSCRIPTION_SETTINGS, RULES, wanted, found);
+}
+
+function refuseOtherSteps({ steps = false }: CreateSubscriptionRequest, found: SubscriptionView): void {
+  if (steps === Boolean(found.steps)) return;
+  const message = `subscription "${found.name}" exists ${steps ? 'without' : 'with'} steps, which can't be changed; choose another name`;
+  throw new RefusalError('SUBSCRIPTION_EXISTS', message);
+}
+
+/** Gives `found` the request's values of these settings. False: it has changed meanwhile. */
+async function raise(
+  context: ApiContext,
+  found: SubscriptionView,
+  request: CreateSubscriptionRequest,
+  names: readonly SubscriptionSetting[],
+  { identity }: Caller,
+  deadline: number,
+): Promise<boolean> {
+  const { state, subscriptions } = context;
+  const topic = requireTopic(state, request.topic);
+  const change = { subscription: request, changed: names.map(protoName) };
+  const { emitsTo: moreTargets, ...settings } = changesOf(state, topic, found, change);
+  const addsTargets = names.includes('emitsTo');
+  if (addsTargets) await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'adding to emitsTo', deadline);
+  const isOnlyTargets = addsTargets && names.length === 1;
+  const why = isOnlyTargets
+    ? 'a declaration has added topics to emitsTo'
+    : 'a program has ensured its settings';
+  const changes = { settings, ...(addsTargets && moreTargets && { moreTargets }) };
+  const isRaised = await subscriptions.raise(found, changes, { who: identity.name, why }, deadline);
+  // Each partition's leader checks the emits of steps.
+  if (addsTargets) await catchUpAll(context, deadline);
+  return isRaised;
+}
+
+/** During an upgrade, the change would wait for its level until the deadline. */
+async function requireLevels(
+  context: ApiContext,
+  { steps, timersInOrder, retryForMs }: CreateSubscriptionRequest,
+  deadline: number,
+): Promise<void> {
+  // A cluster that still forms has its level in a moment.
+  if (context.state.featureLevel === 0) return;
+  if (steps) await requireFeatureLevel(context, STEPS_LEVEL, 'a subscription with steps', deadline);
+  if (timersInOrder) await requireFeatureLevel(context, HANDLER_TIMERS_LEVEL, 'timersInOrder', deadline);
+  if (retryForMs) await requireFeatureLevel(context, RETRY_FOR_LEVEL, 'retryFor', deadline);
+}
+
+/** The least time for which a subscription without `retryFor` retries a message. */
+function sumOfBackoffs({ maxDeliveries, backoffMs, backoffMaxMs }: Values): number {
+  let sum = 0;
+  for (let pause = 0; pause < maxDeliveries - 1; pause++)
+    sum += Math.min(backoffMaxMs, backoffMs * 2 ** pause);
+  return sum;
+}
+
+/** Names the targets that the request lacks. The other hint removes none, to break no program. */
+function targetsHint(request: CreateSubscriptionRequest, { emitsTo = [] }: SubscriptionInfo): string {
+  const targets = [...new Set(request.emitsTo)];
+  const others = emitsTo.filter((target) => !targets.includes(target));
+  if (targets.length === 0 || others.length === 0) return '';
+  const command = `npx seriatim subscription alter ${request.topic} ${request.name} --emits-to ${targets.join(',')}`;
+  return `${whatOf(request)} can also emit to ${others.join(', ')}. If no running program needs that: ${command}`;
+}

@@ -1,0 +1,157 @@
+/** DeclareTopic and DeclareSubscription through all nodes of a cluster, before and after level 11. */
+import type { NodeId } from '@seriatim/multiraft';
+import { type DeclarationReport, requestFromJson, type SmallCalls } from '@seriatim/protocol';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
+import { Random } from '../../../src/simulation/random.ts';
+
+const IDS = [1, 2, 3] as NodeId[];
+const HOUR = 3_600_000;
+const NOTHING = { created: false, changed: [], kept: [] };
+
+describe.each([10, 11])('at feature level %d', (level) => {
+  const world = new SimulatedCluster(new Random(`declaration ${level}`));
+  const finish = <Result>(work: Promise<Result>) => world.scheduler.finish(work, 60_000).then(() => work);
+  function ask<Name extends keyof SmallCalls>(
+    name: Name,
+    fields: object,
+    at = 0,
+  ): Promise<SmallCalls[Name][1]> {
+    const node = world.nodes.get(IDS[at % IDS.length] as NodeId);
+    if (node === undefined) throw new Error('the node does not run');
+    const request = requestFromJson(name, JSON.stringify(fields));
+    return node.answer(name, request as never, node.process.clock.now() + 10_000);
+  }
+  const topic = (fields: object, more = {}, at = 0) =>
+    ask('DeclareTopic', { topic: { partitions: 1, ...fields }, ...more }, at);
+  const subscription = (fields: object, more = {}, at = 0) =>
+    ask('DeclareSubscription', { subscription: { topic: 't', ...fields }, ...more }, at);
+  const names = (differences: DeclarationReport['kept'] = []) => differences.map(({ setting }) => setting);
+
+  beforeAll(async () => {
+    world.olderLevel = level;
+    for (const id of IDS) world.start(id, IDS);
+    await finish(world.scheduler.sleep(5_000));
+    for (const name of ['t', 'a', 'b', 'dead']) await finish(topic({ name }));
+    expect((await finish(ask('GetCapabilities', {}))).featureLevel).toBe(level);
+  });
+  afterAll(() => expect(world.faults).toEqual([]));
+
+  it('create refuses a topic that keeps less than is named, and reports other differences', async () => {
+    const found = { name: 'short', retentionMs: HOUR, retentionBytes: 1e9, idWindowMs: 60_000 };
+    expect((await finish(topic(found))).report).toEqual({ ...NOTHING, created: true });
+    await expect(finish(topic({ name: 'short', retentionMs: 720 * HOUR }, {}, 1))).rejects.toMatchObject({
+      code: 'TOPIC_EXISTS',
+      outcome: 'not-applied',
+      message: expect.stringMatching(/retention 1h \(not 30d\).*ensure.* topic alter short --retention 30d$/),
+    });
+    for (const name of ['retention_ms', 'retention_bytes', 'id_window_ms'])
+      await expect(finish(topic({ name: 'short' }, { named: [name] }))).rejects.toMatchObject({
+        code: 'TOPIC_EXISTS',
+      });
+    expect((await finish(topic({ name: 'short' }))).report).toEqual(NOTHING);
+    const answer = await finish(topic({ name: 'short', partitions: 2, retentionMs: 60_000 }, {}, 2));
+    expect(answer.topic).toMatchObject({ ...found, partitions: 1 });
+    expect(answer.report?.kept).toEqual([
+      { setting: 'partitions', found: '1', wanted: '2' },
+      { setting: 'retention_ms', found: '1h', wanted: '1m' },
+    ]);
+  });
+
+  it('refuses a name that is no setting, and a request without its subject', async () => {
+    const wrong = [
+      () => topic({ name: 'never' }, { named: ['retension_ms'] }),
+      () => subscription({ name: 'never' }, { named: ['lease'] }),
+      () => ask('DeclareTopic', {}),
+      () => ask('DeclareSubscription', {}),
+    ];
+    for (const call of wrong) await expect(finish(call())).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+  });
+
+  const SKIP = { poisonPolicy: 1, deadLetterTopic: 'dead' };
+  it.each([
+    ['retain_unread', {}, { retainUnread: true }],
+    ['timers_in_order', { steps: true }, { steps: true, timersInOrder: true }],
+    ['poison_policy', SKIP, {}],
+    ['max_deliveries', SKIP, { ...SKIP, maxDeliveries: 9 }],
+    ['retry_for_ms', SKIP, { ...SKIP, retryForMs: HOUR }],
+  ])(
+    'create refuses a subscription with a risky %s, until ensure has raised it',
+    async (name, older, newer) => {
+      await finish(subscription({ name, ...older }));
+      const declare = (ensure: boolean) =>
+        finish(subscription({ name, ...newer }, { named: [name], ensure }));
+      await expect(declare(false)).rejects.toMatchObject({ code: 'SUBSCRIPTION_EXISTS' });
+      expect(names((await declare(true)).report?.changed)).toEqual([name]);
+      expect((await declare(false)).report).toEqual(NOTHING);
+    },
+  );
+
+  it('create only reports fewer attempts before a group is parked', async () => {
+    await finish(subscription({ name: 'parks' }));
+    const { report } = await finish(subscription({ name: 'parks', retryForMs: Number.MAX_SAFE_INTEGER }));
+    expect(report?.kept).toEqual([{ setting: 'retry_for_ms', found: '0', wanted: 'forever' }]);
+  });
+
+  it('create adds targets, also at the same moment, and none if it fails', async () => {
+    const steps = { name: 'emits', steps: true };
+    await finish(subscription({ ...steps, emitsTo: ['t'] }));
+    await expect(
+      finish(subscription({ ...steps, emitsTo: ['dead'], timersInOrder: true })),
+    ).rejects.toThrow();
+    const adding = ['a', 'b'].map((target, at) => subscription({ ...steps, emitsTo: [target] }, {}, at));
+    for (const { report } of await finish(Promise.all(adding)))
+      expect(names(report?.changed)).toEqual(['emits_to']);
+    const answer = await finish(subscription({ ...steps, emitsTo: ['a'] }));
+    expect([answer.subscription?.emitsTo?.toSorted(), answer.report]).toEqual([['a', 'b', 't'], NOTHING]);
+  });
+
+  it('calls of ensure at the same moment leave the highest values', async () => {
+    const ensure = { ensure: true };
+    for (const [round, values] of [
+      [4, 3, 2],
+      [5, 7, 6],
+      [8, 9, 10],
+    ].entries()) {
+      const began = world.scheduler.now;
+      const calls = values.flatMap((value, at) => [
+        topic({ name: 'raced', idWindowMs: value * HOUR, partitions: Math.ceil(value / 3) }, ensure, at),
+        subscription({ name: 'raced', maxDeliveries: value, start: at % 2 }, ensure, at),
+      ]);
+      await finish(Promise.all(calls));
+      const highest = Math.max(...values);
+      const found = await finish(topic({ name: 'raced' }, ensure));
+      expect(found.topic).toMatchObject({ idWindowMs: highest * HOUR, partitions: round + 2 });
+      expect((await finish(subscription({ name: 'raced' }, ensure))).subscription?.maxDeliveries).toBe(
+        highest,
+      );
+      if (level === 10 && round > 0) expect(world.scheduler.now - began).toBeGreaterThanOrEqual(1_000);
+    }
+  });
+
+  it('only level 11 stores a condition, and then ensure does not wait', async () => {
+    const began = world.scheduler.now;
+    const calls = [2, 1].map((hours, at) =>
+      topic({ name: 'a', idWindowMs: hours * HOUR }, { ensure: true }, at),
+    );
+    await finish(Promise.all(calls));
+    expect(world.scheduler.now - began < 1_000).toBe(level === 11);
+    expect((await finish(topic({ name: 'a' }))).topic?.idWindowMs).toBe(2 * HOUR);
+  });
+
+  it('the calls of 0.2.0 accept a risky difference with a hint', async () => {
+    await finish(topic({ name: 'old', retentionMs: HOUR }));
+    const { hint } = await finish(ask('CreateTopic', { name: 'old', partitions: 2, retentionMs: 48 * HOUR }));
+    expect(hint).toBe(
+      'topic old exists and stays as it is. To change it: npx seriatim topic alter old --partitions 2 --retention 2d',
+    );
+  });
+
+  it('the audit log has an ensure only if it has changed something', async () => {
+    for (const idWindowMs of [0, 0, HOUR, HOUR])
+      await finish(topic({ name: 'audited', idWindowMs }, { ensure: true }));
+    await finish(world.scheduler.sleep(5_000));
+    const { events } = await finish(ask('ListAuditEvents', {}));
+    expect(events.filter(({ detail }) => detail.includes('name=audited'))).toHaveLength(2);
+  });
+});
