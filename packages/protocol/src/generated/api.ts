@@ -2786,6 +2786,11 @@ export interface DeclareSubscriptionRequest {
   /** As in DeclareTopicRequest. It can also have `steps` and the fields of the start. */
   readonly named: readonly string[];
   readonly ensure: boolean;
+  /**
+   * If the subscription is missing, and a subscription with steps was ever deleted from the topic,
+   * fail with UNKNOWN_SUBSCRIPTION. A new one would run that one's steps again.
+   */
+  readonly firstOnly: boolean;
 }
 
 export interface DeclareSubscriptionResponse {

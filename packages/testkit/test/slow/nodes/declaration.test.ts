@@ -1,8 +1,8 @@
 /** DeclareTopic and DeclareSubscription through all nodes of a cluster, before and after level 11. */
 import type { NodeId } from '@seriatim/multiraft';
 import { type DeclarationReport, requestFromJson, type SmallCalls } from '@seriatim/protocol';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { type ServingNode, SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3] as NodeId[];
@@ -147,11 +147,24 @@ describe.each([10, 11])('at feature level %d', (level) => {
     );
   });
 
-  it('the audit log has an ensure only if it has changed something', async () => {
-    for (const idWindowMs of [0, 0, HOUR, HOUR])
+  it('first_only refuses to create a subscription after one with steps was deleted', async () => {
+    const place = { topic: 'b', name: 'entity' };
+    const declare = () => finish(subscription({ ...place, steps: true }, { ensure: true, firstOnly: true }));
+    expect((await declare()).report?.created).toBe(true);
+    await finish(ask('DeleteSubscription', place));
+    await expect(declare()).rejects.toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' });
+    await finish(subscription({ ...place, steps: true }));
+    expect((await declare()).report).toEqual(NOTHING);
+  });
+
+  it('the audit log gets an ensure only if it has changed something', async () => {
+    const { caller } = world.nodes.get(IDS[0] as NodeId) as ServingNode;
+    const acted = vi.spyOn(caller, 'acted');
+    const counts = [];
+    for (const idWindowMs of [0, 0, HOUR, HOUR]) {
       await finish(topic({ name: 'audited', idWindowMs }, { ensure: true }));
-    await finish(world.scheduler.sleep(5_000));
-    const { events } = await finish(ask('ListAuditEvents', {}));
-    expect(events.filter(({ detail }) => detail.includes('name=audited'))).toHaveLength(2);
+      counts.push(acted.mock.calls.length);
+    }
+    expect(counts).toEqual([1, 1, 2, 2]);
   });
 });

@@ -63,7 +63,8 @@ const RULES: Rules<Values> = {
 };
 
 export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' | 'CreateSubscription'> = {
-  async DeclareSubscription(context, { subscription: request, named, ensure }, deadline, caller) {
+  async DeclareSubscription(context, declaration, deadline, caller) {
+    const { subscription: request, named, ensure, firstOnly } = declaration;
     const { state, subscriptions } = context;
     if (request === null) throw new RefusalError('INVALID_REQUEST', 'subscription is missing');
     const fields = namedFields<Field>([...NAMES, ...FIXED], request, named);
@@ -78,6 +79,7 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
       createGrows: true,
       find: () => subscriptions.find(readyTopic(state, request.topic).id, request.name, deadline),
       async create() {
+        if (firstOnly) refuseSuccessor(context, request);
         require(request, 'create the subscription');
         await requireLevels(context, request, deadline);
         return create(context, request, deadline);
@@ -139,6 +141,13 @@ function compare(
   };
   const wanted = Object.fromEntries(fields.map((name) => [name, all[name]]));
   return compareSettings<SubscriptionSetting, Values>(SUBSCRIPTION_SETTINGS, RULES, wanted, found);
+}
+
+function refuseSuccessor({ state }: ApiContext, { topic, name }: CreateSubscriptionRequest): void {
+  const found = state.topic(topic);
+  if (!found?.hadSteps || state.subscription(found.id, name) !== undefined) return;
+  const message = `topic "${topic}" has no subscription "${name}", and one with steps was deleted from it`;
+  throw new RefusalError('UNKNOWN_SUBSCRIPTION', message);
 }
 
 function refuseOtherSteps({ steps = false }: CreateSubscriptionRequest, found: SubscriptionView): void {
