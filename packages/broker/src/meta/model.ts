@@ -108,6 +108,8 @@ export const SHARED_TIMERS_LEVEL = 10;
 export const BACKUP_WATCH_LEVEL = 10;
 /** A topic can have home nodes, and each node can gather leaders. */
 export const HOME_LEVEL = 10;
+/** A change of settings can have the condition that nobody else has changed them meanwhile. */
+export const DECLARATIONS_LEVEL = 11;
 /** Most partitions that one node gathers. All of them elect new leaders when that node fails. */
 export const GATHERED_PARTITIONS_MAX = 32;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
