@@ -3,6 +3,7 @@
 export { describeNodes } from './connection/node-discovery.ts';
 export { type Embedded, embed, trustSuspects } from './consumer/consumer.ts';
 export type { DeliveredMessage } from './consumer/delivery.ts';
+export { throwIfError } from './consumer/returned-error.ts';
 export type { OpenStep } from './consumer/steps/open-step.ts';
 export { StepChain } from './consumer/steps/step-chain.ts';
 export * as argumentChecks from './contracts/arguments.ts';

@@ -37,7 +37,7 @@ import type { DeliveredMessage } from '../delivery.ts';
 import { type FinishedStep, type LeaseSteps, NO_STATE } from './lease-steps.ts';
 import { withTimer } from './listed-timers.ts';
 import { readReplyOptions } from './reply-target.ts';
-import type { ReplyingStep } from './step.ts';
+import type { Step } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
 import { TracedMessages } from './traced-messages.ts';
 
@@ -50,7 +50,7 @@ export type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'>
   Partial<Pick<LeaseSteps, 'canRefuse' | 'canShareTimers'>>;
 
 /** Collects the effects of a handler that runs. */
-export class OpenStep implements ReplyingStep {
+export class OpenStep implements Step {
   /**
    * Below feature level 9: true for a timer that was cancelled or replaced. No handler may get it.
    */
