@@ -130,7 +130,7 @@ async function fill(
   bytes: number,
   groupOf: (number: number) => string,
 ): Promise<void> {
-  const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 300_000 });
+  const producer = new OrderedProducer({ cluster, timeout: 300_000 });
   const value = randomValues(bytes);
   const calls: Promise<unknown>[] = [];
   for (let from = 0; !isDone(from); from += MESSAGES_PER_CALL) {

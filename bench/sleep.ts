@@ -76,7 +76,7 @@ async function restartOneNode(nodes: ProcessCluster, fresh: number): Promise<voi
   const start = performance.now();
   await nodes.startAll();
   const messages = [fresh % STEP, fresh].map((number) => ({ group: nameOf(number), value: VALUE }));
-  await nodes.cluster.producer({ timeoutMilliseconds: 300_000 }).send(TOPIC, messages);
+  await nodes.cluster.producer({ timeout: 300_000 }).send(TOPIC, messages);
   console.log(`restart after a kill of one node: ${secondsSince(start).toFixed(1)} s`);
 }
 
@@ -97,7 +97,7 @@ async function send(
   to: number,
   groupOf: (number: number) => string,
 ): Promise<number> {
-  const producer = cluster.producer({ timeoutMilliseconds: 300_000 });
+  const producer = cluster.producer({ timeout: 300_000 });
   const messageOf = (number: number) => ({ group: groupOf(number), value: VALUE });
   const rate = await bulkSend(producer, { topic: TOPIC, from, to, messageOf });
   await producer.close();

@@ -23,7 +23,7 @@ const count = Number(values.timers);
 const settings = values.pace === undefined ? {} : { timersPerSecondMax: Number(values.pace) };
 const nodes = await ProcessCluster.start({ settings });
 const { admin } = nodes.cluster;
-const producer = nodes.cluster.producer({ timeoutMilliseconds: 120_000 });
+const producer = nodes.cluster.producer({ timeout: 120_000 });
 const secondsSince = (start: number): string => `${((Date.now() - start) / 1_000).toFixed(1)} s`;
 
 try {

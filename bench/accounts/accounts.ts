@@ -41,7 +41,7 @@ export class Accounts {
     this.nodes = nodes;
     this.shape = shape;
     this.#sequences = new Uint16Array(shape.count);
-    this.#producer = nodes.cluster.producer({ timeoutMilliseconds: TIMEOUT_MILLISECONDS });
+    this.#producer = nodes.cluster.producer({ timeout: TIMEOUT_MILLISECONDS });
   }
 
   async create(): Promise<void> {

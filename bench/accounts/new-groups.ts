@@ -24,7 +24,7 @@ export async function compareRates(accounts: Accounts): Promise<void> {
   const size = Math.min(ROUND_GROUPS_MAX, Math.round(accounts.shape.count / 5));
   const prefix = `new-${Date.now().toString(36)}-`;
   const measure = async (topic: string, round: number): Promise<number> => {
-    const producer = cluster.producer({ timeoutMilliseconds: TIMEOUT_MILLISECONDS });
+    const producer = cluster.producer({ timeout: TIMEOUT_MILLISECONDS });
     const rate = await bulkSend(producer, {
       topic,
       from: round * size,

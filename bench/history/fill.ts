@@ -13,8 +13,8 @@ const AFTER_RECENT_BYTES = 70 * 2 ** 20;
  * the beginning, `new` has three recent ones, and `quiet` has both.
  */
 export async function fill({ admin, cluster }: ProcessCluster, bytes: number): Promise<void> {
-  await admin.topics.create({ name: TOPIC, partitions: 1, cleanupIntervalMs: 1_000 });
-  const producer = cluster.producer({ timeoutMilliseconds: 300_000 });
+  await admin.topics.create({ name: TOPIC, partitions: 1, cleanupInterval: '1s' });
+  const producer = cluster.producer({ timeout: 300_000 });
   const value = randomValues(VALUE_BYTES);
   const messageOf = (number: number) => ({ group: `other-${number % OTHER_GROUPS}`, value: value() });
   const sendOthers = (size: number): Promise<number> =>

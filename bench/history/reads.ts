@@ -25,7 +25,7 @@ export async function measureReads(nodes: ProcessCluster): Promise<Record<string
   await column('after the start', true);
   await column('again', true);
   await column('through a follower', false);
-  await nodes.admin.topics.alter(TOPIC, { groupTtlMs: 1_000 });
+  await nodes.admin.topics.alter(TOPIC, { groupTtl: '1s' });
   await until('the sleep of all groups', 120_000, async () => {
     const routes = await Promise.all(
       ['old', 'new', 'quiet'].map((group) => nodes.admin.routes.get(TOPIC, group)),

@@ -42,7 +42,7 @@ export function measureIdMemory(ids: number): Promise<void> {
     const start = performance.now();
     await inParallel(SENDS_AT_ONCE, numbers, (number) => send(TOPIC, number));
     const idWindow = Math.ceil(WINDOW_FACTOR * (performance.now() - start) + MEASURE_MILLISECONDS);
-    await topics.alter(TOPIC, { idWindowMs: idWindow });
+    await topics.alter(TOPIC, { idWindow: `${idWindow}ms` });
     await inParallel(SENDS_AT_ONCE, numbers, (number) => send(CONTROL, number));
     const beforeControl = await measure();
     await inParallel(SENDS_AT_ONCE, numbers, (number) => send(CONTROL, number));

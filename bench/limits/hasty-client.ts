@@ -21,7 +21,7 @@ const message = { group: 'hasty', value: Buffer.alloc(100) };
 
 const producer = new OrderedProducer({ cluster: new Cluster({ endpoints: [endpoint], ...security }) });
 const sendWithSdk = (): Promise<string> =>
-  producer.send('hasty', Array(REQUEST_MESSAGES).fill(message), { timeoutMilliseconds: 500 }).then(
+  producer.send('hasty', Array(REQUEST_MESSAGES).fill(message), { timeout: 500 }).then(
     () => 'OK',
     (error) => error.details.limit ?? error.code,
   );

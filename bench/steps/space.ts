@@ -79,7 +79,7 @@ export function measureDisk(groups: number, rounds: number): Promise<void> {
   return StepCluster.run({ settings: DISK_SETTINGS }, async (steps) => {
     const { nodes } = steps;
     const { topics, subscriptions } = nodes.cluster.admin;
-    await topics.create({ name: TOPIC, partitions: 3, retentionMs: RETENTION_MILLISECONDS });
+    await topics.create({ name: TOPIC, partitions: 3, retention: `${RETENTION_MILLISECONDS}ms` });
     await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, steps: true, retainUnread: true });
     steps.startWorker('large', TOPIC);
     const change = (count: number) => steps.send(TOPIC, 0, count).then(() => steps.drained(TOPIC));

@@ -35,7 +35,7 @@ export async function everyShardLed(cluster, nodes, options = {}) {
   await until('a leader for every shard', options.milliseconds ?? startMilliseconds, async () => {
     const reason = options.giveUp?.();
     if (reason !== undefined) return true;
-    description = await admin.cluster.get({ timeoutMilliseconds: 2_000 });
+    description = await admin.cluster.get({ timeout: 2_000 });
     const missing = whatIsMissing(description, nodes);
     if (missing !== '') throw new Error(missing);
     return true;

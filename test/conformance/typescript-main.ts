@@ -48,7 +48,7 @@ await serveDriver(
     };
     const cluster = new Cluster(clusterOptions);
     const producer = cluster.producer({
-      timeoutMilliseconds: sendTimeoutMs,
+      timeout: sendTimeoutMs,
       ...(producerName !== undefined && { producerName }),
       ...(bufferBytes !== undefined && { pendingBytesMax: bufferBytes, waitingBytesMax: bufferBytes }),
     });

@@ -34,7 +34,7 @@ export class OwnLoads {
 
   constructor(library: ClientLibrary, endpoints: readonly string[]) {
     this.#cluster = new library.Cluster({ endpoints });
-    this.#producer = this.#cluster.producer({ timeoutMilliseconds: SEND_MILLISECONDS_MAX });
+    this.#producer = this.#cluster.producer({ timeout: SEND_MILLISECONDS_MAX });
   }
 
   async create(topic: Parameters<Topics['create']>[0]): Promise<void> {

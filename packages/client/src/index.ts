@@ -134,7 +134,6 @@ export {
   SeriatimError,
   type SeriatimErrorCode,
 } from './contracts/error.ts';
-export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
 export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
 export { Postpone, type PostponeOptions } from './contracts/postpone.ts';
 export type { Identified, StoredMessage } from './contracts/record.ts';

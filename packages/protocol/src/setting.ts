@@ -44,3 +44,16 @@ export function readTimeOption(text: string): number | undefined {
 /** The name of a field in the proto file: `retentionMs` is `retention_ms`. */
 export const protoName = (field: string): string =>
   field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+
+/** The name of a setting in the SDK: `retentionMs` is `retention`. */
+export const optionName = (field: string): string => field.replace(/Ms$/, '');
+
+/** Gives settings of the API as the SDK takes them: `retentionMs: 60_000` is `retention: '1m'`. */
+export function asOptions(settings: object): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(settings).map(([name, value]) => [
+      optionName(name),
+      name.endsWith('Ms') && value > 0 ? timeOption(value) : value,
+    ]),
+  );
+}

@@ -111,8 +111,7 @@ export function subscriptionChanges(attributes: Partial<QueueAttributes>): Subsc
   const { VisibilityTimeout: seconds, RedrivePolicy: policy } = attributes;
   const { min, max } = SUBSCRIPTION_SETTINGS.leaseMs;
   return {
-    leaseMilliseconds:
-      seconds === undefined ? undefined : Math.min(max, Math.max(min, Number(seconds) * 1000)),
+    lease: seconds === undefined ? undefined : Math.min(max, Math.max(min, Number(seconds) * 1000)),
     maxDeliveries: policy === undefined ? undefined : (redriveOf(policy)?.maxReceiveCount ?? DELIVERIES_MAX),
   };
 }

@@ -306,7 +306,7 @@ export class QueueCatalog {
   }
 
   async #retain(name: string, { MessageRetentionPeriod: seconds }: Partial<QueueAttributes>): Promise<void> {
-    if (seconds !== undefined) await this.#topics.alter(name, { retentionMs: Number(seconds) * 1000 });
+    if (seconds !== undefined) await this.#topics.alter(name, { retention: `${Number(seconds) * 1000}ms` });
   }
 
   /** Returns false, and stores nothing, if `expectedSequence` is wrong. */
@@ -315,7 +315,7 @@ export class QueueCatalog {
     const headers = [{ name: FACTS_HEADER, value: JSON.stringify(facts) }];
     const message = { group: String(group), value: JSON.stringify(attributes), headers };
     await this.#topics.create({ name: ATTRIBUTES_TOPIC, partitions: 1 }, { onHint: () => {} });
-    const producer = this.#cluster.producer({ timeoutMilliseconds: STORE_MILLISECONDS });
+    const producer = this.#cluster.producer({ timeout: STORE_MILLISECONDS });
     try {
       await producer.send(ATTRIBUTES_TOPIC, message, { expectedSequence });
       return true;

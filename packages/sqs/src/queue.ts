@@ -14,7 +14,7 @@ const CONSUMER_CONFIG = {
   // Enough for two polls. Without this limit, one large group could fill the queue's memory.
   groupMessagesMax: 20,
   // A queue that clients poll slowly is not stuck, so its waiting messages must not fail.
-  takeWithinMilliseconds: 2 ** 31 - 1,
+  takeWithin: 2 ** 31 - 1,
 } as const;
 /** A receiver that no client uses for this long gives its groups back to other consumers. */
 const RECEIVER_IDLE_MILLISECONDS = 5_000;

@@ -61,7 +61,7 @@ export class ReceiptLog {
   /** Reads the table, and follows the log from then on. */
   async open(): Promise<void> {
     try {
-      const topic = { name: TOPIC, partitions: 1, retentionMs: RECEIPT_MILLISECONDS };
+      const topic = { name: TOPIC, partitions: 1, retention: `${RECEIPT_MILLISECONDS}ms` };
       const { topics } = this.#cluster.admin;
       await topics.get(TOPIC).catch((error: unknown) => {
         if (!hasCode(error, 'UNKNOWN_TOPIC')) throw error;

@@ -19,7 +19,7 @@ import { hasCode, SqsError } from './sqs-error.ts';
  * The producer keeps trying long after a request has given up. The client's retry then joins the
  * first attempt, and a partition without a leader does not disturb the other ones.
  */
-const PRODUCER_CONFIG = { timeoutMilliseconds: 3_600_000 } as const;
+const PRODUCER_CONFIG = { timeout: 3_600_000 } as const;
 /** A fenced endpoint waits at most this long before it takes the queue back. */
 const TURN_MILLISECONDS_MAX = 2_000;
 /** A group that the sender has forgotten costs one more refused attempt. */
@@ -179,7 +179,7 @@ export class Sender {
       identity = opened;
       for (const producer of [this.#named, this.#unnamed]) guardSends(producer, opened);
     });
-    await this.#named.positions(this.#topic, [], { timeoutMilliseconds: 30_000 });
+    await this.#named.positions(this.#topic, [], { timeout: 30_000 });
     const writer = { topic: this.#topic, producerName, ...identity };
     const request = { ...writer, groups: [], instance: '', previousEpoch: 0 };
     await this.#cluster.retrying('OpenWriter', {}, async ({ connection, timeoutMilliseconds }) => {

@@ -24,7 +24,7 @@ it.each(['PERMISSION_DENIED', 'DISK_FULL', 'CLOSED'] as const)('purges despite %
 it("keeps an operator's poison policy when the visibility timeout changes", async () => {
   const { catalog, alter } = stage();
   await catalog.change(QUEUE, { VisibilityTimeout: '5' });
-  expect(alter.mock.lastCall?.[2]).toEqual({ leaseMilliseconds: 5_000 });
+  expect(alter.mock.lastCall?.[2]).toEqual({ lease: 5_000 });
 });
 
 it('creates no topic for a queue while a new cluster has no feature level', async () => {

@@ -39,7 +39,7 @@ const ARRIVAL_MILLISECONDS = 100;
 /** How long the consumer of an ended stream waits for the leaders: after a crash, and otherwise. */
 const DROP_MILLISECONDS_MAX = 1_000;
 const LEAVE_MILLISECONDS_MAX = 5_000;
-const WITHOUT_LIMIT = { timeoutMilliseconds: Number.POSITIVE_INFINITY };
+const WITHOUT_LIMIT = { timeout: Number.POSITIVE_INFINITY };
 
 interface WorkSessionOptions {
   readonly host: WorkHost;
@@ -189,7 +189,7 @@ export class WorkSession {
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
     const { topic, subscription, worker } = open;
     const creditBytes = Math.ceil(memory.share / CREDIT_PART);
-    const config = { steps, creditBytes, lingerMilliseconds: LINGER_MILLISECONDS };
+    const config = { steps, creditBytes, linger: LINGER_MILLISECONDS };
     const consumer = cluster.consumer({ topic, subscription, name: worker || undefined, ...config });
     const leaders = new LeaderWatch(clock, consumer.events);
     consumer.events.on('leaseLost', ({ partition, group }) => {
@@ -230,7 +230,7 @@ export class WorkSession {
       return answered;
     };
     // If the consumer fails, the worker hears of it at once.
-    return consumer.run(handle, { ...limits, closeMilliseconds: 0, handlerWarningMilliseconds: 0 });
+    return consumer.run(handle, { ...limits, close: 0, handlerWarning: 0 });
   }
 
   /** Holds the consumer back while further tasks would only pile up in this node. */

@@ -18,7 +18,7 @@ const topicsOf = (prefix: string) => ({ accounts: `${prefix}-accounts`, receipts
 export async function fillLedger(cluster: Cluster, prefix: string): Promise<void> {
   const { accounts, receipts } = topicsOf(prefix);
   const { routes, subscriptions, timers, topics } = cluster.admin;
-  const settings = { replicas: 3, groupTtlMs: THOUSAND_YEARS, holdTimers: 1 };
+  const settings = { replicas: 3, groupTtl: `${THOUSAND_YEARS}ms`, holdTimers: 1 };
   await topics.create({ name: accounts, partitions: 2, ...settings });
   await topics.create({ name: receipts, partitions: 1, groupsMax: 1, ...settings });
   await subscriptions.create({ topic: accounts, name: SUBSCRIPTION, steps: true, emitsTo: [receipts] });

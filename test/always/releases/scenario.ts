@@ -30,12 +30,12 @@ const ACTOR = { who: 'ann', why: 'ticket 7' };
 export async function fill(cluster: Cluster, topic: string): Promise<void> {
   const { admin } = cluster;
   const deadLetterTopic = `${topic}-dead`;
-  await admin.topics.create({ name: topic, partitions: 2, replicas: 3, retentionMs: THOUSAND_YEARS });
+  await admin.topics.create({ name: topic, partitions: 2, replicas: 3, retention: `${THOUSAND_YEARS}ms` });
   await admin.topics.create({ name: deadLetterTopic, partitions: 1, replicas: 3, retentionBytes: 2 ** 30 });
   for (const producerName of [null, topic, topic, null]) await send(cluster, topic, producerName, GROUPS);
   await new PartitionProducer({ cluster }).send(topic, 1, [{ value: 'without' }, { value: 'a group' }]);
 
-  const times = { leaseMilliseconds: 70_000, backoffMilliseconds: 11, backoffMaxMilliseconds: 22_222 };
+  const times = { lease: 70_000, backoff: 11, backoffMax: 22_222 };
   await admin.subscriptions.create({
     topic,
     name: 'billing',
@@ -70,7 +70,7 @@ export async function fill(cluster: Cluster, topic: string): Promise<void> {
 /** Uses what came with {@link LEVEL_WITH_EXTRAS}. */
 export async function addExtras(cluster: Cluster, topic: string): Promise<void> {
   const { admin } = cluster;
-  await admin.topics.alter(topic, { partitions: 3, groupsMax: 5_000, groupTtlMs: THOUSAND_YEARS });
+  await admin.topics.alter(topic, { partitions: 3, groupsMax: 5_000, groupTtl: `${THOUSAND_YEARS}ms` });
   await admin.routes.move(topic, ['healthy', 'parked'], 2);
   await admin.routes.pin(topic, 'healthy', 2);
   await send(cluster, topic, topic, ['healthy', 'parked']);

@@ -29,7 +29,7 @@ export async function fillSleepers(cluster: Cluster, prefix: string): Promise<vo
   await sendAndSleep(['three']);
   await producer.close();
   // From now on, no date makes a group sleep.
-  await topics.alter(topic, { groupTtlMs: THOUSAND_YEARS });
+  await topics.alter(topic, { groupTtl: `${THOUSAND_YEARS}ms` });
 }
 
 /** The groups that sleep. This wakes none. */

@@ -26,7 +26,7 @@ const topicOf = (prefix: string): string => `${prefix}-wallets`;
 export async function fillWallets(cluster: Cluster, prefix: string): Promise<void> {
   const topic = topicOf(prefix);
   const { groups, routes, subscriptions, timers, topics } = cluster.admin;
-  const times = { idWindowMs: THOUSAND_YEARS, groupTtl: '1s', cleanupInterval: '1s', holdTimers: 1 };
+  const times = { idWindow: `${THOUSAND_YEARS}ms`, groupTtl: '1s', cleanupInterval: '1s', holdTimers: 1 };
   await topics.create({ name: topic, partitions: 2, replicas: 3, ...times });
   await subscriptions.create({ topic, name: SUBSCRIPTION, steps: true });
   const producer = cluster.producer();
@@ -38,7 +38,7 @@ export async function fillWallets(cluster: Cluster, prefix: string): Promise<voi
       return !isInMemory && (await sleepersOf(cluster, topic)).length === SLEEPING.length;
     });
     // From now on, no date makes a group sleep.
-    await topics.alter(topic, { groupTtlMs: THOUSAND_YEARS, cleanupInterval: '1d' });
+    await topics.alter(topic, { groupTtl: `${THOUSAND_YEARS}ms`, cleanupInterval: '1d' });
     await call(producer, topic, ['awake', 'moved', DELETED], 'open');
   });
   await until(

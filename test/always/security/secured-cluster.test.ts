@@ -143,7 +143,7 @@ test('a producer beyond its rate learns the limit and when to retry', async () =
   await producer.send('orders', batch);
   const sending = async (): Promise<void> => {
     // Each node allows one request.
-    for (let sent = 1; sent < 4; sent++) await producer.send('orders', batch, { timeoutMilliseconds: 5_000 });
+    for (let sent = 1; sent < 4; sent++) await producer.send('orders', batch, { timeout: 5_000 });
   };
   await expect(sending()).rejects.toMatchObject({
     code: 'LIMIT_EXCEEDED',
@@ -264,7 +264,7 @@ test('a ping that comes with the first call does not end the node', async () => 
 
 test('a client says why it does not trust a node', async () => {
   const admin = connect({ ...security.admin, tls: true }).cluster.admin;
-  await expect(admin.topics.list({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({
+  await expect(admin.topics.list({ timeout: 1_500 })).rejects.toMatchObject({
     code: 'PEER_UNREACHABLE',
     message: expect.stringContaining('certificate'),
   });

@@ -151,7 +151,7 @@ it('limits the wait for a schema that hangs, and other groups go on', async () =
       ({ code }) => code,
     );
   const calls = [
-    producer.send({ group: 'a', value: 0 }, { timeoutMilliseconds: 1_000 }),
+    producer.send({ group: 'a', value: 0 }, { timeout: 1_000 }),
     producer.send({ group: 'a', value: 1 }, { signal: cancelled.signal }),
     producer.send({ group: 'a', value: 2 }),
   ].map(codeOf);
@@ -197,7 +197,7 @@ it.each(['CANCELLED', 'OVERLOADED'])(
     broker.failNext('OVERLOADED', { times: Number.POSITIVE_INFINITY });
     const cancel = new AbortController();
     const calls = Promise.allSettled([
-      producer.send({ group: 'a', value: 2 }, { signal: cancel.signal, timeoutMilliseconds: 2_000 }),
+      producer.send({ group: 'a', value: 2 }, { signal: cancel.signal, timeout: 2_000 }),
       producer.send({ group: 'a', value: 0 }),
     ]);
     if (code === 'CANCELLED') broker.cluster.clock.schedule(1_000, () => cancel.abort());
@@ -256,9 +256,9 @@ it('fails a lingering message of an untyped producer when its group is resumed',
   expect([await second, await readAll(orders)]).toEqual(['EARLIER_FAILED', [1]]);
 });
 
-it('waits for lingerMilliseconds, and takes no send after close', async () => {
+it('waits for linger, and takes no send after close', async () => {
   const { broker, orders } = await setUp(z.number());
-  const producer = orders.producer({ lingerMilliseconds: 5_000 });
+  const producer = orders.producer({ linger: 5_000 });
   const began = broker.now;
   const waited = producer.send({ group: 'a', value: 1 }).then(() => broker.now - began);
   await broker.advance('6s');

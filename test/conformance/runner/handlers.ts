@@ -48,7 +48,7 @@ export class Handlers {
     { partitions = 1, ...settings }: Partial<NewSubscription> & { readonly partitions?: number } = {},
   ): Promise<Handlers> {
     await trial.createTopic(partitions);
-    const defaults = { maxDeliveries: 1_000, backoffMilliseconds: 20, backoffMaxMilliseconds: 20 };
+    const defaults = { maxDeliveries: 1_000, backoff: 20, backoffMax: 20 };
     const place = { topic: trial.topic, name: SUBSCRIPTION };
     await trial.cluster.admin.subscriptions.create({ ...place, ...defaults, ...settings });
     return new Handlers(trial);

@@ -52,7 +52,7 @@ export class Trial {
   /** `idle` has the candidate's drivers that an earlier trial has left in good order. */
   constructor(testbed: Testbed, candidate: Candidate, idle: Driver[]) {
     this.cluster = testbed.cluster;
-    this.producer = testbed.cluster.producer({ timeoutMilliseconds: 1_000 * candidate.patienceSeconds });
+    this.producer = testbed.cluster.producer({ timeout: 1_000 * candidate.patienceSeconds });
     this.#testbed = testbed;
     this.#candidate = candidate;
     this.#idle = idle;

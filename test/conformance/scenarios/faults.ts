@@ -45,7 +45,7 @@ async function producing(trial: Trial): Promise<Load> {
 
 async function working(trial: Trial): Promise<Load> {
   const [handlers, driver] = await Promise.all([
-    Handlers.create(trial, { partitions: PARTITIONS, leaseMilliseconds: LEASE_MILLISECONDS }),
+    Handlers.create(trial, { partitions: PARTITIONS, lease: LEASE_MILLISECONDS }),
     trial.driver(),
   ]);
   // A handler runs until the next step, so that a fault finds tasks without a result.

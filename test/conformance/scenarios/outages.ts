@@ -40,7 +40,7 @@ async function retryFor(trial: Trial): Promise<void> {
 }
 
 async function retryingGroups(trial: Trial): Promise<void> {
-  const pauses = { backoffMilliseconds: HOUR_MILLISECONDS, backoffMaxMilliseconds: HOUR_MILLISECONDS };
+  const pauses = { backoff: HOUR_MILLISECONDS, backoffMax: HOUR_MILLISECONDS };
   const [handlers, driver] = await Promise.all([Handlers.create(trial, pauses), trial.driver()]);
   const place = { topic: trial.topic, subscription: SUBSCRIPTION };
   const list = async (op: 'listWaiting' | 'listParked') =>

@@ -215,9 +215,9 @@ async function lateRetry(trial: Trial): Promise<void> {
   const brief = {
     name: topic,
     partitions: 1,
-    retentionMs: 1_000,
-    groupTtlMs: 1_000,
-    cleanupIntervalMs: 1_000,
+    retention: '1s',
+    groupTtl: '1s',
+    cleanupInterval: '1s',
   };
   const [[gateway, settings]] = await Promise.all([trial.gateway(), cluster.admin.topics.create(brief)]);
   const sender = new Sender(trial, await trial.client(settings));

@@ -149,7 +149,7 @@ async function taskTimeout(trial: Trial): Promise<void> {
 }
 
 async function longTask(trial: Trial): Promise<void> {
-  const [handlers, driver] = await begin(trial, { leaseMilliseconds: SHORT_LEASE_MILLISECONDS });
+  const [handlers, driver] = await begin(trial, { lease: SHORT_LEASE_MILLISECONDS });
   handlers.rule = WAIT;
   await handlers.send(['a']);
   handlers.work(driver);
@@ -227,7 +227,7 @@ async function brokenConnection(trial: Trial): Promise<void> {
 }
 
 async function silentConnection(trial: Trial): Promise<void> {
-  const [handlers, driver] = await begin(trial, { leaseMilliseconds: SHORT_LEASE_MILLISECONDS });
+  const [handlers, driver] = await begin(trial, { lease: SHORT_LEASE_MILLISECONDS });
   const wire = trial.watch(trial.topic);
   handlers.rule = WAIT;
   await handlers.send(['a'], 2);

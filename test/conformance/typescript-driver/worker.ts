@@ -21,7 +21,7 @@ export interface Worker {
 /** It ends when `signal` aborts. */
 export function startWorker(cluster: Cluster, work: Work, signal: AbortSignal): Worker {
   const { topic, subscription, concurrency, messagesPerTask, taskTimeoutMs } = work;
-  const options = { concurrency, messagesPerTask, handlerTimeoutMilliseconds: taskTimeoutMs, signal };
+  const options = { concurrency, messagesPerTask, handlerTimeout: taskTimeoutMs, signal };
   const nothing = (): undefined => undefined;
   if (work.json) {
     const consumer = cluster

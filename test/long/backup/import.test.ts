@@ -14,7 +14,7 @@ import { groupContents } from '../../support/group-contents.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { sourceOf } from '../../support/restored-cluster.ts';
 
-const call = { timeoutMilliseconds: 30_000 };
+const call = { timeout: 30_000 };
 const GROUPS = ['left', 'right', 'deleted', 'again', '\ufeffgrün\n', '__proto__'];
 
 let three: ProcessCluster;

@@ -70,7 +70,7 @@ async function resetSubscription({ cluster, repetitions }: ChaosContext): Promis
 async function leaveUnread({ cluster }: ChaosContext): Promise<void> {
   await cluster.admin.subscriptions.pause(ENDING.name, ENDING.name);
   await pause(GROUP_TTL_MILLISECONDS * 1.2);
-  await cluster.admin.subscriptions.resume(ENDING.name, ENDING.name, { timeoutMilliseconds: 60_000 });
+  await cluster.admin.subscriptions.resume(ENDING.name, ENDING.name, { timeout: 60_000 });
 }
 
 async function somePartition({ cluster, random }: ChaosContext, topic: string): Promise<number> {

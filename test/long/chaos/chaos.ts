@@ -162,7 +162,7 @@ function producersOf(
   const pauseMilliseconds = Math.max(10, seconds / 7);
   const lasting = { topic: LASTING.name, groups: LASTING.groups, history, calls: 6, pauseMilliseconds };
   // A group that ended would take a late retry for a new message.
-  const soon = { pauseMilliseconds: 60, attemptTimeoutMilliseconds: 2_000 };
+  const soon = { pauseMilliseconds: 60, attemptTimeout: 2_000 };
   const short = { topic: ENDING.name, groups: ENDING.groups, history: ending, calls: 1, ...soon };
   return [lasting, lasting, lasting, { ...short, ballastBytes: 2_048 }].map((options, number) => {
     const random = seededRandom(seed * 31 + number + 1);
@@ -181,7 +181,7 @@ async function provesAlive(nodes: ProcessCluster): Promise<void> {
   await admin.topics.create({ name: 'after', partitions: 2, replicas: 3 });
   const producer = new OrderedProducer({ cluster });
   await producer.sendSingleOrderedMessage('after', 'fresh', undefined, 'alive', {
-    timeoutMilliseconds: 10_000,
+    timeout: 10_000,
   });
   await producer.close();
   await until('the end of all operations', HEAL_MILLISECONDS, async () => {

@@ -24,9 +24,9 @@ export const ENDING: ChaosTopic = {
   name: 'ending',
   partitions: 2,
   replicas: 3,
-  retentionMs: 1_000,
-  groupTtlMs: GROUP_TTL_MILLISECONDS,
-  cleanupIntervalMs: 500,
+  retention: '1s',
+  groupTtl: `${GROUP_TTL_MILLISECONDS}ms`,
+  cleanupInterval: '500ms',
   groups: 150,
   consumers: 2,
 };

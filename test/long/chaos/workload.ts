@@ -14,7 +14,7 @@ export interface ProducerOptions {
   /** Calls under way at a time. */
   readonly calls: number;
   readonly pauseMilliseconds: number;
-  readonly attemptTimeoutMilliseconds?: number;
+  readonly attemptTimeout?: number;
   /** Bytes that each message has beside its id. */
   readonly ballastBytes?: number;
 }
@@ -50,8 +50,8 @@ export class ChaosProducer {
   constructor(options: ProducerOptions) {
     this.#options = options;
     this.#cluster = new Cluster({ endpoints: options.endpoints });
-    const { attemptTimeoutMilliseconds = DEFAULT_PRODUCER_CONFIG.attemptTimeoutMilliseconds } = options;
-    this.#producer = new OrderedProducer({ cluster: this.#cluster, attemptTimeoutMilliseconds });
+    const { attemptTimeout = DEFAULT_PRODUCER_CONFIG.attemptTimeout } = options;
+    this.#producer = new OrderedProducer({ cluster: this.#cluster, attemptTimeout });
   }
 
   get topic(): string {

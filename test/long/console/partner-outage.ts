@@ -22,8 +22,8 @@ export async function startPartnerOutage(
     topic,
     name: 'deliver',
     retryFor: '3d',
-    backoffMilliseconds,
-    backoffMaxMilliseconds: backoffMilliseconds,
+    backoff: backoffMilliseconds,
+    backoffMax: backoffMilliseconds,
   });
   const delivered = new Map<string, string>();
   let isDown = true;

@@ -33,7 +33,7 @@ it('50 planned hand-overs repeat, lose and reorder no message', { timeout: 600_0
   onTestFinished(() => nodes.destroy());
   const { topics, subscriptions } = nodes.cluster.admin;
   await topics.create({ name: NAMES.topic, partitions: 12 });
-  const retries = { maxDeliveries: 100, backoffMilliseconds: 20, backoffMaxMilliseconds: 100 };
+  const retries = { maxDeliveries: 100, backoff: 20, backoffMax: 100 };
   await subscriptions.create({ topic: NAMES.topic, name: NAMES.subscription, ...retries });
   const leaders = new MovingLeaders(nodes, NAMES.topic, 0.05);
   const { random, record } = leaders;

@@ -101,7 +101,7 @@ describe('a group whose head fails for good', () => {
       topic: TOPIC,
       name: subscription,
       start: 'latest',
-      backoffMilliseconds: 1,
+      backoff: 1,
     });
     const group = `account-${name}`;
     const broken = { value: true };
@@ -243,7 +243,7 @@ describe('a message that kills its process', () => {
         topic,
         name: subscription,
         start: 'latest',
-        backoffMilliseconds: 1,
+        backoff: 1,
       });
       await producer.send(topic, { group: `${subscription}-killer`, value: 'kill' });
       const calm = Array.from({ length: groups }, (_, number) => `${subscription}-${number}`);
@@ -292,7 +292,7 @@ describe('a consumer that is frozen for longer than its lease', () => {
       topic: TOPIC,
       name: 'frozen',
       start: 'latest',
-      leaseMilliseconds: 1_000,
+      lease: 1_000,
     });
     const fleet = new ConsumerFleet({
       endpoints: cluster.endpoints,

@@ -32,7 +32,7 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
     messages: 0,
     problems: [] as string[],
   };
-  const producer = nodes.cluster.producer({ timeoutMilliseconds: 120_000 });
+  const producer = nodes.cluster.producer({ timeout: 120_000 });
 
   async function send(old: number, fresh: number): Promise<void> {
     const woken = new Set(Array.from({ length: old }, () => random.below(groups.length)));
@@ -71,8 +71,8 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
       name: TOPIC,
       compress: 1,
       partitions: 3,
-      groupTtlMs: 100,
-      cleanupIntervalMs: 100,
+      groupTtl: '100ms',
+      cleanupInterval: '100ms',
     });
     await send(0, FIRST_GROUPS);
     for (let left = 10; left > 0; left--) await sleep(300).then(() => send(FIRST_GROUPS, 0));

@@ -60,7 +60,7 @@ class StateDamage {
   async run(damagesMin: number): Promise<StateDamageReport> {
     const { nodes } = this.#steps;
     const report = this.#report;
-    const times = { retentionMs: 1_000, groupTtlMs: 100, cleanupIntervalMs: 100 };
+    const times = { retention: '1s', groupTtl: '100ms', cleanupInterval: '100ms' };
     await nodes.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, compress: 1, ...times });
     await nodes.admin.subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, steps: true });
     this.#steps.startWorker('large', TOPIC);
@@ -118,7 +118,7 @@ class StateDamage {
   /** Sends one message to each of the first groups, and returns their sequences. */
   async #send(count: number): Promise<number[]> {
     const { cluster } = this.#steps.nodes;
-    const producer = cluster.producer({ timeoutMilliseconds: 2 * PATIENCE_MILLISECONDS });
+    const producer = cluster.producer({ timeout: 2 * PATIENCE_MILLISECONDS });
     const messages = Array.from({ length: count }, (_, number) => ({ group: nameOf(number), value: 'x' }));
     try {
       return (await producer.send(TOPIC, messages)).map(({ sequence }) => sequence);
@@ -132,7 +132,7 @@ class StateDamage {
   }
 
   async #sendUnlessStored(count: number): Promise<number[]> {
-    const producer = this.#steps.nodes.cluster.producer({ timeoutMilliseconds: PATIENCE_MILLISECONDS });
+    const producer = this.#steps.nodes.cluster.producer({ timeout: PATIENCE_MILLISECONDS });
     const sends = this.#sequences.slice(0, count).map(async (expectedSequence, number) => {
       try {
         const message = { group: nameOf(number), value: 'x' };

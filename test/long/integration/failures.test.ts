@@ -32,7 +32,7 @@ describe('without a majority', () => {
     await Promise.all([cluster.kill(first), cluster.kill(second)]);
     const started = performance.now();
     const error = await producer
-      .sendSingleOrderedMessage('orders', 'known', undefined, '2', { timeoutMilliseconds: 3_000 })
+      .sendSingleOrderedMessage('orders', 'known', undefined, '2', { timeout: 3_000 })
       .then(() => null)
       .catch((reason: unknown) => reason);
     const waited = Math.round(performance.now() - started);
@@ -41,7 +41,7 @@ describe('without a majority', () => {
     expect(waited).toBeLessThan(20_000);
     expect(error).toBeInstanceOf(SeriatimError);
     expect((error as SeriatimError).retryable).toBe(true);
-    const route = await cluster.admin.routes.get('orders', 'known', { timeoutMilliseconds: 5_000 });
+    const route = await cluster.admin.routes.get('orders', 'known', { timeout: 5_000 });
     expect(route.group).toBe('known');
     await cluster.startAll();
     await producer.close();

@@ -29,7 +29,7 @@ it('a leader whose bulk connections hang is replaced, and writes go on', async (
   await producer.sendSingleOrderedMessage('orders', 'g', undefined, '1');
   const leader = await cluster.leaderOf('orders', 0);
   for (const wire of wires) wire.hangingNode = leader.id;
-  const options = { timeoutMilliseconds: 30_000 };
+  const options = { timeout: 30_000 };
   const receipt = await producer.sendSingleOrderedMessage('orders', 'g', undefined, '2', options);
   expect(receipt.sequence).toBe(2);
   expect((await cluster.leaderOf('orders', 0)).id).not.toBe(leader.id);

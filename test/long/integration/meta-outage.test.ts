@@ -19,7 +19,7 @@ it('serves known groups without a meta leader, and new ones once it is back', as
   await cluster.admin.topics.create({ name: topic, partitions: 3, replicas: 1 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   const send = (group: string, timeoutMilliseconds: number) =>
-    producer.sendSingleOrderedMessage(topic, group, undefined, 'x', { timeoutMilliseconds });
+    producer.sendSingleOrderedMessage(topic, group, undefined, 'x', { timeout: timeoutMilliseconds });
   const first = await send('known', 30_000);
   const survivor = await cluster.leaderOf(topic, first.partition);
   const others = cluster.nodes.filter((node) => node !== survivor);

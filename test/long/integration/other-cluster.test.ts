@@ -119,9 +119,7 @@ describe('a cluster that ran before, and now has the endpoint', () => {
     await ours.killAll();
     leadTo([portOf(theirs)]);
     await theirs.startAll();
-    await expect(
-      producer.send('t', { group: 'g', value: 'ours' }, { timeoutMilliseconds: 5_000 }),
-    ).rejects.toThrow();
+    await expect(producer.send('t', { group: 'g', value: 'ours' }, { timeout: 5_000 })).rejects.toThrow();
     const warning = [expect.stringContaining('create a new client'), expect.anything()];
     await expect.poll(() => warnings.mock.calls, { timeout: 20_000 }).toEqual([warning]);
     expect(await stored(theirs, 't')).toEqual(['theirs']);
@@ -141,7 +139,7 @@ describe('a new cluster at the endpoint', () => {
       const cluster = connect(`127.0.0.1:${proxy.port}`);
       const producer = new OrderedProducer({ cluster, producerName });
       await producer.send('t', { group: 'g', value: 'same' });
-      const reading = new Reader({ cluster }).read({ topic: 't', timeoutMilliseconds: 60_000 });
+      const reading = new Reader({ cluster }).read({ topic: 't', timeout: 60_000 });
       await reading.next();
       const readError = reading.next().catch((error: unknown) => error);
       const worker = cluster.consumer({ topic: 't', subscription: 's' });

@@ -16,13 +16,13 @@ beforeAll(async () => {
   await nodes.admin.topics.create({
     name: TOPIC,
     partitions: 2,
-    groupTtlMs: 3_000,
-    cleanupIntervalMs: 1_000,
+    groupTtl: '3s',
+    cleanupInterval: '1s',
   });
 });
 afterAll(() => nodes.destroy());
 
-const producer = () => nodes.cluster.producer({ timeoutMilliseconds: 120_000 });
+const producer = () => nodes.cluster.producer({ timeout: 120_000 });
 
 async function untilAllSleep(): Promise<void> {
   for (const node of nodes.nodes) {

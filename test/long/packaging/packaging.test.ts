@@ -242,7 +242,7 @@ it('installs the client without the broker, to be imported and type-checked', SL
   const source = `
     import { Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
     const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });
-    const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 5_000 });
+    const producer = new OrderedProducer({ cluster, timeout: 5_000 });
     const sent: Promise<Receipt> = producer.send('topic', { group: 'group', value: 'value' });
     try {
       await sent;

@@ -67,7 +67,7 @@ export class Application {
     await inbox(this.pool, { subscription: SUBSCRIPTION }).ensure();
     await this.pool.query(TABLES + DELETE_TRIGGER);
     const { topics, subscriptions } = this.#nodes.cluster.admin;
-    await topics.create({ name: TOPIC, idWindowMs: ID_WINDOW_MILLISECONDS });
+    await topics.create({ name: TOPIC, idWindow: `${ID_WINDOW_MILLISECONDS}ms` });
     await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, lease: `${LEASE_MILLISECONDS}ms` });
   }
 

@@ -74,13 +74,13 @@ it('finds an option in the guides and in the API', async () => {
     await expect.poll(() => page.locator(`a.result[href^="${part}"]`).count()).toBeGreaterThan(0);
 });
 
-it('has the signatures of the API, and hides its deprecated names', () => {
+it('has the signatures of the API, and hides its internal names', () => {
   const api = sourceFiles(`${DIST}/api`, ['.html']);
   const textOf = (name: string) => api.find(({ path }) => path.endsWith(`/${name}.html`))?.text;
   expect(textOf('TypedTopic')).toContain('id="producer"');
-  expect(textOf('NewSubscription')).toContain('backoffMilliseconds</a> with a unit');
+  expect(textOf('NewSubscription')).toContain('id="backoff"');
   expect(textOf('TopicCalls')).toContain('id="create"');
   expect(textOf('OrderedProducer')).toContain('id="send"');
-  for (const name of ['HoldToken', 'BrokerTransport', 'Checks']) expect(textOf(name)).toBeUndefined();
+  for (const name of ['BrokerTransport', 'Checks']) expect(textOf(name)).toBeUndefined();
   expect(api.filter(({ text }) => text.includes('id="deprecated')).map(({ path }) => path)).toEqual([]);
 });

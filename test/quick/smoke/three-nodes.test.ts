@@ -13,7 +13,7 @@ it('three nodes keep each group whole and in order when a leader is killed, and 
   const { cluster } = nodes;
   await nodes.admin.topics.create({ name: 'orders', partitions: 3, replicas: 3 });
   await cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
-  const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 60_000 });
+  const producer = new OrderedProducer({ cluster, timeout: 60_000 });
   const send = (value: string) =>
     producer.send(
       'orders',

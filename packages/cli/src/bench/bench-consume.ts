@@ -23,7 +23,7 @@ export interface ConsumeCheckOptions {
   /** The check gives up after this time without a new message. */
   readonly stallMilliseconds: number;
   /** Timeout of each call. Default: the client's. */
-  readonly timeoutMilliseconds?: number | undefined;
+  readonly timeout?: number | undefined;
   readonly progress: Progress;
 }
 
@@ -89,12 +89,9 @@ export class ConsumeCheck {
 
   /** Creates the subscription and begins to take messages. */
   async begin(): Promise<void> {
-    const { load, start, timeoutMilliseconds } = this.#options;
+    const { load, start, timeout } = this.#options;
     const { topic } = load.shape;
-    await this.#admin.subscriptions.create(
-      { topic, name: this.subscription, start },
-      { timeoutMilliseconds },
-    );
+    await this.#admin.subscriptions.create({ topic, name: this.subscription, start }, { timeout });
     if (start === 'earliest') this.#roundEnd = 0;
     this.#taken = this.#options.how === 'run' ? this.#run() : this.#batches();
     // `finish` awaits this promise, but it may fail before that.
@@ -112,8 +109,8 @@ export class ConsumeCheck {
    * to the delivery of each message, if the load has a fixed rate.
    */
   async takeUpTo(messages: number): Promise<Float64Array> {
-    const { load, timeoutMilliseconds, stallMilliseconds } = this.#options;
-    const { partitions } = await this.#admin.topics.get(load.shape.topic, { timeoutMilliseconds });
+    const { load, timeout, stallMilliseconds } = this.#options;
+    const { partitions } = await this.#admin.topics.get(load.shape.topic, { timeout });
     this.#ends = partitions.map(({ highWatermark }) => highWatermark);
     if (this.#order.messages < messages && !this.#stalled) {
       const watch = this.#watch();
@@ -179,7 +176,7 @@ export class ConsumeCheck {
     await this.#close().catch(() => {});
     const { topic } = this.#options.load.shape;
     try {
-      await this.#admin.subscriptions.delete(topic, this.subscription, { timeoutMilliseconds: 5000 });
+      await this.#admin.subscriptions.delete(topic, this.subscription, { timeout: 5000 });
     } catch (error) {
       // The subscription was never created.
       if (!(error instanceof this.#options.client.SeriatimError && error.code === 'UNKNOWN_SUBSCRIPTION'))

@@ -74,7 +74,7 @@ export class BenchRun {
     this.#run = run;
     this.#cluster = cluster;
     this.#admin = benchAdmin(client, cluster);
-    this.#producer = new client.OrderedProducer({ cluster, timeoutMilliseconds: options.timeout });
+    this.#producer = new client.OrderedProducer({ cluster, timeout: options.timeout });
     this.#progress = new Progress(terminal);
     this.#load = new Load({ ...options, topic, rate, followed: consume === true && rate !== undefined });
   }
@@ -113,18 +113,15 @@ export class BenchRun {
   /** Creates the topic and the groups. Returns the offsets at which this run begins. */
   async #prepare(): Promise<readonly number[]> {
     const { client, options } = this.#run;
-    const { partitions, replicas, timeout: timeoutMilliseconds } = options;
+    const { partitions, replicas, timeout } = options;
     const { topic: name, followed } = this.#load.shape;
     try {
-      await this.#admin.topics.create(
-        { name, partitions, replicas },
-        { timeoutMilliseconds, onHint: () => {} },
-      );
+      await this.#admin.topics.create({ name, partitions, replicas }, { timeout, onHint: () => {} });
     } catch (error) {
       if (!(error instanceof client.SeriatimError && error.code === 'TOPIC_EXISTS')) throw error;
     }
-    this.#nodes = (await this.#admin.cluster.get({ timeoutMilliseconds })).nodes;
-    const { topic, partitions: found } = await this.#admin.topics.get(name, { timeoutMilliseconds });
+    this.#nodes = (await this.#admin.cluster.get({ timeout })).nodes;
+    const { topic, partitions: found } = await this.#admin.topics.get(name, { timeout });
     const rate = Math.round(await this.#load.createGroups(this.#producer, this.#progress));
     this.#note(
       `${count(found.length, 'partition')}, ${count(topic?.replicas ?? 0, 'replica')}; new groups, one message each: ${rate}/s`,
@@ -200,7 +197,7 @@ export class BenchRun {
       how: options.run === true ? 'run' : 'batches',
       start,
       stallMilliseconds: options.stallTimeout ?? STALL_TIMEOUT_MILLISECONDS,
-      timeoutMilliseconds: options.timeout,
+      timeout: options.timeout,
       progress: this.#progress,
     });
     await this.#check.begin();
@@ -217,7 +214,7 @@ export class BenchRun {
       ?.end()
       .catch(() => this.#note(`subscription ${check.subscription} of ${topic} could not be deleted`));
     if (this.#run.options.topic === undefined) {
-      const deleted = this.#admin.topics.delete(topic, { timeoutMilliseconds: 5000 });
+      const deleted = this.#admin.topics.delete(topic, { timeout: 5000 });
       await deleted.catch(({ code }) => {
         if (code !== 'UNKNOWN_TOPIC') this.#note(`topic ${topic} could not be deleted, if it exists`);
       });

@@ -27,9 +27,9 @@ const FINAL_CODES: ReadonlySet<string> = new Set(['NO_REPLY', 'UNKNOWN_SUBSCRIPT
 /** `call`. It prints the reply and a line break, or one line of JSON. A refusal then fails. */
 export async function call(terminal: Terminal, options: CallCommandOptions): Promise<void> {
   // With an id of its own, the command can say how to repeat it.
-  const { topic, subscription, group, value, key, id = randomUUID(), timeout: timeoutMilliseconds } = options;
+  const { topic, subscription, group, value, key, id = randomUUID(), timeout } = options;
   if (id === '') throw new UsageError('--id is empty; leave it out for a new call');
-  const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
+  const producer = new OrderedProducer({ ...clusterOf(options), timeout });
   const stop = new AbortController();
   const stopListening = terminal.onInterrupt?.(() => stop.abort());
   let reply: Buffer;

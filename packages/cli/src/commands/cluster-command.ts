@@ -87,7 +87,7 @@ async function withVersions(
 ): Promise<readonly NodeInfo[]> {
   if (nodes.length === 0 || nodes.some(({ version }) => version)) return nodes;
   try {
-    const call = { timeoutMilliseconds: Math.min(timeout, ANSWER_MILLISECONDS) };
+    const call = { timeout: Math.min(timeout, ANSWER_MILLISECONDS) };
     const overview = await admin.cluster.overview(undefined, call);
     const versions = new Map(overview.nodes.map(({ id, version }) => [id, version]));
     return nodes.map((node) => ({ ...node, version: versions.get(node.id) ?? '' }));
@@ -100,7 +100,7 @@ async function withVersions(
 
 /** Parked groups are no fault of the cluster, but somebody has to look at them. */
 function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const call = { timeoutMilliseconds: ANSWER_MILLISECONDS };
+  const call = { timeout: ANSWER_MILLISECONDS };
   return withAdmin(options, async (admin) => {
     let unknown = 0;
     for (const { topic, name } of await admin.subscriptions.list(undefined, call)) {

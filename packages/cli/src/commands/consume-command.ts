@@ -129,7 +129,7 @@ class Idleness {
     try {
       const { admin } = this.#cluster;
       const { partitions } = await admin.subscriptions.get(topic, subscription, {
-        timeoutMilliseconds,
+        timeout: timeoutMilliseconds,
         topGroups: 0,
       });
       this.#unsettled = partitions.reduce((sum, partition) => sum + partition.unsettled, 0);

@@ -60,18 +60,13 @@ const PARKED: Columns<ParkedGroup> = {
   Reason: ({ reason }) => prose(withoutStack(reason)),
 };
 
-/** The JSON of a group. The route epoch is named `life`, because existing scripts use that name. */
-function forScripts<T extends { readonly routeEpoch: number }>({ routeEpoch, ...others }: T): object {
-  return { ...others, life: routeEpoch };
-}
-
 /** `group explain` */
 export async function explainGroup(terminal: Terminal, options: GroupOptions): Promise<void> {
   const { headValue, steps, ...found } = await reading(terminal, options, (admin, call) =>
     admin.groups.get(options.topic, options.subscription, options.group, call),
   );
   const ofSteps = steps && { steps: { ...steps, state: undefined, ...stateJson(steps.state) } };
-  if (options.json) return writeJson(terminal, { ...forScripts(found), ...ofSteps });
+  if (options.json) return writeJson(terminal, { ...found, ...ofSteps });
   const { failures, why, consumer, headSequence: head, settledSequence: settled, lastSequence: last } = found;
   // The broker also gives no value if it can't read the message.
   const noValue = found.headReplaced ? '(empty)' : "(empty, or it can't be read)";
@@ -246,7 +241,7 @@ export async function parkedGroups(terminal: Terminal, options: ParkedOptions): 
   await reading(terminal, options, async (admin, call) => {
     const groups = admin.groups.listParked(topic, subscription, { ...call, cause, prefix });
     if (options.json) {
-      for await (const one of groups) await writeJson(terminal, forScripts(one));
+      for await (const one of groups) await writeJson(terminal, one);
       return;
     }
     const all: ParkedGroup[] = [];

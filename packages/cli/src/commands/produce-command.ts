@@ -49,8 +49,8 @@ async function produceOne(
   terminal: Terminal,
   options: ProduceOptions & { readonly group: string; readonly value: string },
 ): Promise<void> {
-  const { topic, group, value, key, id, after, at, timeout: timeoutMilliseconds } = options;
-  const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
+  const { topic, group, value, key, id, after, at, timeout } = options;
+  const producer = new OrderedProducer({ ...clusterOf(options), timeout });
   try {
     const time = at === undefined ? after !== undefined && { after: `${after}ms` } : { at };
     if (time) {

@@ -46,7 +46,7 @@ export function storedText({ partitions }: DescribeTopicResponse): string {
 
 /** Null: the change removes nothing at once. */
 async function removalOf(change: Change, options: CommonOptions): Promise<Removal | null> {
-  const call = { timeoutMilliseconds: Math.min(options.timeout, COUNT_MILLISECONDS_MAX) };
+  const call = { timeout: Math.min(options.timeout, COUNT_MILLISECONDS_MAX) };
   let described: DescribeTopicResponse | undefined;
   try {
     described = await withAdmin(options, (admin) => admin.topics.get(change.topic, call));
@@ -57,7 +57,7 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
     if (!tightens && !releases) return null;
     const previewOf = (about: Change): Promise<PreviewRetentionResponse> =>
       withAdmin(options, (admin) =>
-        admin.topics.previewRetention({ ...about, retentionMs, retentionBytes }, call),
+        admin.topics.previewRetention({ ...about, retention: `${retentionMs}ms`, retentionBytes }, call),
       );
     const preview = await previewOf(change);
     const text = previewText(change.topic, preview);

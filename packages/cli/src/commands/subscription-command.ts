@@ -132,7 +132,7 @@ export async function createSubscription(
   const made = await withAdmin(options, (admin, call) =>
     admin.subscriptions.create({ topic, name, start, steps, ...settings }, { ...call, onHint }),
   );
-  if (options.json) await writeJson(terminal, forScripts(made));
+  if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
 }
 
@@ -148,7 +148,7 @@ export async function alterSubscription(
   const altered = await withAdmin(options, (admin) =>
     admin.subscriptions.alter(topic, name, changes, actorOf(terminal, options)),
   );
-  if (options.json) await writeJson(terminal, forScripts(altered));
+  if (options.json) await writeJson(terminal, altered);
   else await writeSettings(terminal, options, altered);
   const removed = earlierTargets.filter((target) => !altered.emitsTo?.includes(target));
   if (removed.length > 0) {
@@ -176,8 +176,7 @@ export function listSubscriptions(
   const { topic } = options;
   return reading(terminal, options, async (admin, call, outage) => {
     const subscriptions = await admin.subscriptions.list(topic, call);
-    if (options.json)
-      return writeJson(terminal, { subscriptions: subscriptions.map(forScripts), ...unknownField(outage) });
+    if (options.json) return writeJson(terminal, { subscriptions, ...unknownField(outage) });
     const create = commandText('subscription create', [topic ?? 'orders', 'billing']);
     const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
     const rows = [];
@@ -245,7 +244,7 @@ function troublesOf({
 export async function describeSubscription(terminal: Terminal, options: TopOptions): Promise<void> {
   const { outage, silent, ...described } = await describe(terminal, options);
   if (options.json) {
-    const subscription = forScripts(described.subscription);
+    const subscription = described.subscription;
     return writeJson(terminal, { ...described, subscription, ...unknownField(outage, silent) });
   }
   await writeSettings(terminal, options, described.subscription);
@@ -377,11 +376,6 @@ function describe(
     });
     return { ...described, outage, silent: noteRefused(terminal, described.partitions) };
   });
-}
-
-/** The JSON of a subscription. Existing scripts know its lease time as `holdMilliseconds`. */
-function forScripts({ leaseMilliseconds, ...others }: Subscription): object {
-  return { ...others, holdMilliseconds: leaseMilliseconds };
 }
 
 async function writeSettings(

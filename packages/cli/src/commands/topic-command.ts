@@ -1,5 +1,11 @@
-import { type NewTopic, SeriatimError, type TopicChanges } from '@seriatim/client';
-import type { DeleteTopicResponse, PartitionInfo, TopicInfo } from '@seriatim/protocol';
+import { type NewTopic, SeriatimError } from '@seriatim/client';
+import {
+  asOptions,
+  type DeleteTopicResponse,
+  type PartitionInfo,
+  type TopicInfo,
+  type TopicSettings,
+} from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
@@ -55,14 +61,16 @@ export async function createTopic(
 /** `topic alter` */
 export async function alterTopic(
   terminal: Terminal,
-  options: TopicOptions & ConfirmOptions & { readonly changes: TopicChanges },
+  options: TopicOptions & ConfirmOptions & { readonly changes: Partial<TopicSettings> },
 ): Promise<void> {
   const { topic: name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
   const { retentionMs, retentionBytes } = changes;
   if (retentionMs || retentionBytes)
     await confirmRemoval(terminal, { topic: name, retentionMs, retentionBytes }, options);
-  const altered = await withAdmin(options, (admin, call) => admin.topics.alter(name, changes, call));
+  const altered = await withAdmin(options, (admin, call) =>
+    admin.topics.alter(name, asOptions(changes), call),
+  );
   if (options.json) await writeJson(terminal, altered);
   else await writeTable(terminal, [altered], TOPICS);
   if (changes.idWindowMs !== undefined && altered.idWindowMs) note(terminal, idsText(altered.idWindowMs));

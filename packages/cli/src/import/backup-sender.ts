@@ -18,7 +18,7 @@ export interface SendTarget {
   readonly topic: string;
   readonly limits: GetCapabilitiesResponse;
   /** The longest time without progress. */
-  readonly timeoutMilliseconds: number;
+  readonly timeout: number;
   readonly signal: AbortSignal;
 }
 
@@ -28,13 +28,13 @@ export async function* sendBackup(
   messages: AsyncIterable<readonly BackedUpMessage[]>,
   target: SendTarget,
 ): AsyncGenerator<number> {
-  const { topic, limits, timeoutMilliseconds, signal } = target;
+  const { topic, limits, timeout, signal } = target;
   // The other half is for the fields that describe the runs.
   const bytesMax = Math.min(BATCH_BYTES_MAX, Math.ceil(limits.requestBytesMax / 2));
   const messagesMax = Math.min(BATCH_MESSAGES_MAX, limits.requestMessagesMax);
   const partitionProducer = cluster.partitionProducer();
   const producer = cluster.producer({
-    timeoutMilliseconds,
+    timeout,
     lanesMax: LANES_MAX,
     messageBytesMax: limits.messageBytesMax,
     groupBytesMax: limits.groupBytesMax,
@@ -46,7 +46,7 @@ export async function* sendBackup(
       const ungrouped = batch.filter(({ group }) => group === '').map(({ group: _, ...content }) => content);
       await sendGrouped(producer, grouped, target);
       if (ungrouped.length > 0)
-        await partitionProducer.send(topic, partition, ungrouped, { timeoutMilliseconds, signal });
+        await partitionProducer.send(topic, partition, ungrouped, { timeout, signal });
       yield batch.length;
     }
   } finally {
@@ -81,7 +81,7 @@ async function* batchesOf(
 async function sendGrouped(
   producer: OrderedProducer,
   messages: readonly DecodedMessage[],
-  { topic, timeoutMilliseconds, signal }: SendTarget,
+  { topic, timeout, signal }: SendTarget,
 ): Promise<void> {
   let waited = 0;
   for (let unsent = messages; unsent.length > 0; ) {
@@ -93,7 +93,7 @@ async function sendGrouped(
         outcome === 'unknown' || (code !== 'TOO_MANY_GROUPS' && code !== 'EARLIER_FAILED'),
     );
     waited = stored > 0 ? 0 : waited + FULL_PAUSE_MILLISECONDS;
-    if (lasting !== undefined || waited > timeoutMilliseconds) throw lasting ?? errors[0];
+    if (lasting !== undefined || waited > timeout) throw lasting ?? errors[0];
     const failed = new Set(failures.map(({ index }) => index));
     unsent = unsent.filter((_, index) => failed.has(index));
     await sleep(FULL_PAUSE_MILLISECONDS, undefined, { signal });

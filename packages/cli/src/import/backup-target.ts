@@ -8,7 +8,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { type ClusterAdmin, SeriatimError, type SeriatimErrorCode } from '@seriatim/client';
-import { DEFAULT_TOPIC_SETTINGS, type TopicInfo, type TopicSettings } from '@seriatim/protocol';
+import { asOptions, DEFAULT_TOPIC_SETTINGS, type TopicInfo, type TopicSettings } from '@seriatim/protocol';
 import type { Call } from '../options/clients.ts';
 import { commandText } from '../output/text.ts';
 
@@ -33,7 +33,10 @@ export async function createMarked(topics: Topics, wanted: Wanted, call: Call): 
   const groupsMax = Math.max(wanted.groupsMax, DEFAULT_TOPIC_SETTINGS.groupsMax);
   const create = (replicas: number): Promise<TopicInfo> =>
     topics
-      .create({ ...wanted, replicas, groupsMax, retentionMs: mark }, { ...call, onHint: () => {} })
+      .create(
+        { ...asOptions(wanted), name: wanted.name, replicas, groupsMax, retention: `${mark}ms` },
+        { ...call, onHint: () => {} },
+      )
       .catch((error: unknown) => {
         if (replicas === 1 || !hasCode(error, 'INVALID_REPLICA_COUNT')) throw error;
         return create(replicas - 1);
@@ -52,7 +55,7 @@ export async function removeMark(
 ): Promise<number> {
   const { topic, partitions } = await topics.get(name, call);
   if (topic?.id !== id) throw new Error(`somebody has deleted topic "${name}", and created it again`);
-  await topics.alter(name, { retentionMs, groupsMax }, call);
+  await topics.alter(name, asOptions({ retentionMs, groupsMax }), call);
   return partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0);
 }
 

@@ -11,7 +11,7 @@ type WithClient<Client> = <T>(
 ) => Promise<T>;
 
 /** Options of a call. */
-export type Call = { readonly timeoutMilliseconds: number };
+export type Call = { readonly timeout: number };
 
 /** Makes a {@link WithClient} for a class of the SDK. */
 export function withClient<Client extends { close(): void }>(
@@ -56,14 +56,14 @@ export const lastingClusterOf = (options: CommonOptions): LastingOptions => ({
 });
 
 /** Options of a call. */
-export const callOf = (options: CommonOptions): Call => ({ timeoutMilliseconds: options.timeout });
+export const callOf = (options: CommonOptions): Call => ({ timeout: options.timeout });
 
 /** Time for a detail that a command can do without, so that an outage does not delay its answer. */
 const DETAIL_MILLISECONDS_MAX = 3_000;
 
 /** Options of a call for such a detail. */
 export const detailCallOf = (options: CommonOptions): Call => ({
-  timeoutMilliseconds: Math.min(options.timeout, DETAIL_MILLISECONDS_MAX),
+  timeout: Math.min(options.timeout, DETAIL_MILLISECONDS_MAX),
 });
 
 /** Options of commands that change something. The broker stores who did it and why. */
@@ -75,8 +75,8 @@ export interface ActorCommandOptions extends CommonOptions {
 export function actorOf(
   terminal: Terminal,
   options: ActorCommandOptions,
-): { readonly timeoutMilliseconds: number; readonly who: string; readonly why: string } {
-  return { timeoutMilliseconds: options.timeout, who: userName(terminal.env), why: options.why ?? '' };
+): { readonly timeout: number; readonly who: string; readonly why: string } {
+  return { timeout: options.timeout, who: userName(terminal.env), why: options.why ?? '' };
 }
 
 /**

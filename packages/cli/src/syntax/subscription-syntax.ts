@@ -1,6 +1,5 @@
 /** The commands `subscription …`, with their arguments and options. */
-import type { SubscriptionChanges } from '@seriatim/client';
-import { SUBSCRIPTION_SETTINGS, type SubscriptionSetting } from '@seriatim/protocol/settings';
+import { asOptions, SUBSCRIPTION_SETTINGS } from '@seriatim/protocol/settings';
 import { type Command, InvalidArgumentError } from 'commander';
 import { PLACES, placeOf } from '../options/place.ts';
 import { addSettings, stateOption } from '../options/setting-options.ts';
@@ -56,7 +55,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
   ).option('--from <place>', `where to begin: ${PLACES}`, placeOf, 'earliest');
   create.option('--steps', 'let handlers keep a state for each group, emit messages, set timers and reply');
   const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
-  create.action(run(commands, 'createSubscription', () => ({ settings: changesOf(settings()) })));
+  create.action(run(commands, 'createSubscription', () => ({ settings: asOptions(settings()) })));
   const alter = leaf(
     subscription,
     'alter <topic> <name>',
@@ -67,7 +66,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
     .option('--no-retain-unread', 'let retention remove messages that are not settled')
     .option(...YES)
     .option(...WHY)
-    .action(run(commands, 'alterSubscription', () => ({ changes: changesOf(changes()) })));
+    .action(run(commands, 'alterSubscription', () => ({ changes: asOptions(changes()) })));
   leaf(
     subscription,
     'list [topic]',
@@ -87,13 +86,6 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
     .option('--group <group>', 'only actions on this group', groupName)
     .option('--limit <n>', 'number of actions to show', wholeNumber(1, 1000), 100)
     .action(run(commands, 'subscriptionActions'));
-}
-
-/** Gives settings the names that the client has for them: `leaseMs` is `leaseMilliseconds`. */
-function changesOf(settings: Partial<Record<SubscriptionSetting, unknown>>): SubscriptionChanges {
-  return Object.fromEntries(
-    Object.entries(settings).map(([name, value]) => [name.replace(/Ms$/, 'Milliseconds'), value]),
-  );
 }
 
 function addPositions({ leaf, run }: CommandLine, subscription: Command): void {

@@ -1,5 +1,5 @@
 /** The commands `topic …`, with their arguments and options. */
-import { TOPIC_SETTINGS } from '@seriatim/protocol/settings';
+import { asOptions, TOPIC_SETTINGS } from '@seriatim/protocol/settings';
 import { addSettings } from '../options/setting-options.ts';
 import { wholeNumber } from '../options/usage.ts';
 import { YES } from '../output/terminal.ts';
@@ -24,7 +24,7 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   const settings = addSettings(create, TOPIC_SETTINGS, terminal);
   create.action(
     run(commands, 'createTopic', ({ topic: name, partitions, replicas }) => ({
-      wanted: { name, partitions, replicas, ...settings() },
+      wanted: { name, partitions, replicas, ...asOptions(settings()) },
     })),
   );
   const alter = leaf(

@@ -9,7 +9,6 @@ const message: StoredMessage = {
   offset: 2,
   group: 'g',
   sequence: 3,
-  life: 1,
   routeEpoch: 1,
   timestamp: 4,
   key: Buffer.from('k'),

@@ -3,7 +3,7 @@
 import { STATE_CHOICE_CLEAR, STATE_CHOICE_KEEP } from '@seriatim/protocol';
 import { CALL_OPTIONS, optionsReader } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import { type Checks, choice, flag, invalidArgument, optional, shortName } from '../contracts/arguments.ts';
+import { type Checks, choice, flag, optional } from '../contracts/arguments.ts';
 import { remark, uint64 } from '../contracts/request-checks.ts';
 
 /**
@@ -55,17 +55,6 @@ export const STATE_CHOICES: Readonly<Record<'keep' | 'clear' | 'unspecified', nu
 };
 export const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(remark), why: optional(remark) };
 export const actorOptions: (given: unknown) => ActorOptions = optionsReader<ActorOptions>(ACTOR);
-const ACTOR_NAMES = new Set(Object.keys(ACTOR).flatMap((name) => [name, shortName(name)]));
-
-/** Refuses unknown options. One such as `dryRun` shows that the caller expects something else. */
-export function deletionOptions(given: unknown): ActorOptions {
-  const isObject = typeof given === 'object' && given !== null && !Array.isArray(given);
-  for (const [name, value] of isObject ? Object.entries(given) : []) {
-    if (value !== undefined && !ACTOR_NAMES.has(name))
-      throw invalidArgument(name, 'a deletion takes only the options who, why, timeout and signal');
-  }
-  return actorOptions(given);
-}
 
 export const REWIND: Checks<RewindOptions> = { ...ACTOR, state: optional(choice('keep', 'clear')) };
 const RESOLVE: Checks<ResolveOptions> = { ...ACTOR, headSequence: optional(uint64('HEAD_CHANGED')) };

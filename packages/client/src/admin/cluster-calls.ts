@@ -9,7 +9,7 @@ import {
 import { callOptions, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { fields, flag, list, optional, options as optionsOf, text } from '../contracts/arguments.ts';
+import { fields, flag, list, optional, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { nameText } from '../contracts/request-checks.ts';
 import { knownNode } from './node-calls.ts';
@@ -49,7 +49,7 @@ const RECOVERY = fields<RecoverClusterRequest>({
   lostNodes: list(knownNode),
   acceptDataLoss: (value, field) => flag(value ?? false, field),
 });
-const ONLY = optionsOf<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
+const ONLY = fields<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
   { topic: optional(nameText), subscription: optional(nameText) },
   ['cause', 'resolution', 'retrying', 'trial', 'groupsPerSecond', 'groupsMax'],
 );
@@ -72,7 +72,7 @@ export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender
     },
 
     async overview(only, options = {}) {
-      const { topic = '', subscription: name = '' } = ONLY(only, 'only');
+      const { topic = '', subscription: name = '' } = ONLY(only ?? {}, 'only');
       const answer = await sender.majorityView(
         'GetOverview',
         { topic, name },

@@ -1,6 +1,5 @@
 import { createOptions, tellHint } from '../connection/cluster-client.ts';
 import { type CallOptions, type ClusterConnection, timeoutIn } from '../connection/cluster-connection.ts';
-import { shortName } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { compareSettings, type Directions, type SettingDifference } from './safe-direction.ts';
 
@@ -84,6 +83,8 @@ export async function ensure<Found extends object>(
     });
   }
 }
+
+const shortName = (name: string): string => name.replace(/(Milliseconds|Ms)$/, '');
 
 const shortened = (one: SettingDifference): SettingDifference => ({
   ...one,

@@ -4,12 +4,10 @@ import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
 import { optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import { type LegacyRouteEpoch, withLife } from '../contracts/legacy.ts';
 import { nameText, uint32, uint64 } from '../contracts/request-checks.ts';
 import {
   type ActorOptions,
   actorOptions,
-  deletionOptions,
   type GroupResolveOptions,
   groupResolveOptions,
   REWIND,
@@ -45,7 +43,7 @@ export interface GroupCalls {
     topic: string,
     name: string,
     options?: ParkedGroupsOptions,
-  ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void>;
+  ): AsyncGenerator<ParkedGroup, void, void>;
 
   /** Gives the waiting groups with the retrying ones, or only these, sorted by name. */
   listWaiting(
@@ -162,7 +160,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
       const answer = await sender.call('ExplainGroup', groupIn(topic, name, group), callOptions(options));
       // A node of an earlier release does not name the head.
       const headSequence = answer.headSequence || answer.settledSequence + 1;
-      return withLife({ ...answer, headSequence, state: stateName(answer.state) });
+      return { ...answer, headSequence, state: stateName(answer.state) };
     },
 
     listParked(topic, name, options = {}) {
@@ -176,7 +174,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
           call,
           (node) => node.listParkedGroups(request),
           ({ groups, filtered }) => {
-            if (filtered || !hasFilter) return groups.map(withLife);
+            if (filtered || !hasFilter) return groups;
             const message =
               'the node has an earlier release, which cannot filter parked groups; upgrade it, or list all parked groups';
             throw new SeriatimError('UNSUPPORTED', message);
@@ -238,7 +236,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
     },
 
     async delete(topic, group, options = {}) {
-      const { who = '', why = '', ...call } = deletionOptions(options);
+      const { who = '', why = '', ...call } = actorOptions(options);
       return sender.once('DeleteGroup', { ...topicGroup(topic, group), who, why }, call);
     },
   };

@@ -28,7 +28,6 @@ import type {
 import { ClusterClient, type CreateOptions } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import type { LegacyRouteEpoch } from '../contracts/legacy.ts';
 import type { ActorOptions, ResolveOptions, RewindOptions } from './action-options.ts';
 import { adminCalls, type ClusterAdmin } from './cluster-admin.ts';
 import { supportsRequest } from './cluster-calls.ts';
@@ -247,7 +246,7 @@ export class SubscriptionAdmin extends ClusterClient {
     topic: string,
     name: string,
     options: ParkedGroupsOptions = {},
-  ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void> {
+  ): AsyncGenerator<ParkedGroup, void, void> {
     return adminOf(this).groups.listParked(topic, name, options);
   }
 

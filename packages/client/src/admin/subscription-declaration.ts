@@ -1,29 +1,26 @@
 import { SUBSCRIPTION_SETTINGS } from '@seriatim/protocol';
 import { type CallOptions, type ClusterConnection, timeoutIn } from '../connection/cluster-connection.ts';
-import type { Checks } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
-import { knownFields } from '../contracts/known-fields.ts';
 import type { ClusterAdmin } from './cluster-admin.ts';
 import type { Declared } from './ensure.ts';
 import { type Direction, higher, including, safeIf, turnedOn, unchanged } from './safe-direction.ts';
 import type { SubscriptionCalls } from './subscription-calls.ts';
 import {
+  NEW_SUBSCRIPTION,
   type NewSubscription,
-  SUBSCRIPTION_FIELDS,
   type Subscription,
   type SubscriptionChanges,
-  withForeverAsNumber,
 } from './subscription-info.ts';
 
 /** @inline */
-export type SubscriptionDeclaration = Omit<NewSubscription, 'holdMilliseconds'>;
+export type SubscriptionDeclaration = NewSubscription;
 
 const RETRY_FOR_LEVEL = 10;
 /** The pause between two looks at a subscription that is being created, reset or deleted. */
 const READY_POLL_MILLISECONDS = 100;
 const WHY = 'a program has ensured its settings';
 
-const DIRECTIONS: Record<keyof Checks<SubscriptionChanges>, Direction<Subscription>> = {
+const DIRECTIONS: Record<string, Direction<Subscription>> = {
   maxDeliveries: higher(SUBSCRIPTION_SETTINGS.maxDeliveries.default),
   // It replaces `maxDeliveries`, so turning it on can end the retries earlier.
   retryForMilliseconds: safeIf<number, Subscription>(
@@ -40,20 +37,24 @@ const DIRECTIONS: Record<keyof Checks<SubscriptionChanges>, Direction<Subscripti
   deadLetterTopic: unchanged(''),
 };
 
-const DECLARATION = knownFields<SubscriptionDeclaration>(SUBSCRIPTION_FIELDS);
-
 /** Checks and copies the argument of `subscriptions.ensure`. */
 export function declaredSubscription(
   cluster: ClusterConnection,
   admin: ClusterAdmin,
   given: unknown,
 ): Declared<Subscription> {
-  const wanted = DECLARATION(withForeverAsNumber(given, 'subscription'), 'subscription');
+  const wanted = NEW_SUBSCRIPTION(given, 'subscription');
   const { subscriptions } = admin;
   const { topic, name, steps } = wanted;
   return {
     title: `subscription "${name}" of topic "${topic}"`,
-    wanted,
+    wanted: {
+      ...wanted,
+      leaseMilliseconds: wanted.lease,
+      backoffMilliseconds: wanted.backoff,
+      backoffMaxMilliseconds: wanted.backoffMax,
+      retryForMilliseconds: wanted.retryFor,
+    },
     directions: DIRECTIONS,
     async find(call) {
       const found = await findReady(cluster, subscriptions, wanted, call);
@@ -65,7 +66,10 @@ export function declaredSubscription(
       await requireSupport(admin, wanted, call);
       return subscriptions.create(wanted, { ...call, onHint: () => {} });
     },
-    async alter(changes, call) {
+    async alter(found, call) {
+      const changes = Object.fromEntries(
+        Object.entries(found).map(([key, value]) => [key.replace('Milliseconds', ''), value]),
+      );
       await requireSupport(admin, changes, call);
       return subscriptions.alter(topic, name, changes, { ...call, why: WHY });
     },
@@ -106,7 +110,7 @@ async function requireSupport(
   settings: SubscriptionChanges,
   call: CallOptions,
 ): Promise<void> {
-  if (!settings.retryForMilliseconds) return;
+  if (!settings.retryFor) return;
   const { featureLevel } = await admin.cluster.capabilities(call);
   if (featureLevel === 0 || featureLevel >= RETRY_FOR_LEVEL) return;
   const message = `retryFor needs feature level ${RETRY_FOR_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;

@@ -7,6 +7,7 @@ import {
   type CreateSubscriptionRequest,
   type ExplainGroupResponse,
   type GroupLag,
+  optionName,
   POISON_POLICIES,
   type PoisonPolicy,
   protoName,
@@ -19,22 +20,13 @@ import {
   type Checks,
   choice,
   type Duration,
-  type Durations,
+  duration,
   fields,
   flag,
+  type InMilliseconds,
   list,
-  object,
   optional,
-  shortName,
-  withLongNames,
 } from '../contracts/arguments.ts';
-import { SeriatimError } from '../contracts/error.ts';
-import {
-  type LegacyLease,
-  type LegacyLeaseOption,
-  type LegacyRouteEpoch,
-  withHold,
-} from '../contracts/legacy.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 
 /**
@@ -64,9 +56,7 @@ const GROUP_STATES = [
 ] as const;
 
 /** A subscription to create. */
-export interface NewSubscription
-  extends Durations<`${'lease' | 'backoff' | 'backoffMax'}Milliseconds`>,
-    LegacyLeaseOption {
+export interface NewSubscription {
   readonly topic: string;
   /** 1 to 128 of letters, digits, dot, underscore, hyphen. */
   readonly name: string;
@@ -83,16 +73,10 @@ export interface NewSubscription
   /**
    * The policy applies when a message has failed for this long, such as `'3d'`, and never with
    * `'forever'`. Only crashes of consumers then count for `maxDeliveries`, and the back-off is
-   * spread at random. 0 turns it off. `create` ignores an invalid value, with a warning. Needs
-   * feature level 10.
+   * spread at random. 0 turns it off. Needs feature level 10.
    * @defaultValue off
    */
   readonly retryFor?: Duration | undefined;
-  /**
-   * {@link retryFor} as a number. `Infinity` and `Number.MAX_SAFE_INTEGER` mean for ever.
-   * @defaultValue off
-   */
-  readonly retryForMilliseconds?: number | undefined;
   /**
    * `park` stops the group; `skip` writes a dead letter, and continues.
    * @defaultValue park
@@ -108,23 +92,22 @@ export interface NewSubscription
    * 3,600,000.
    * @defaultValue 30,000
    */
-  readonly leaseMilliseconds?: number | undefined;
+  readonly lease?: Duration | undefined;
   /**
    * Retention keeps what this subscription has not settled.
    * @defaultValue false
    */
   readonly retainUnread?: boolean | undefined;
   /**
-   * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000. `create`
-   * ignores an invalid `backoff`, with a warning.
+   * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000.
    * @defaultValue 1,000
    */
-  readonly backoffMilliseconds?: number | undefined;
+  readonly backoff?: Duration | undefined;
   /**
    * The longest back-off, 1 to 86,400,000. A longer first back-off raises the default.
    * @defaultValue 30,000
    */
-  readonly backoffMaxMilliseconds?: number | undefined;
+  readonly backoffMax?: Duration | undefined;
   /**
    * Handlers keep state, emit messages and set timers in one commit with the acknowledgement. It
    * implies `retainUnread`, and can't be changed.
@@ -147,13 +130,10 @@ export interface NewSubscription
 }
 
 /** Settings of a subscription to change. Only a reset changes its start. */
-export type SubscriptionChanges = Omit<
-  NewSubscription,
-  'topic' | 'name' | 'start' | 'steps' | keyof LegacyLeaseOption
->;
+export type SubscriptionChanges = Omit<NewSubscription, 'topic' | 'name' | 'start' | 'steps'>;
 
 /** An existing subscription. */
-export interface Subscription extends LegacyLease {
+export interface Subscription {
   readonly topic: string;
   readonly name: string;
   readonly id: number;
@@ -187,7 +167,7 @@ export interface LaggingGroup extends Omit<GroupLag, 'state'> {
 }
 
 /** The state of a group, and what happens next. Times are in milliseconds since 1970, or 0. */
-export interface GroupExplanation extends Omit<ExplainGroupResponse, 'state'>, LegacyRouteEpoch {
+export interface GroupExplanation extends Omit<ExplainGroupResponse, 'state'> {
   readonly state: GroupState;
 }
 
@@ -210,48 +190,36 @@ export const START: Check<SubscriptionStart> = (value, field) => {
   return { time: position(number, `${field}.time`) };
 };
 
-const duration = optional(rounded(uint32('INVALID_SUBSCRIPTION')));
+type Time = 'lease' | 'backoff' | 'backoffMax' | 'retryFor';
+/** A subscription to create, after its checks. */
+export type CheckedSubscription = InMilliseconds<NewSubscription, Time>;
+
+const time = optional(duration(rounded(uint32('INVALID_SUBSCRIPTION'))));
+const longTime = optional(duration(rounded(uint64('INVALID_SUBSCRIPTION'))));
 const FOREVER = Number.MAX_SAFE_INTEGER;
-const longDuration = optional(rounded(uint64('INVALID_SUBSCRIPTION')));
-const SETTINGS: Checks<SubscriptionChanges> = {
+const SETTINGS: Checks<InMilliseconds<SubscriptionChanges, Time>> = {
   maxDeliveries: optional(uint32('INVALID_SUBSCRIPTION')),
   poisonPolicy: optional(word(choice(...POISON_POLICIES))),
   deadLetterTopic: optional(nameText),
-  leaseMilliseconds: duration,
+  lease: time,
   retainUnread: optional(flag),
-  backoffMilliseconds: duration,
-  backoffMaxMilliseconds: duration,
+  backoff: time,
+  backoffMax: time,
   emitsTo: optional(list(nameText)),
   timersInOrder: optional(flag),
-  retryForMilliseconds: (value, field) =>
-    longDuration(value === Number.POSITIVE_INFINITY ? FOREVER : value, field),
+  retryFor: (value, field) =>
+    value === 'forever' || value === Number.POSITIVE_INFINITY ? FOREVER : longTime(value, field),
 };
-const CHANGES = fields<SubscriptionChanges>(SETTINGS);
-/** The checks of a subscription to create. */
-export const SUBSCRIPTION_FIELDS: Checks<Omit<NewSubscription, keyof LegacyLeaseOption>> = {
+const CHANGES = fields(SETTINGS);
+
+/** Checks and copies a subscription to create. */
+export const NEW_SUBSCRIPTION: Check<CheckedSubscription> = fields<CheckedSubscription>({
   topic: nameText,
   name: nameText,
   start: optional(START),
   steps: optional(flag),
   ...SETTINGS,
-};
-const NEW_FIELDS = fields<Omit<NewSubscription, keyof LegacyLeaseOption>>(
-  SUBSCRIPTION_FIELDS,
-  ['id', 'generation', 'paused', 'ready'],
-  { leaseMilliseconds: 'holdMilliseconds' },
-  { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max, retryFor: FOREVER },
-);
-
-/** Checks and copies a subscription to create. A described one may be passed back. */
-export const NEW_SUBSCRIPTION: Check<NewSubscription> = (value, field) =>
-  NEW_FIELDS(withForeverAsNumber(value, field), field);
-
-/** No other duration takes this word. */
-export function withForeverAsNumber(value: unknown, field: string): object {
-  const given = object(value, field);
-  if (given['retryFor'] !== 'forever') return given;
-  return { ...given, retryFor: undefined, retryForMilliseconds: FOREVER };
-}
+});
 
 /** The fields of a request that say where a subscription begins. */
 export function startFields(
@@ -264,7 +232,7 @@ export function startFields(
 }
 
 /** Makes the request that creates a subscription. 0 stands for the broker's default. */
-export function createRequest(subscription: NewSubscription): CreateSubscriptionRequest {
+export function createRequest(subscription: CheckedSubscription): CreateSubscriptionRequest {
   const { topic, name, start = 'earliest', poisonPolicy = 'park', deadLetterTopic = '' } = subscription;
   return {
     topic,
@@ -273,14 +241,14 @@ export function createRequest(subscription: NewSubscription): CreateSubscription
     maxDeliveries: subscription.maxDeliveries ?? 0,
     poisonPolicy: POISON_POLICIES.indexOf(poisonPolicy),
     deadLetterTopic,
-    leaseMs: subscription.leaseMilliseconds ?? 0,
+    leaseMs: subscription.lease ?? 0,
     retainUnread: subscription.retainUnread ?? false,
-    backoffMs: subscription.backoffMilliseconds ?? 0,
-    backoffMaxMs: subscription.backoffMaxMilliseconds ?? 0,
+    backoffMs: subscription.backoff ?? 0,
+    backoffMaxMs: subscription.backoffMax ?? 0,
     steps: subscription.steps ?? false,
     emitsTo: [...(subscription.emitsTo ?? [])],
     timersInOrder: subscription.timersInOrder ?? false,
-    ...(subscription.retryForMilliseconds ? { retryForMs: subscription.retryForMilliseconds } : {}),
+    ...(subscription.retryFor ? { retryForMs: subscription.retryFor } : {}),
   };
 }
 
@@ -289,20 +257,17 @@ export function alterRequest(
   place: Pick<NewSubscription, 'topic' | 'name'>,
   changes: SubscriptionChanges,
 ): Pick<AlterSubscriptionRequest, 'subscription' | 'changed'> {
-  const settings = withLongNames(withForeverAsNumber(changes, 'changes'), SETTINGS);
-  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
-  const changed = given.map(([field]) => {
-    if (Object.hasOwn(SETTINGS, field)) return protoName(field.replace('Milliseconds', 'Ms'));
-    const message = `a subscription has no setting "${field}" to change; it has ${Object.keys(SETTINGS).map(shortName).join(', ')}`;
-    throw new SeriatimError('INVALID_REQUEST', message, { details: { field } });
-  });
-  return { subscription: createRequest({ ...CHANGES(settings, 'changes'), ...place }), changed };
+  const checked = CHANGES(changes, 'changes');
+  const changed = Object.keys(SUBSCRIPTION_SETTINGS)
+    .filter((name) => Reflect.get(changes, optionName(name)) !== undefined)
+    .map(protoName);
+  return { subscription: createRequest({ ...checked, ...place }), changed };
 }
 
 /** Turns the broker's answer into a {@link Subscription}. */
 export function subscriptionOf(info: SubscriptionInfo): Subscription {
   const { topic, name, id, generation, maxDeliveries, deadLetterTopic, retainUnread, paused, ready } = info;
-  const subscription = {
+  return {
     topic,
     name,
     id,
@@ -321,7 +286,6 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     ...(info.timersInOrder ? { timersInOrder: true } : {}),
     ...(info.retryForMs ? { retryForMilliseconds: info.retryForMs } : {}),
   };
-  return withHold(subscription);
 }
 
 /** Gives the word for a state. A state that this version does not know becomes `ready`. */

@@ -1,17 +1,16 @@
 import {
   type AlterTopicResponse,
-  type CreateTopicRequest,
   type DeleteTopicResponse,
   type DescribeTopicResponse,
   type DescribeTrafficResponse,
   type DiscardDamagedGroupsResponse,
+  optionName,
   type PreviewRetentionResponse,
   protoName,
   TOPIC_SETTINGS,
   type TopicInfo,
   type TopicSetting,
   type TopicSettings,
-  topicSettingNamed,
   topicSettings,
 } from '@seriatim/protocol';
 import {
@@ -26,16 +25,16 @@ import {
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
 import {
+  type Check,
   type Checks,
   callback,
+  duration,
   fields,
   flag,
-  object,
+  invalidArgument,
   optional,
-  withLongNames,
 } from '../contracts/arguments.ts';
-import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
-import type { LegacyRetentionOption } from '../contracts/legacy.ts';
+import { SeriatimError } from '../contracts/error.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
 
 /** The options of {@link TopicCalls.delete}. */
@@ -63,7 +62,7 @@ export interface TopicCalls {
    * has another number of replicas; INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT,
    * INVALID_REPLICA_COUNT.
    */
-  create(topic: NewTopic | (NewTopic & TopicChanges), options?: CreateOptions): Promise<TopicInfo>;
+  create(topic: NewTopic, options?: CreateOptions): Promise<TopicInfo>;
 
   /** Gives the settings of a topic, and the state of its partitions. Throws UNKNOWN_TOPIC. */
   get(name: string, options?: CallOptions): Promise<DescribeTopicResponse>;
@@ -73,8 +72,7 @@ export interface TopicCalls {
 
   /**
    * Changes some settings of a topic, or adds partitions. Resolves when new groups go to these.
-   * `undefined` leaves a setting as it is. Throws UNKNOWN_TOPIC or INVALID_PARTITION_COUNT, and
-   * INVALID_REQUEST for an unknown setting.
+   * `undefined` leaves a setting as it is. Throws UNKNOWN_TOPIC or INVALID_PARTITION_COUNT.
    */
   alter(name: string, changes: TopicChanges, options?: CallOptions): Promise<TopicInfo>;
 
@@ -113,10 +111,7 @@ export interface TopicCalls {
    * Counts the messages that retention would remove at once after a change, and changes nothing.
    * The count is an estimate. Throws UNSUPPORTED below feature level 8.
    */
-  previewRetention(
-    change: RetentionChange | (Omit<RetentionChange, 'retentionMs'> & { readonly retention: string | 0 }),
-    options?: CallOptions,
-  ): Promise<PreviewRetentionResponse>;
+  previewRetention(change: RetentionChange, options?: CallOptions): Promise<PreviewRetentionResponse>;
 }
 
 /**
@@ -138,21 +133,19 @@ export interface TopicCalls {
  * | `compress` | `0` | 1: the nodes compress new messages on disk |
  *
  * The four durations need a text with a unit, because a forgotten unit might make the broker remove
- * messages too early. `create` ignores an invalid `retention` or `idWindow`, with a warning. **So a
- * topic that you create with `retention: 7` has no age limit.** For a variable with such texts, use
- * the type `NewTopic & TopicChanges`.
+ * messages too early.
  */
-export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'> & LegacyRetentionOption;
+export interface NewTopic extends TopicChanges {
+  readonly name: string;
+  readonly replicas?: number | undefined;
+}
 
 /** What to change of a topic; 0 stands for the default of a setting. */
-export interface TopicChanges extends Partial<TopicSettings> {
-  /** A text with a unit, such as `'7d'`. 0 or -1: no limit. Milliseconds go in `retentionMs`. */
+export interface TopicChanges extends Partial<Omit<TopicSettings, `${string}Ms`>> {
+  /** A text with a unit, such as `'7d'`. 0 or -1: no limit. */
   readonly retention?: string | 0 | -1 | undefined;
-  /** `groupTtlMs` as a text with a unit. */
   readonly groupTtl?: string | 0 | undefined;
-  /** `cleanupIntervalMs` as a text with a unit. */
   readonly cleanupInterval?: string | 0 | undefined;
-  /** `idWindowMs` as a text with a unit: how long the topic remembers the id of a send. */
   readonly idWindow?: string | 0 | undefined;
   /** How many partitions it shall have: not fewer than now. Groups stay in their partition. */
   readonly partitions?: number | undefined;
@@ -162,7 +155,7 @@ export interface TopicChanges extends Partial<TopicSettings> {
 export interface RetentionChange {
   readonly topic: string;
   /** Both limits as they would be; 0: none. */
-  readonly retentionMs: number;
+  readonly retention: string | 0;
   readonly retentionBytes: number;
   /** A subscription that gives up `retainUnread` with the change. */
   readonly subscription?: string | undefined;
@@ -177,40 +170,56 @@ const amount = optional(rounded(uint64()));
 /** Other brokers write "no limit" as -1. */
 const retention: typeof amount = (value, field) => amount(value === -1 ? 0 : value, field);
 const partitionCount = optional(uint32('INVALID_PARTITION_COUNT'));
-const SETTINGS: Checks<Partial<TopicSettings>> = {
-  retentionMs: retention,
-  retentionBytes: retention,
-  groupsMax: optional(uint64()),
-  groupTtlMs: amount,
-  cleanupIntervalMs: amount,
-  idWindowMs: amount,
-  autoBalance: optional(uint64()),
-  holdTimers: optional(uint64()),
-  compress: optional(uint64()),
-};
 
-/** The checks of a topic to create. */
-export const TOPIC_FIELDS: Checks<Omit<NewTopic, keyof LegacyRetentionOption>> = {
-  name: nameText,
+/** A bare number is refused, because a forgotten unit would remove messages. */
+function withUnit<T>(check: Check<T>): Check<T> {
+  return (value, field) => {
+    if (['number', 'bigint'].includes(typeof value) && Number(value) > 0)
+      throw invalidArgument(field, `${value} has no unit; give a text such as "7d" or "${value}ms"`);
+    return duration(check)(value, field);
+  };
+}
+
+/** The checked changes. Durations are in milliseconds. */
+type Amounts = { readonly [Name in keyof TopicChanges]?: number | undefined };
+
+/** `null` stands for the default. */
+const orDefault =
+  (check: typeof amount): typeof amount =>
+  (value, field) =>
+    check(value === null ? 0 : value, field);
+
+const CHANGE_CHECKS: Checks<Amounts> = {
   partitions: partitionCount,
-  replicas: optional(uint32('INVALID_REPLICA_COUNT')),
-  ...SETTINGS,
+  retention: orDefault(withUnit(retention)),
+  retentionBytes: orDefault(retention),
+  groupsMax: orDefault(optional(uint64())),
+  groupTtl: orDefault(withUnit(amount)),
+  cleanupInterval: orDefault(withUnit(amount)),
+  idWindow: orDefault(withUnit(amount)),
+  autoBalance: orDefault(optional(uint64())),
+  holdTimers: orDefault(optional(uint64())),
+  compress: orDefault(optional(uint64())),
 };
+const CHANGES = fields<Amounts>(CHANGE_CHECKS);
 
-/** A described topic has an `id`, and may be passed back. */
-const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
-  TOPIC_FIELDS,
-  ['id'],
-  { retentionMs: 'retentionMilliseconds' },
-  { retention: Number.MAX_SAFE_INTEGER, idWindow: Number.MAX_SAFE_INTEGER },
-);
-const RETENTION_CHANGE = fields<RetentionChange>({
+export const NEW_TOPIC: Check<Amounts & Pick<NewTopic, 'name' | 'replicas'>> = fields<
+  Amounts & Pick<NewTopic, 'name' | 'replicas'>
+>({ name: nameText, replicas: optional(uint32('INVALID_REPLICA_COUNT')), ...CHANGE_CHECKS });
+
+const RETENTION_CHANGE = fields<Omit<RetentionChange, 'retention'> & { readonly retention: number }>({
   topic: nameText,
-  retentionMs: uint64(),
+  retention: withUnit(uint64()),
   retentionBytes: uint64(),
   subscription: optional(nameText),
   deleted: optional(flag),
 });
+
+/** The settings that a caller has given, under their names in the API. */
+export function settingsIn(given: Amounts): Partial<TopicSettings> {
+  const entries = Object.keys(TOPIC_SETTINGS).map((name) => [name, Reflect.get(given, optionName(name))]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+}
 
 /** Makes the calls of `cluster.admin.topics`. */
 export function topicCalls(sender: RequestSender): TopicCalls {
@@ -219,7 +228,7 @@ export function topicCalls(sender: RequestSender): TopicCalls {
       const given = NEW_TOPIC(topic, 'topic');
       const call = createOptions(options);
       const { name, partitions = 0, replicas = 0 } = given;
-      const settings = topicSettings((setting) => given[setting] ?? 0);
+      const settings = topicSettings((setting) => settingsIn(given)[setting] ?? 0);
       const request = { name, partitions, replicas, ...settings };
       const answer = await sender.call('CreateTopic', request, call).catch((error: unknown) => {
         if (!refusesDefaultWindow(error, settings.idWindowMs)) throw error;
@@ -238,16 +247,11 @@ export function topicCalls(sender: RequestSender): TopicCalls {
     },
 
     async alter(name, changes, options = {}) {
-      const { partitions, ...settings } = object(changes, 'changes');
+      const given = CHANGES(changes, 'changes');
       const request = {
         name: nameText(name, 'name'),
-        partitions: partitionCount(partitions, 'partitions') ?? 0,
-        settings: Object.entries(withLongNames(settings, SETTINGS))
-          .filter(([, value]) => value !== undefined)
-          .map(([key, value]) => ({
-            name: protoName(key),
-            value: SETTINGS[settingNamed(key)](value, key) ?? 0,
-          })),
+        partitions: given.partitions ?? 0,
+        settings: Object.entries(settingsIn(given)).map(([key, value]) => ({ name: protoName(key), value })),
       };
       const call = callOptions(options);
       const send = (named: typeof request.settings): Promise<AlterTopicResponse> =>
@@ -294,8 +298,17 @@ export function topicCalls(sender: RequestSender): TopicCalls {
     },
 
     async previewRetention(change, options = {}) {
-      const { subscription = '', deleted = false, ...limits } = RETENTION_CHANGE(change, 'change');
-      return sender.call('PreviewRetention', { ...limits, subscription, deleted }, callOptions(options));
+      const {
+        subscription = '',
+        deleted = false,
+        retention: retentionMs,
+        ...limits
+      } = RETENTION_CHANGE(change, 'change');
+      return sender.call(
+        'PreviewRetention',
+        { ...limits, retentionMs, subscription, deleted },
+        callOptions(options),
+      );
     },
   };
 }
@@ -316,12 +329,4 @@ function refusesDefaultWindow(error: unknown, window: number | undefined): boole
   if (window !== 0 && window !== TOPIC_SETTINGS.idWindowMs.default) return false;
   if (!(error instanceof SeriatimError) || error.code !== 'INVALID_REQUEST') return false;
   return error.message.includes('unknown field') || error.message.includes(ID_WINDOW_FIELD);
-}
-
-function settingNamed(field: string): keyof TopicSettings {
-  try {
-    return topicSettingNamed(protoName(field));
-  } catch (error) {
-    throw toSeriatimError(error, { field });
-  }
 }

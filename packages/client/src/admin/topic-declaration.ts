@@ -1,9 +1,8 @@
-import { TOPIC_SETTINGS, type TopicInfo, type TopicSettings } from '@seriatim/protocol';
+import { asOptions, TOPIC_SETTINGS, type TopicInfo, type TopicSettings } from '@seriatim/protocol';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
-import { knownFields } from '../contracts/known-fields.ts';
 import type { Declared } from './ensure.ts';
 import { type Direction, higher, looser, unchanged } from './safe-direction.ts';
-import { TOPIC_FIELDS, type TopicCalls, type TopicChanges } from './topic-calls.ts';
+import { NEW_TOPIC, type NewTopic, settingsIn, type TopicCalls, type TopicChanges } from './topic-calls.ts';
 
 /** @inline */
 export type TopicDeclaration = TopicChanges & {
@@ -27,12 +26,11 @@ const DIRECTIONS: Record<keyof TopicSettings | 'partitions' | 'replicas', Direct
   compress: unchanged(0),
 };
 
-const DECLARATION = knownFields<Partial<Omit<TopicInfo, 'id'>> & { readonly name: string }>(TOPIC_FIELDS);
-
 /** Checks and copies the argument of `topics.ensure`. */
 export function declaredTopic(topics: TopicCalls, given: unknown): Declared<TopicInfo> {
-  const wanted = DECLARATION(given, 'topic');
-  const { name, partitions = 0, replicas = 0 } = wanted;
+  const checked = NEW_TOPIC(given, 'topic');
+  const { name, partitions = 0, replicas = 0 } = checked;
+  const wanted = { ...settingsIn(checked), name, partitions, replicas };
   if (partitions > PARTITIONS_MAX) {
     const message = `topic "${name}" can't have ${partitions} partitions; allowed are 1 to ${PARTITIONS_MAX}`;
     throw new SeriatimError('INVALID_PARTITION_COUNT', message);
@@ -43,8 +41,9 @@ export function declaredTopic(topics: TopicCalls, given: unknown): Declared<Topi
     directions: DIRECTIONS,
     // A node catches up before it answers with a list. A description could have old settings.
     find: async (call) => (await topics.list(call)).find((topic) => topic.name === name),
-    create: (call) => topics.create(wanted, { ...call, onHint: () => {} }),
-    alter: (changes, call) => topics.alter(name, changes, call),
+    create: (call) =>
+      topics.create({ ...asOptions(wanted), name } as NewTopic, { ...call, onHint: () => {} }),
+    alter: (changes, call) => topics.alter(name, asOptions(changes), call),
     growing: 'partitions',
     grow: (_found, call) =>
       topics.alter(name, { partitions }, call).then(

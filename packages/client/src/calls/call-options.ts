@@ -3,13 +3,12 @@ import {
   abortSignal,
   type Check,
   type Duration,
-  durationIn,
+  duration,
   invalidArgument,
   milliseconds,
   nested,
   object,
   optional,
-  orDigits,
   text,
   wholeNumber,
 } from '../contracts/arguments.ts';
@@ -27,8 +26,6 @@ export interface ReplyOptions {
    * @defaultValue the producer's, which is 30 s
    */
   readonly timeout?: Duration | undefined;
-  /** {@link timeout} as a number. */
-  readonly timeoutMilliseconds?: number | undefined;
   /**
    * Ends the wait. A message that is stored is still handled.
    * @defaultValue none
@@ -69,8 +66,8 @@ export interface CheckedOptions {
   readonly schema: unknown;
 }
 
-const OPTION_NAMES: readonly string[] = ['timeout', 'timeoutMilliseconds', 'signal'];
-const optionalTimeout = optional(orDigits(milliseconds(Number.NEGATIVE_INFINITY)));
+const OPTION_NAMES: readonly string[] = ['timeout', 'signal'];
+const optionalTimeout = optional(duration(milliseconds(Number.NEGATIVE_INFINITY)));
 const optionalSignal = optional(abortSignal);
 
 /** An unknown option is refused: with a misspelt `id`, each repeat would take effect. */
@@ -87,7 +84,7 @@ export function readCallOptions(given: unknown, further: readonly FurtherOption[
     const { id, schema } = options;
     const signal = optionalSignal(options['signal'], 'signal');
     return {
-      timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
+      timeoutMilliseconds: optionalTimeout(options['timeout'], 'timeout'),
       signal: signal && SharedSignal.of(signal),
       id: sendId(id, 'id'),
       independent: readIndependent(options),

@@ -35,8 +35,6 @@ export type ReplyReader<Reply> = (bytes: Buffer, receipt: CallReceipt) => Reply 
 export interface CallSend<Reply> {
   /** The options of the send. */
   readonly options: unknown;
-  /** True if the caller gave no id. */
-  readonly isIdMadeUp?: boolean;
   /** Gives the reason to refuse the message, or null. It neither throws nor rejects. */
   objection(group: string): SeriatimError | null | Promise<SeriatimError | null>;
   /** Gives the result of the call. */
@@ -129,8 +127,7 @@ export class Caller {
     const isPlain = signal === undefined && timeoutMilliseconds === given.defaultMilliseconds;
     return {
       // The producer gathers only sends without a limit of their own.
-      options: isPlain ? { id, independent } : { id, timeoutMilliseconds, signal, independent },
-      isIdMadeUp: options.id === undefined,
+      options: isPlain ? { id, independent } : { id, timeout: timeoutMilliseconds, signal, independent },
       objection: (messageGroup) => {
         group = messageGroup;
         return this.#checks.problem(topic, subscription, deadline);

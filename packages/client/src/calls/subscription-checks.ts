@@ -71,7 +71,7 @@ export class SubscriptionChecks {
 
   async #ask(topic: string, name: string, deadline: number): Promise<void> {
     const sender = new RequestSender(this.#cluster);
-    const limit = () => ({ timeoutMilliseconds: deadline - this.#cluster.clock.now() });
+    const limit = () => ({ timeout: deadline - this.#cluster.clock.now() });
     const { requestTypes } = await sender.call('GetCapabilities', {}, limit());
     if (!requestTypes.includes(REQUEST_TYPES.AWAIT_REPLIES_STREAM))
       throw new SeriatimError('UNSUPPORTED', 'calls need feature level 9; upgrade the cluster');

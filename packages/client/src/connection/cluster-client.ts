@@ -3,6 +3,7 @@ import {
   abortSignal,
   type Checks,
   callback,
+  duration,
   fields,
   milliseconds,
   object,
@@ -14,9 +15,7 @@ import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
 import { emitWarning } from '../contracts/standard-error.ts';
 import {
   type CallOptions,
-  CLUSTER_CHECKS,
   ClusterConnection,
-  type ClusterOptions,
   type ConnectOptions,
   sharedCluster,
 } from './cluster-connection.ts';
@@ -34,7 +33,7 @@ export interface CreateOptions extends CallOptions {
 
 /** The checks of {@link CallOptions}. A call whose time has run out still gets one attempt. */
 export const CALL_OPTIONS: Checks<CallOptions> = {
-  timeoutMilliseconds: optional(milliseconds(Number.NEGATIVE_INFINITY)),
+  timeout: optional(duration(milliseconds(Number.NEGATIVE_INFINITY))),
   signal: optional(abortSignal),
 };
 
@@ -51,10 +50,7 @@ export const createOptions: (given: unknown) => CreateOptions = optionsReader<Cr
   onHint: optional(callback()),
 });
 
-const SHARED = fields<{ readonly cluster: ClusterConnection }>(
-  { cluster: sharedCluster },
-  Object.keys(CLUSTER_CHECKS),
-);
+const SHARED = fields<{ readonly cluster: ClusterConnection }>({ cluster: sharedCluster });
 
 /**
  * Runs `begin` immediately, whereas the body of a generator would run only at the first `next`. If
@@ -85,10 +81,6 @@ export abstract class ClusterClient {
   readonly #ownsCluster: boolean;
 
   /** @hidden */
-  constructor(options: ConnectOptions);
-  // `ConstructorParameters` gives the last signature, and programs read its token as a string.
-  /** @hidden */
-  constructor(options: ClusterOptions | { readonly cluster: ClusterConnection });
   constructor(options: ConnectOptions | { readonly cluster: ClusterConnection }) {
     this.#ownsCluster = object(options, 'options')['cluster'] === undefined;
     this.cluster = this.#ownsCluster

@@ -4,8 +4,7 @@ import {
   type Check,
   type Checks,
   type Duration,
-  type Durations,
-  durationIn,
+  duration,
   fields,
   flag,
   hasMethods,
@@ -15,8 +14,8 @@ import {
   milliseconds,
   nested,
   optional,
-  orDigits,
   text,
+  type WithDurations,
 } from '../contracts/arguments.ts';
 import {
   cancelledBy,
@@ -85,7 +84,7 @@ export interface ClusterOptions extends SecurityOptions {
 }
 
 /** The constructor also takes a part of a back-off, and durations with a unit. @inline */
-type Pauses = { readonly backoff?: (Partial<BackoffConfig> & Durations<keyof BackoffConfig>) | undefined };
+type Pauses = { readonly backoff?: WithDurations<BackoffConfig, keyof BackoffConfig> | undefined };
 
 /** {@link ClusterOptions} with a token that can also be a supplier. @inline */
 export type ConnectOptions = Omit<ClusterOptions, 'token'> & SuppliedSecurity;
@@ -94,8 +93,8 @@ const addresses = list(
   accepting<string>('host:port', (value) => typeof value === 'string' && /^.+:\d{1,5}$/.test(value)),
 );
 
-const pause = optional(orDigits(milliseconds()));
-const backoff = nested<Partial<BackoffConfig>>({ firstMilliseconds: pause, maxMilliseconds: pause });
+const pause = optional(duration(milliseconds()));
+const backoff = nested<Partial<BackoffConfig>>({ first: pause, max: pause });
 
 const tlsFiles = nested<TlsFiles>({
   authorityFile: optional(text),
@@ -127,7 +126,7 @@ export const sharedCluster: Check<ClusterConnection> = accepting('a Cluster', (v
 
 const CLUSTER_OPTIONS = fields<ConnectOptions>(CLUSTER_CHECKS);
 const timeLimit = optional(
-  accepting<number>('a number of milliseconds', (value) => typeof value === 'number'),
+  duration(accepting<number>('a number of milliseconds', (value) => typeof value === 'number')),
 );
 
 /** Limits of one call. */
@@ -137,8 +136,6 @@ export interface CallOptions {
    * @defaultValue 30 s
    */
   readonly timeout?: Duration | undefined;
-  /** {@link timeout} as a number. */
-  readonly timeoutMilliseconds?: number | undefined;
   /**
    * Cancels the call.
    * @defaultValue none
@@ -146,7 +143,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Default of {@link CallOptions.timeoutMilliseconds}. */
+/** Default of {@link CallOptions.timeout}. */
 export const DEFAULT_TIMEOUT_MILLISECONDS = 30_000;
 /** Timeout of one attempt. After it the client asks another node. */
 const ATTEMPT_TIMEOUT_MILLISECONDS = 10_000;
@@ -445,4 +442,4 @@ export const isMinority = (reached: readonly boolean[]): boolean =>
 
 /** The milliseconds that a call may take, with all its attempts. */
 export const timeoutIn = (options: CallOptions): number =>
-  durationIn(options, 'timeout', 'timeoutMilliseconds', timeLimit) ?? DEFAULT_TIMEOUT_MILLISECONDS;
+  timeLimit(options.timeout, 'timeout') ?? DEFAULT_TIMEOUT_MILLISECONDS;

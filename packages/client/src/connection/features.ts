@@ -37,7 +37,7 @@ export class Features {
   }
 
   async #ask(): Promise<ReadonlySet<number>> {
-    const limits = { timeoutMilliseconds: ROUND_MILLISECONDS };
+    const limits = { timeout: ROUND_MILLISECONDS };
     try {
       const answer = await this.#cluster.retrying('GetCapabilities', limits, ({ connection }) =>
         connection.call('GetCapabilities', {}, ATTEMPT_MILLISECONDS),

@@ -2,7 +2,7 @@ import type { BrokerConnection, ClientClock } from '../contracts/ports.ts';
 import { Backoff } from '../runtime/backoff.ts';
 
 /** Pause after a failed connection. It doubles with each failure. */
-const PAUSE = { firstMilliseconds: 100, maxMilliseconds: 1000 };
+const PAUSE = { first: 100, max: 1000 };
 /** For this long, the client expects that a new connection is about to be ready. */
 const NEW_MILLISECONDS = 500;
 

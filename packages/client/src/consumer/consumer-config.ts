@@ -9,17 +9,20 @@ import {
   accepting,
   type Check,
   type Checks,
-  type Durations,
+  type Duration,
+  duration,
   fields,
   flag,
+  type InMilliseconds,
   milliseconds,
   optional,
   options,
   TIMER_MILLISECONDS_MAX,
+  type WithDurations,
   wholeNumber,
 } from '../contracts/arguments.ts';
 
-/** Limits of a consumer. All are whole numbers; times are at most 2^31 - 1, the limit of timers. */
+/** Limits of a consumer. All are whole numbers. Times are milliseconds, up to 2^31 - 1. */
 export interface ConsumerConfig {
   /**
    * Maximum number of messages that brokers may send before the application takes them. All
@@ -46,7 +49,7 @@ export interface ConsumerConfig {
    * earlier emits have no answer.
    * @defaultValue 2
    */
-  readonly lingerMilliseconds: number;
+  readonly linger: number;
   /**
    * How many settlements one stream may have without an answer. Further ones wait, merged to one
    * per group. At most 524,288, which is half of what a broker keeps.
@@ -59,18 +62,21 @@ export interface ConsumerConfig {
    * its groups go to other consumers.
    * @defaultValue 300,000
    */
-  readonly takeWithinMilliseconds: number;
+  readonly takeWithin: number;
   /**
    * How often the consumer looks for new partitions and nodes while all streams work.
    * @defaultValue 5,000
    */
-  readonly pollMilliseconds: number;
+  readonly poll: number;
   /**
    * The consumer fails after this time without any stream; 0: it retries forever.
    * @defaultValue 0
    */
-  readonly timeoutMilliseconds: number;
+  readonly timeout: number;
 }
+
+/** @inline */
+type ConsumerTime = 'linger' | 'takeWithin' | 'poll' | 'timeout';
 
 /** What a consumer's streams go by. */
 export interface StreamConfig extends ConsumerConfig {
@@ -83,29 +89,30 @@ export const DEFAULT_CONSUMER_CONFIG: ConsumerConfig = Object.freeze({
   creditMessages: 32_768,
   creditBytes: 8 * 1024 * 1024,
   groupMessagesMax: 0,
-  lingerMilliseconds: 2,
+  linger: 2,
   unansweredRowsMax: 32_768,
-  takeWithinMilliseconds: 300_000,
-  pollMilliseconds: 5_000,
-  timeoutMilliseconds: 0,
+  takeWithin: 300_000,
+  poll: 5_000,
+  timeout: 0,
 });
 
 const count = (least: number, most: number): Check<number | undefined> => optional(wholeNumber(least, most));
+const time = (least: number): Check<number | undefined> => duration(count(least, TIMER_MILLISECONDS_MAX));
 
 /** The range of each limit. */
 const CONSUMER_CONFIG_CHECKS: Checks<Partial<ConsumerConfig>> = {
   creditMessages: count(1, CONSUME_CREDIT_MESSAGES_MAX),
   creditBytes: count(1, CONSUME_CREDIT_BYTES_MAX),
   groupMessagesMax: count(0, CONSUME_CREDIT_MESSAGES_MAX),
-  lingerMilliseconds: count(0, TIMER_MILLISECONDS_MAX),
+  linger: time(0),
   unansweredRowsMax: count(1, 524_288),
-  takeWithinMilliseconds: count(1, TIMER_MILLISECONDS_MAX),
-  pollMilliseconds: count(1, TIMER_MILLISECONDS_MAX),
-  timeoutMilliseconds: count(0, TIMER_MILLISECONDS_MAX),
+  takeWithin: time(1),
+  poll: time(1),
+  timeout: time(0),
 };
 
 /** What to consume, and limits that differ from `DEFAULT_CONSUMER_CONFIG`. */
-export interface ConsumerOptions extends Partial<ConsumerConfig>, Durations<keyof ConsumerConfig> {
+export interface ConsumerOptions extends WithDurations<ConsumerConfig, ConsumerTime> {
   readonly topic: string;
   /** An existing subscription of the topic. */
   readonly subscription: string;
@@ -122,8 +129,7 @@ export interface ConsumerOptions extends Partial<ConsumerConfig>, Durations<keyo
 }
 
 /** Options of {@link Consumer.run}. */
-export interface RunOptions
-  extends Durations<`${'close' | 'handlerWarning' | 'handlerTimeout'}Milliseconds`> {
+export interface RunOptions {
   /**
    * How many handlers run at the same time, each for another group. At least 1.
    *
@@ -138,23 +144,23 @@ export interface RunOptions
    */
   readonly signal?: AbortSignal | undefined;
   /**
-   * How long closing the consumer may take, in milliseconds. Set it a little below the time that
-   * your platform gives a process to end. Infinity: no limit.
+   * How long closing the consumer may take. Set it a little below the time that your platform gives
+   * a process to end. Infinity: no limit.
    * @defaultValue 10,000
    */
-  readonly closeMilliseconds?: number | undefined;
+  readonly close?: Duration | undefined;
   /**
    * A handler that runs this long causes the event `slow`, once. 0: never.
    * @defaultValue 60,000
    */
-  readonly handlerWarningMilliseconds?: number | undefined;
+  readonly handlerWarning?: Duration | undefined;
   /**
    * A handler that runs this long fails with DEADLINE, and its message's signal aborts. The next
    * attempt does not wait for a handler that ignores the signal. The consumer checks the time every
    * 100 ms, and can't interrupt a handler that blocks the event loop. 0: no limit.
    * @defaultValue 0
    */
-  readonly handlerTimeoutMilliseconds?: number | undefined;
+  readonly handlerTimeout?: Duration | undefined;
 }
 
 /** Options of {@link Consumer.run} for a handler that takes an array of messages. */
@@ -172,11 +178,14 @@ export interface TaskOptions extends RunOptions {
 /** Options of {@link Consumer.run} for a handler that takes one message. @inline */
 export type MessageOptions = RunOptions & { readonly messagesPerTask?: undefined };
 
-type EitherOptions = RunOptions & { readonly messagesPerTask?: number | undefined };
+/** {@link RunOptions} after their checks. */
+export type CheckedRunOptions = InMilliseconds<RunOptions, 'close' | 'handlerWarning' | 'handlerTimeout'>;
+
+type EitherOptions = CheckedRunOptions & { readonly messagesPerTask?: number | undefined };
 
 /** Options of {@link Consumer.close}. @inline */
-export interface CloseOptions extends Durations<'timeoutMilliseconds'> {
-  readonly timeoutMilliseconds?: number | undefined;
+export interface CloseOptions {
+  readonly timeout?: Duration | undefined;
 }
 
 export const plainName: Check<string> = accepting(
@@ -184,7 +193,10 @@ export const plainName: Check<string> = accepting(
   (value) => typeof value === 'string' && TOPIC_NAME.test(value),
 );
 
-export const CONSUMER_OPTIONS: Check<ConsumerOptions> = fields<ConsumerOptions>({
+type CheckedOptions = Omit<ConsumerOptions, ConsumerTime> & Partial<ConsumerConfig>;
+type CheckedClose = InMilliseconds<CloseOptions, 'timeout'>;
+
+export const CONSUMER_OPTIONS: Check<CheckedOptions> = fields<CheckedOptions>({
   ...CONSUMER_CONFIG_CHECKS,
   topic: plainName,
   subscription: plainName,
@@ -196,11 +208,11 @@ export const RUN_OPTIONS: Check<EitherOptions> = options<EitherOptions>({
   messagesPerTask: count(1, TASK_MESSAGES_MAX),
   concurrency: optional(wholeNumber(1)),
   signal: optional(abortSignal),
-  closeMilliseconds: optional(milliseconds()),
-  handlerWarningMilliseconds: optional(milliseconds()),
-  handlerTimeoutMilliseconds: optional(milliseconds()),
+  close: optional(duration(milliseconds())),
+  handlerWarning: optional(duration(milliseconds())),
+  handlerTimeout: optional(duration(milliseconds())),
 });
 
-export const CLOSE_OPTIONS: Check<CloseOptions> = options<CloseOptions>({
-  timeoutMilliseconds: optional(milliseconds()),
+export const CLOSE_OPTIONS: Check<CheckedClose> = options<CheckedClose>({
+  timeout: optional(duration(milliseconds())),
 });

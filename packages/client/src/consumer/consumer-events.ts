@@ -5,14 +5,13 @@
 
 import { type Channel, channel } from 'node:diagnostics_channel';
 import type { SeriatimError } from '../contracts/error.ts';
-import type { LegacyEvents, LegacyRouteEpoch } from '../contracts/legacy.ts';
 
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for
  * `connected`, `disconnected`, `failed`, `parked`, `slow` and `fellBehind`, unless the application
  * listens to that event. It writes at most 10 lines per second.
  */
-export interface ConsumerEvents extends LegacyEvents {
+export interface ConsumerEvents {
   /** The consumer has its first connection, or one again after `disconnected`. */
   connected: [{ readonly topic: string; readonly subscription: string; readonly address: string }];
   /** The consumer has had no connection for a second, and keeps trying. `error` is the last one. */
@@ -24,7 +23,7 @@ export interface ConsumerEvents extends LegacyEvents {
   failed: [FailedEvent];
   /** A message was rejected, or failed too often or too long. Its group waits for an operator. */
   parked: [ParkedEvent];
-  /** A handler has run for `handlerWarningMilliseconds` of {@link Consumer.run}, and still runs. */
+  /** A handler has run for `handlerWarning` of {@link Consumer.run}, and still runs. */
   slow: [SlowEvent];
   /** Retention removed messages of a group before this subscription delivered them. */
   fellBehind: [FellBehindEvent];
@@ -87,7 +86,7 @@ export interface ParkedEvent {
 }
 
 /** Messages that retention removed before delivery. */
-export interface FellBehindEvent extends LegacyRouteEpoch {
+export interface FellBehindEvent {
   readonly topic: string;
   readonly partition: number;
   readonly group: string;

@@ -29,7 +29,7 @@ import { type StreamNode, StreamNodes } from './stream-nodes.ts';
 import { StreamNumbers } from './stream-numbers.ts';
 
 /** How often to ask the cluster while a partition has no stream, or a lease has no leader. */
-const SEARCH = { firstMilliseconds: 50, maxMilliseconds: 500 };
+const SEARCH = { first: 50, max: 500 };
 
 /** How long to ask for the topic before an error is reported. Then the consumer asks again. */
 const FIND_MILLISECONDS = 2_000;
@@ -233,7 +233,7 @@ export class ConsumerStreams implements StreamOwner {
       case CONSUME_EVENT_KIND_DRAINING:
         stream.ignoresFurtherRows = event.code === CONSUME_EVENT_CODE_ALL_ANSWERED;
         stream.flush();
-        this.#passWithin(SEARCH.firstMilliseconds);
+        this.#passWithin(SEARCH.first);
         return;
     }
   }
@@ -278,8 +278,8 @@ export class ConsumerStreams implements StreamOwner {
   /** Waits until the topic can be described, then starts to open streams. */
   async #find(): Promise<void> {
     const { topic } = this.#identity;
-    const { timeoutMilliseconds } = this.#config;
-    const limits = { timeoutMilliseconds: timeoutMilliseconds || FIND_MILLISECONDS };
+    const { timeout: timeoutMilliseconds } = this.#config;
+    const limits = { timeout: timeoutMilliseconds || FIND_MILLISECONDS };
     while (!this.#closed) {
       try {
         await this.#cluster.retrying('DescribeTopic', limits, async (attempt) => {
@@ -321,11 +321,11 @@ export class ConsumerStreams implements StreamOwner {
     this.#report();
     const needsLevel = !this.#cluster.closed && this.#numbers.needsLevel;
     if (needsLevel || (this.#relay === 'none' && this.#watch.troubled)) void this.#seekOffer();
-    const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeoutMilliseconds);
+    const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeout);
     if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
       this.#search.succeeded();
-      this.#passWithin(this.#config.pollMilliseconds, 'check');
+      this.#passWithin(this.#config.poll, 'check');
     } else this.#passWithin(this.#search.failed());
   }
 
@@ -482,7 +482,7 @@ export class ConsumerStreams implements StreamOwner {
     node.openedAt = clock.now();
     node.heard = false;
     // A stream that replaces another one opens at once. The next replacement must wait.
-    node.retryAt = before === null ? 0 : clock.now() + SEARCH.firstMilliseconds;
+    node.retryAt = before === null ? 0 : clock.now() + SEARCH.first;
     const options = {
       address: typeof node.name === 'string' ? node.name : (view.address(node.name) ?? address),
       topic,
@@ -521,7 +521,7 @@ export class ConsumerStreams implements StreamOwner {
     const same = detached?.tokenEpoch === tokenEpoch && detached.tokenCounter === tokenCounter;
     if (same && code === 'NOT_LEADER') {
       detached.named = null;
-      if (event.leaderAddress === '') this.#passWithin(SEARCH.firstMilliseconds);
+      if (event.leaderAddress === '') this.#passWithin(SEARCH.first);
       else {
         this.#cluster.view.learnLeader(topic, partition, event.leaderNode || event.leaderAddress);
         this.#passWithin(0);

@@ -4,7 +4,6 @@ import { type ClusterConnection, sharedCluster } from '../connection/cluster-con
 import { callback, invalidArgument, TIMER_MILLISECONDS_MAX } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import { codeFor, holdLostOf, withLife } from '../contracts/legacy.ts';
 import type { Identified } from '../contracts/record.ts';
 import { randomWord } from '../runtime/random-word.ts';
 import {
@@ -128,7 +127,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly events: EventEmitter<ConsumerEvents> = new EventEmitter();
   readonly #cluster: ClusterConnection;
   readonly #reporter: EventReporter;
-  readonly #leases = new LeaseRegistry((code) => codeFor(this.events, code));
+  readonly #leases = new LeaseRegistry();
   readonly #intake: Intake;
   readonly #suspects: SuspectGate;
   readonly #streams: ConsumerStreams;
@@ -153,7 +152,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       steps = false,
       ...limits
     } = CONSUMER_OPTIONS(options, 'options');
-    const hurriesEmits = limits.lingerMilliseconds === undefined;
+    const hurriesEmits = limits.linger === undefined;
     const config = { ...DEFAULT_CONSUMER_CONFIG, ...limits, hurriesEmits };
     const { clock } = sharedCluster(cluster, 'cluster');
     const session = randomWord(clock);
@@ -271,7 +270,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       concurrency = DEFAULT_CONCURRENCY,
       messagesPerTask,
       signal,
-      closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS,
+      close: closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS,
       ...times
     } = RUN_OPTIONS(options, 'options');
     this.#begin();
@@ -337,14 +336,14 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * for the broker's answers as {@link flush} does. Each group is free as soon as its handler ends.
    *
    * After the time limit it stops waiting, and the groups that are left are free 2 s later. The
-   * default is `closeMilliseconds` of {@link run}, or 10 s; Infinity: no limit. It does not wait
+   * default is `close` of {@link run}, or 10 s; Infinity: no limit. It does not wait
    * for the last message of a loop, so end the loop first, with {@link stop}.
    *
    * May be called again. Rejects with INVALID_ARGUMENT if the limit is not a number from 0 on.
    */
   close(options: CloseOptions = {}): Promise<void> {
     try {
-      const { timeoutMilliseconds = this.#closeMilliseconds } = CLOSE_OPTIONS(options, 'options');
+      const { timeout: timeoutMilliseconds = this.#closeMilliseconds } = CLOSE_OPTIONS(options, 'options');
       this.#closing ??= this.#close(timeoutMilliseconds);
     } catch (error) {
       return Promise.reject(error);
@@ -455,10 +454,14 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       attached: (partition, address) => this.#reporter.tell('attached', { topic, partition, address }),
       detached: (partition, address) => this.#reporter.tell('detached', { topic, partition, address }),
       fellBehind: ({ partition, group, routeEpoch, firstSequence, lastSequence }: ConsumeEvent) =>
-        this.#reporter.tell(
-          'fellBehind',
-          withLife({ topic, partition, group, routeEpoch, firstSequence, lastSequence }),
-        ),
+        this.#reporter.tell('fellBehind', {
+          topic,
+          partition,
+          group,
+          routeEpoch,
+          firstSequence,
+          lastSequence,
+        }),
       lost: (lease, code) => this.#lost(lease, code),
       expired: (lease) => this.#expired(lease),
       refused: (sent, code) => this.#refused(sent, code),
@@ -509,9 +512,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     if (told) return;
     lease.toldLost = true;
     const { topic, partition, group, routeEpoch } = lease;
-    const event = withLife({ topic, partition, group, routeEpoch, code });
+    const event = { topic, partition, group, routeEpoch, code };
     this.#reporter.tell('leaseLost', event);
-    this.#reporter.tell('holdLost', holdLostOf(event));
     if (lostChannel.hasSubscribers) lostChannel.publish(event);
   }
 
@@ -530,8 +532,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   #refused({ lease, kind, sequence }: SentRow, code: string): void {
     const { topic, partition, group } = lease;
     if (settles(kind) || code !== 'LEASE_LOST') {
-      const told = codeFor(this.events, code);
-      const event = { topic, partition, group, sequence, kind: kindName(kind), code: told };
+      const event = { topic, partition, group, sequence, kind: kindName(kind), code };
       this.#reporter.tell('refused', event);
       if (refusedChannel.hasSubscribers) refusedChannel.publish(event);
     }

@@ -217,10 +217,6 @@ export class DeliveredMessage implements ConsumedMessage {
     return this.#run.lease.routeEpoch;
   }
 
-  get life(): number {
-    return this.routeEpoch;
-  }
-
   get offset(): number {
     return this.#run.offset + this.#step;
   }

@@ -76,7 +76,11 @@ export function fakeMessage(given: FakeMessage): Identified<ConsumedMessage> {
     ...rest
   } = PLACE(given, 'message');
   const { group, timer, timestamp = Date.now() } = rest;
-  const content = readMessages([given], {})[0] as MessageInput;
+  const { key, value, headers: own, producerTimestamp } = given;
+  const content = readMessages(
+    [{ group, key, value, headers: own, producerTimestamp }],
+    {},
+  )[0] as MessageInput;
   const headers = [...(content.headers ?? [])];
   if (timer)
     headers.push(

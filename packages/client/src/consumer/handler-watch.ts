@@ -1,5 +1,5 @@
 import { SeriatimError } from '../contracts/error.ts';
-import type { RunOptions } from './consumer-config.ts';
+import type { CheckedRunOptions } from './consumer-config.ts';
 import type { SlowEvent } from './consumer-events.ts';
 import type { Task } from './task.ts';
 
@@ -25,9 +25,9 @@ export class HandlerWatch {
   /** Not a Set: adding and deleting there costs more than a fast handler. */
   readonly #running: RunningHandler[] = [];
 
-  constructor(options: RunOptions, onSlow: (event: SlowEvent) => void) {
-    this.#warning = options.handlerWarningMilliseconds ?? DEFAULT_WARNING_MILLISECONDS;
-    this.#limit = options.handlerTimeoutMilliseconds ?? 0;
+  constructor(options: CheckedRunOptions, onSlow: (event: SlowEvent) => void) {
+    this.#warning = options.handlerWarning ?? DEFAULT_WARNING_MILLISECONDS;
+    this.#limit = options.handlerTimeout ?? 0;
     this.#onSlow = onSlow;
   }
 

@@ -105,7 +105,7 @@ export class LeaseKeeper {
 
   /** Extends the leases that are in use: `all` of them, or those that are due. */
   #extend(now: number, all: boolean): void {
-    const taking = now - this.#intake.takenAt < this.#config.takeWithinMilliseconds;
+    const taking = now - this.#intake.takenAt < this.#config.takeWithin;
     for (const lease of this.#leases.overdue(now)) lease.expire();
     let shortest = 0;
     for (const lease of this.#leases.all()) {

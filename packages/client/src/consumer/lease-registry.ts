@@ -14,12 +14,6 @@ export class LeaseRegistry {
   #arrivals = 0;
   /** Leases whose failure a stream has taken. It may be unsent, and has no answer yet. */
   readonly failing: Set<Lease> = new Set();
-  /** Gives the name by which the application knows a code of these leases. */
-  readonly codeName: ((code: string) => string) | undefined;
-
-  constructor(codeName?: (code: string) => string) {
-    this.codeName = codeName;
-  }
 
   /** Finds the lease with a token, if a stream has it. */
   find(partition: number, epoch: number, counter: number): Lease | undefined {

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
-import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
+import { SeriatimError } from '../contracts/error.ts';
 import type { DeliveredRun } from './delivery.ts';
 import type { LeaseSteps } from './steps/lease-steps.ts';
 
@@ -158,19 +158,17 @@ export class Lease {
   /** Milliseconds of a requested extension that was not sent yet. */
   #wanted = 0;
   readonly #onExpired: (lease: Lease) => void;
-  readonly #codeName: (code: string) => string;
   #ended = false;
   /** Set by {@link recall}. */
   #recalled = false;
   #controller: AbortController | null = null;
   #reason = 'LEASE_LOST';
   /** The code of the error that aborts the signal. */
-  #lostCode = 'LEASE_LOST';
   #watchers: Watcher[] | null = null;
 
   /**
    * `first` is the sequence of the first message of the lease. `onExpired` is called when its time
-   * is over by the local clock. `codeName` gives the name by which the application knows a code.
+   * is over by the local clock.
    */
   constructor(
     topic: string,
@@ -179,7 +177,6 @@ export class Lease {
     routeEpoch: number,
     first: number,
     onExpired: (lease: Lease) => void,
-    codeName: (code: string) => string = (code) => code,
   ) {
     this.topic = topic;
     this.partition = partition;
@@ -192,7 +189,6 @@ export class Lease {
     this.ackSent = first - 1;
     this.ackedTo = first - 1;
     this.#onExpired = onExpired;
-    this.#codeName = codeName;
   }
 
   /** True after the lease failed or was lost. Its messages can no longer be settled. */
@@ -407,8 +403,7 @@ export class Lease {
   end(code: string): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#reason = this.#codeName(code);
-    this.#lostCode = this.#codeName('LEASE_LOST');
+    this.#reason = code;
     if (this.#controller !== null) this.#abort(this.#controller);
     if (this.trial !== null) this.#endTrial();
   }
@@ -490,6 +485,6 @@ export class Lease {
   #abort(controller: AbortController): void {
     const message = `the lease of group "${this.group}" ended: ${this.#reason}`;
     const details = { group: this.group, partition: this.partition, code: this.#reason };
-    controller.abort(new SeriatimError(this.#lostCode as SeriatimErrorCode, message, { details }));
+    controller.abort(new SeriatimError('LEASE_LOST', message, { details }));
   }
 }

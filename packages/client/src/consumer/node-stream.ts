@@ -79,7 +79,7 @@ export interface NodeStreamOptions {
   readonly subscription: string;
   readonly connection: BrokerConnection;
   readonly clock: ClientClock;
-  readonly config: Pick<StreamConfig, 'hurriesEmits' | 'lingerMilliseconds' | 'unansweredRowsMax'>;
+  readonly config: Pick<StreamConfig, 'hurriesEmits' | 'linger' | 'unansweredRowsMax'>;
   readonly leases: LeaseRegistry;
   readonly account: CreditAccount;
   readonly listener: DeliveryListener;
@@ -395,7 +395,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       if (lease === undefined) {
         const routeEpoch = response.runRouteEpochs[run] ?? 0;
         const group = groupAt(response, row);
-        lease = new Lease(topic, partition, group, routeEpoch, first, this.#onExpired, leases.codeName);
+        lease = new Lease(topic, partition, group, routeEpoch, first, this.#onExpired);
         leases.attach(lease, this, tokenEpoch, counter);
         lease.subscription = this.#options.subscription;
         lease.generation = response.generation;
@@ -441,8 +441,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (this.#over || this.#soon) return;
     const { clock, config } = this.#options;
     const isDue = this.#ledger.hasDueEmits || this.#ledger.gathered >= LINGER_ROWS_MAX;
-    if (isDue || config.lingerMilliseconds === 0) this.#sendSoon();
-    else this.#cancelTimer ??= clock.schedule(config.lingerMilliseconds, () => this.flush(), 'pause');
+    if (isDue || config.linger === 0) this.#sendSoon();
+    else this.#cancelTimer ??= clock.schedule(config.linger, () => this.flush(), 'pause');
   }
 
   /** Sends after the current turn of the event loop. */

@@ -3,13 +3,10 @@
  * of range.
  */
 import { LEASE_MILLISECONDS_MAX, NACK_DELAY_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { type Check, fromDuration, options, wholeNumber } from '../contracts/arguments.ts';
+import { type Check, duration, options, wholeNumber } from '../contracts/arguments.ts';
 import type { NackOptions } from '../contracts/consumed-message.ts';
 
-function durationUpTo(most: number): Check<number> {
-  const check = wholeNumber(0, most);
-  return (value, field) => check(fromDuration(value, field), field);
-}
+const durationUpTo = (most: number): Check<number> => duration(wholeNumber(0, most));
 
 const delay = durationUpTo(NACK_DELAY_MILLISECONDS_MAX);
 

@@ -22,8 +22,7 @@ export type ErrorDetails = Readonly<Record<string, unknown>>;
 /**
  * The one error that this library throws. Switch on `code`, never on the text.
  *
- * An argument of a wrong type gives INVALID_ARGUMENT, and `details.field` names it. An unknown
- * option fails `send`, `call`, `reply`, `alter` and `groups.delete`. Other methods warn once.
+ * An unknown option or an unreadable value gives INVALID_ARGUMENT, and `details.field` names it.
  */
 export class SeriatimError extends Error {
   readonly code: SeriatimErrorCode;

@@ -7,19 +7,20 @@
 import { Buffer } from 'node:buffer';
 import { isUint8Array } from 'node:util/types';
 import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
-import { accepting, type Check, fromDigits, invalidArgument, list, object, text } from './arguments.ts';
-import { SeriatimError } from './error.ts';
-import { hasIndependent, INDEPENDENT_ADVICE } from './independent.ts';
-import { groupOf, oldTimestampOf } from './legacy.ts';
-import { reasonOf } from './reason.ts';
-import { emitWarning } from './standard-error.ts';
 import {
-  type ContentInput,
-  type IgnoreReason,
-  readSoleTimer,
-  readTimersField,
-  type TimerInput,
-} from './timer-input.ts';
+  accepting,
+  type Check,
+  fromDigits,
+  invalidArgument,
+  list,
+  nested,
+  object,
+  text,
+} from './arguments.ts';
+import { SeriatimError } from './error.ts';
+import { checkMessageFields } from './message-fields.ts';
+import { reasonOf } from './reason.ts';
+import { type ContentInput, readSoleTimer, readTimers, type TimerInput } from './timer-input.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
 export interface MessageInput extends ContentInput {
@@ -43,18 +44,12 @@ export interface MessageOverrides {
 }
 
 type Header = NonNullable<MessageContent['headers']>[number];
-type IgnoredField = 'expectedSequence' | 'independent' | 'delay' | 'after' | 'at' | 'timer' | 'timers';
-type WarningReason = IgnoreReason | 'no group';
 
 /** A consumed time stamp can be any int64. The decoder rounds the largest ones up to this. */
 const INT64_BOUND = 2 ** 63;
 /** The largest int64 that JavaScript has. */
 const TIMESTAMP_MAX = INT64_BOUND - 1_024;
 const CONTENT = 'bytes or a string';
-const TIMER_ADVICE = 'to send a message later, use schedule() or the field "timers"';
-const NO_GROUP = 'a timer belongs to a group, and this call names none';
-/** The keys come from a fixed set, so no input can make it grow or hide another warning. */
-const warnings = new Set<`${IgnoredField}: ${WarningReason}`>();
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 const content = accepting<string | Uint8Array>(CONTENT, isContent);
 export const valueContent: Check<string | Uint8Array> = accepting(
@@ -65,10 +60,7 @@ const time = accepting<number | Date>(
   'a time in milliseconds',
   (given) => (typeof given === 'number' || given instanceof Date) && Math.abs(+given) <= INT64_BOUND,
 );
-const headerList = list<Header>((given, field) => {
-  const { name, value } = object(given, field);
-  return { name: text(name, `${field}.name`), value: content(value, `${field}.value`) };
-});
+const headerList = list(nested<Header>({ name: text, value: content }));
 
 /** Throws a SeriatimError with the `index` of the message and the `field` in its details. */
 export function readMessages(given: unknown, overrides: MessageOverrides, id?: string): MessageInput[] {
@@ -126,24 +118,12 @@ function isAttached(bytes: Uint8Array): boolean {
 export function readMessage(given: unknown, { shared, convert, check }: MessageOverrides): MessageInput {
   // Right arguments skip the general checks, which cost as much as encoding a small message.
   const message = isRecord(given) ? given : object(given, 'message');
-  const {
-    key,
-    value,
-    producerTimestamp = oldTimestampOf(message),
-    headers,
-    expectedSequence,
-    delay,
-  } = message;
-  const { timers, timer = null, after, at } = message;
-  // Other fields are no mistake: a consumed message has many, and a search for them would be slow.
-  if (expectedSequence !== undefined) warnOnce('expectedSequence', 'pass it in the options of the call');
-  if (hasIndependent(message)) warnOnce('independent', INDEPENDENT_ADVICE);
-  if (delay !== undefined) warnOnce('delay', TIMER_ADVICE);
-  if (after !== undefined) warnOnce('after', TIMER_ADVICE);
-  if (at !== undefined) warnOnce('at', TIMER_ADVICE);
-  if (timer !== null && !('due' in Object(timer))) warnOnce('timer', TIMER_ADVICE);
+  checkMessageFields(message);
+  const { group, key, value, producerTimestamp, headers, timers } = message;
+  if (shared !== undefined && group && group !== shared.group && !('routeEpoch' in message))
+    throw invalidArgument('group', 'this call does not take the group from its messages; use send()');
   const input = {
-    group: (shared === undefined ? groupOf(message) : shared.group) as string | undefined,
+    group: (shared === undefined ? group : shared.group) as string | undefined,
     key: key === undefined || isContent(key) ? key : content(key, 'key'),
     value: convert?.(value) ?? (isContent(value) ? value : valueContent(value, 'value')),
     original: convert === undefined ? undefined : value,
@@ -155,15 +135,10 @@ export function readMessage(given: unknown, { shared, convert, check }: MessageO
   };
   check?.(input.value as string);
   if (timers === undefined || timers === null) return input;
-  const field = readTimersField(timers, contentReader(convert));
-  if (field.type === 'ignored') warnOnce('timers', field.advice, field.reason);
-  if (field.type !== 'changes') return input;
-  const { changes } = field;
-  if (shared !== undefined && shared.group === undefined) {
-    if (changes.some((change) => change.content !== undefined)) throw invalidArgument('timers', NO_GROUP);
-    warnOnce('timers', NO_GROUP, 'no group');
-    return input;
-  }
+  const changes = readTimers(timers, contentReader(convert));
+  if (changes.length === 0) return input;
+  if (shared !== undefined && shared.group === undefined)
+    throw invalidArgument('timers', 'a timer belongs to a group, and this call names none');
   return { ...input, timers: changes };
 }
 
@@ -180,13 +155,6 @@ function readPlaceholder(
 
 export function contentReader(convert: MessageOverrides['convert']): (timer: unknown) => MessageInput {
   return (timer) => readMessage(timer, { convert });
-}
-
-function warnOnce(field: IgnoredField, advice: string, reason: WarningReason = 'own field'): void {
-  const key = `${field}: ${reason}` as const;
-  if (warnings.has(key)) return;
-  warnings.add(key);
-  emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
 }
 
 function readHeaders(given: unknown): Header[] {

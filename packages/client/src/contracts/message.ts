@@ -4,8 +4,8 @@ import type { MessageContent } from '@seriatim/protocol';
  * A message to send. Messages of one group keep their order; there is no order between groups.
  *
  * A message can have up to 64 `headers`. Its `key` is for your own use, and does not affect the
- * order. Strings travel as UTF-8. The producer ignores unknown fields, so you can forward a
- * consumed message.
+ * order. Strings travel as UTF-8. An unknown field is an error, but you can forward a message that
+ * you have consumed or read.
  */
 export interface OrderedMessage extends MessageContent {
   /** The ordering key: 1 to 256 bytes of UTF-8. */

@@ -1,11 +1,10 @@
 import type { Buffer } from 'node:buffer';
 import { type DecodedFetchResponse, decodeMessage, type Header } from '@seriatim/protocol';
 import { idContentOf, withLazyId } from './lazy-id.ts';
-import type { LegacyRouteEpoch } from './legacy.ts';
 import { type FiredTimer, firedTimerOf } from './timer.ts';
 
 /** A message that was read from a partition. */
-export interface StoredMessage extends LegacyRouteEpoch {
+export interface StoredMessage {
   /**
    * 32 hex digits that identify the message, also among topics. Use them to recognise a repeat. The
    * id is the same at each delivery and for readers, and after a rewind or a restore. A new message
@@ -79,7 +78,6 @@ export function messagesOf(topic: string, response: DecodedFetchResponse): Store
         offset: first + step,
         sequence: sequence === 0 ? 0 : sequence + step,
         routeEpoch,
-        life: routeEpoch,
         timestamp: response.runTimestampsMs[run] ?? 0,
         key,
         value,

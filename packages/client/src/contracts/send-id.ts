@@ -1,9 +1,8 @@
-/** The id of a send: what a caller may pass, and the fields that a caller may mistake for it. */
+/** The id of a send: what a caller may pass, and the names that a caller may mistake for it. */
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { SEND_ID_BYTES_MAX } from '@seriatim/protocol';
 import { accepting, invalidArgument } from './arguments.ts';
-import { emitWarning } from './standard-error.ts';
 
 /**
  * 1 to 256 bytes of UTF-8. A whole number counts as its digits. `undefined` and `null` mean no id,
@@ -20,7 +19,6 @@ const idText = accepting<string | number | bigint>(
   'a string or a whole number',
   (value) => typeof value === 'string' || typeof value === 'bigint' || Number.isSafeInteger(value),
 );
-const warnedFields = new Set<string>();
 
 /** Gives undefined for no id. Throws INVALID_ARGUMENT. */
 export function sendId(given: unknown, field: string): string | undefined {
@@ -42,28 +40,3 @@ export const meansId = (name: string): boolean => OTHER_NAMES.test(name.toLowerC
 
 /** The name of a timer that has none. A repeat must name the timer that the first call has set. */
 export const timerNameOf = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 32);
-
-/** Warns once for each field of the caller's messages that looks like an id. */
-export function warnAboutIdFields(messages: readonly Readonly<Record<string, unknown>>[]): void {
-  try {
-    // Each field is read by its name, because a search through all fields would be slow.
-    for (const message of messages) {
-      if (message['id'] !== undefined) warnOnce('id');
-      if (message['idempotencyKey'] !== undefined) warnOnce('idempotencyKey');
-      // A forwarded message has an id of its own, which is computed only if it is read.
-      if (message['routeEpoch'] === undefined && message['messageId'] !== undefined) warnOnce('messageId');
-      if (message['deduplicationId'] !== undefined) warnOnce('deduplicationId');
-      if (message['MessageDeduplicationId'] !== undefined) warnOnce('MessageDeduplicationId');
-      if (message['jobId'] !== undefined) warnOnce('jobId');
-    }
-  } catch {
-    // The send does not need these fields, so a getter that throws must not fail it.
-  }
-}
-
-function warnOnce(field: string): void {
-  if (warnedFields.has(field)) return;
-  warnedFields.add(field);
-  const advice = 'to store a repeated send only once, pass the option "id": send(topic, message, { id })';
-  emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
-}

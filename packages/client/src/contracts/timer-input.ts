@@ -1,7 +1,7 @@
 /** Checks a caller's timers. The broker would refuse a whole request for one wrong timer. */
 import { Buffer } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
-import { isDate, isMap, isUint8Array } from 'node:util/types';
+import { isDate } from 'node:util/types';
 import {
   GROUP_TIMER_BYTES_MAX,
   GROUP_TIMERS_MAX,
@@ -33,21 +33,11 @@ export interface TimerInput {
   readonly shared?: boolean;
 }
 
-/** Why the field `timers` is ignored. A field's name means that this field of a timer is wrong. */
-export type IgnoreReason = 'own field' | 'no names' | 'no timer' | 'unknown field' | (typeof FIELDS)[number];
-
-/** What the field `timers` of a message asks for. `changes` is never empty. */
-export type TimersField =
-  | { readonly type: 'none' }
-  | { readonly type: 'changes'; readonly changes: readonly TimerInput[] }
-  | { readonly type: 'ignored'; readonly reason: IgnoreReason; readonly advice: string };
-
 type Given = Readonly<Record<string, unknown>>;
 type ContentReader = (timer: Given) => ContentInput;
 
 const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'] as const;
 const STEP_FIELDS = [...FIELDS, 'shared'];
-const NO_TIMERS = 'to change timers, give { after, value }, { at, value } or null for each name';
 const DAYS = `${TIMER_MILLISECONDS_MAX / 86_400_000} days`;
 const isWithin = (value: unknown, least: number, most: number): boolean =>
   typeof value === 'number' && value >= least && value <= most;
@@ -69,59 +59,8 @@ const dueTime = accepting<number>(
   (value) => isWithin(value, TIMER_AT_MIN, Date.now() + TIMER_MILLISECONDS_MAX),
 );
 
-/**
- * Reads the field `timers` of a message. A program can have a field of its own with that name, so
- * a value of another form is ignored. This throws only for a timer with a `value` and a bad or
- * missing time, and for timers that break a limit.
- */
-export function readTimersField(given: unknown, contentOf: ContentReader): TimersField {
-  const candidates = candidatesIn(given);
-  const onlyCancels = isPlain(given) && Object.values(given).every((one) => one === null);
-  if (candidates.length === 0 && !onlyCancels)
-    return { type: 'ignored', reason: 'own field', advice: NO_TIMERS };
-  try {
-    const changes = readTimers(given, contentOf);
-    return changes.length === 0 ? { type: 'none' } : { type: 'changes', changes };
-  } catch (error) {
-    if (!(error instanceof SeriatimError) || candidates.some(hasBadTime)) throw error;
-    const isBadName = isPlain(given) && error.details['field'] === 'timers';
-    if (error.code !== 'INVALID_ARGUMENT' || isBadName) throw error;
-    return { type: 'ignored', reason: ignoreReasonOf(error), advice: error.message };
-  }
-}
-
-function ignoreReasonOf({ details: { field, timer } }: SeriatimError): IgnoreReason {
-  if (timer === undefined) return field === 'timers' ? 'no names' : 'no timer';
-  const [root] = String(field).split(/[.[]/);
-  return FIELDS.find((known) => known === root) ?? 'unknown field';
-}
-
-/**
- * The objects with a `value` and a time, wherever a caller might have put a timer. A named entry
- * with text or bytes as its `value` needs no time to count, because its time may be misspelt.
- */
-function candidatesIn(given: unknown): Given[] {
-  const isCandidate = (one: unknown): one is Given =>
-    isPlain(one) && 'value' in one && ('after' in one || 'at' in one);
-  const hasContent = (one: unknown): one is Given =>
-    isPlain(one) && (typeof one['value'] === 'string' || isUint8Array(one['value']));
-  if (isPlain(given)) {
-    const entries = Object.values(given);
-    return [...[given, ...entries].filter(isCandidate), ...entries.filter(hasContent)];
-  }
-  return Array.isArray(given) || isMap(given) ? [...given.values()].filter(isCandidate) : [];
-}
-
-function hasBadTime(timer: Given): boolean {
-  try {
-    timeOf(timer);
-    return false;
-  } catch {
-    return true;
-  }
-}
-
-function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] {
+/** Reads the field `timers` of a message. */
+export function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] {
   const timers = Object.entries(byName(given, 'timers')).map(([name, timer]) => {
     const field = `timers.${timerName(name, 'timers')}`;
     if (timer === undefined) throw invalidArgument(field, 'it is undefined; give a timer, or null to cancel');
@@ -148,7 +87,7 @@ function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] {
 /** Reads the argument of `schedule`, or without `contentOf` that of `cancelTimer`. */
 export function readSoleTimer(given: Given, contentOf?: ContentReader, id?: string): TimerInput {
   const { name = contentOf && (id === undefined ? randomUUID() : timerNameOf(id)) } = given;
-  if (contentOf === undefined) return { name: timerName(name, 'name') };
+  if (contentOf === undefined) return { name: timerName(only(given, ['group', 'name'])['name'], 'name') };
   return readTimer(timerName(name, 'name'), only(given, ['group', 'name', ...FIELDS]), contentOf);
 }
 

@@ -4,14 +4,15 @@ import {
   accepting,
   type Check,
   callback,
+  duration,
+  fields,
   flag,
-  fromDuration,
   invalidArgument,
+  nested,
   object,
   optional,
   text,
 } from '../contracts/arguments.ts';
-import { knownFields } from '../contracts/known-fields.ts';
 import { checkSchema } from '../typed/schema-check.ts';
 import type { StandardSchema } from '../typed/standard-schema.ts';
 import { isMethodName } from './envelope.ts';
@@ -58,19 +59,15 @@ const schema: Check<StandardSchema> = (value, field) => {
   return value as StandardSchema;
 };
 const positive = accepting<number>('a time above 0', (value) => typeof value === 'number' && value > 0);
-const duration: Check<number> = (value, field) => positive(fromDuration(value, field), field);
+const time = duration(positive);
 
-/** An unknown field is refused: a misspelt `internal` would offer the method to every visitor. */
-const METHOD = knownFields<Omit<CheckedMethod, 'name'>>(
-  {
-    input: (value, field) => schema(value ?? NO_INPUT, field),
-    output: optional(schema),
-    internal: (value, field) => flag(value ?? false, field),
-  },
-  { isNested: true },
-);
+const METHOD = nested<Omit<CheckedMethod, 'name'>>({
+  input: (value, field) => schema(value ?? NO_INPUT, field),
+  output: optional(schema),
+  internal: (value, field) => flag(value ?? false, field),
+});
 
-const DEFINITION = knownFields<{
+const DEFINITION = fields<{
   state: StandardSchema;
   methods: object;
   idWindow: number;
@@ -78,9 +75,9 @@ const DEFINITION = knownFields<{
 }>({
   state: schema,
   methods: object,
-  idWindow: (value, field) => duration(text(value ?? DEFAULT_ID_WINDOW, field), field),
+  idWindow: (value, field) => time(text(value ?? DEFAULT_ID_WINDOW, field), field),
   retryFor: (value, field) =>
-    value === 'forever' ? Number.POSITIVE_INFINITY : duration(value ?? DEFAULT_RETRY_FOR, field),
+    value === 'forever' ? Number.POSITIVE_INFINITY : time(value ?? DEFAULT_RETRY_FOR, field),
 });
 
 /** Throws INVALID_ARGUMENT. */

@@ -34,9 +34,9 @@ export class EntitySetup {
 
   async ensureEntity(): Promise<void> {
     const { name, idWindowMs, retryForMilliseconds } = this.#definition;
-    await this.#admin.topics.ensure({ name, idWindowMs }, QUIET);
+    await this.#admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` }, QUIET);
     try {
-      await this.#ensureSubscription(name, { retryForMilliseconds });
+      await this.#ensureSubscription(name, { retryFor: retryForMilliseconds });
     } catch (error) {
       if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
       await this.#ensureSubscription(name, { maxDeliveries: DELIVERIES_WITHOUT_RETRY_FOR });
@@ -78,7 +78,7 @@ export class EntitySetup {
 
   async #ensureSubscription(
     target: string,
-    retries: { readonly retryForMilliseconds?: number; readonly maxDeliveries?: number },
+    retries: { readonly retryFor?: number; readonly maxDeliveries?: number },
   ): Promise<void> {
     const place = { topic: this.#definition.name, name: ENTITY_SUBSCRIPTION };
     const settings = { steps: true, timersInOrder: true, emitsTo: [target], ...retries };

@@ -48,7 +48,7 @@ export async function startWorker(
   const running = consumer.run(
     (message, step) => router.handle(message as DeliveredMessage, step as OpenStep),
     {
-      handlerTimeoutMilliseconds: DEFAULT_HANDLER_TIMEOUT_MILLISECONDS,
+      handlerTimeout: DEFAULT_HANDLER_TIMEOUT_MILLISECONDS,
       ...options,
     },
   );

@@ -37,13 +37,13 @@ export class MethodCaller {
     const checked = readCallOptions(given, ['id']);
     const options = {
       id: checked.id,
-      timeoutMilliseconds: checked.timeoutMilliseconds ?? DEFAULT_PRODUCER_CONFIG.timeoutMilliseconds,
+      timeout: checked.timeoutMilliseconds ?? DEFAULT_PRODUCER_CONFIG.timeout,
       signal: given?.signal,
       independent: true,
       schema: this.#replySchema,
     };
     const message = { group: key, value: { call: this.name, input: sortedInput(this.#method, input) } };
-    const deadline = clock.now() + options.timeoutMilliseconds;
+    const deadline = clock.now() + options.timeout;
     for (;;) {
       try {
         const { output, refusal } = await this.#topic.call(ENTITY_SUBSCRIPTION, message, options);
@@ -57,7 +57,7 @@ export class MethodCaller {
         if (!isMissing(error) || !hasTime) throw this.#explained(error);
       }
       await this.#cluster.sleep(MISSING_PAUSE_MILLISECONDS);
-      options.timeoutMilliseconds = deadline - clock.now();
+      options.timeout = deadline - clock.now();
     }
   }
 

@@ -72,7 +72,7 @@ export class Gatherer {
     this.#open.delete(topic);
     gathered.cancel();
     const { messages, waiters, ids, bytes, kind } = gathered;
-    const { timeoutMilliseconds } = this.#config;
+    const { timeout: timeoutMilliseconds } = this.#config;
     const deadline = this.#clock.now() + timeoutMilliseconds;
     const { groups } = messages;
     const order = {
@@ -113,10 +113,10 @@ export class Gatherer {
     const flush = (): void => {
       if (this.#open.get(topic) === gathered) this.flush(topic);
     };
-    const { lingerMilliseconds } = this.#config;
+    const { linger } = this.#config;
     // A `call` never lingers.
-    if (lingerMilliseconds === 0 || kind !== 'send') this.#clock.soon(flush);
-    else gathered.cancel = this.#clock.schedule(lingerMilliseconds, flush, 'pause');
+    if (linger === 0 || kind !== 'send') this.#clock.soon(flush);
+    else gathered.cancel = this.#clock.schedule(linger, flush, 'pause');
     return gathered;
   }
 }

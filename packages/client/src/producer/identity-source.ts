@@ -122,7 +122,7 @@ export class IdentitySource {
   }
 
   #init(): Promise<IssuedIdentity> {
-    const limits = { timeoutMilliseconds: ROUND_MILLISECONDS };
+    const limits = { timeout: ROUND_MILLISECONDS };
     return this.#cluster.retrying('InitProducer', limits, async ({ connection }) => {
       try {
         const answer = await connection.call('InitProducer', {}, ATTEMPT_MILLISECONDS);
@@ -141,7 +141,7 @@ export class IdentitySource {
    * when the producer asks for its first group there.
    */
   async #open(producerName: string): Promise<IssuedIdentity> {
-    const limits = { timeoutMilliseconds: ROUND_MILLISECONDS };
+    const limits = { timeout: ROUND_MILLISECONDS };
     const question = { producerName, epoch: 0, producerId: 0, groups: [], instance: this.#instance };
     return this.#cluster.retrying('OpenWriter', limits, async ({ connection }) => {
       // The request needs a topic; any one will do.

@@ -178,7 +178,7 @@ export class LaneOpener {
   ): Promise<OpenWriterResponse> {
     const writer = { producerName: this.#producerName, producerId, epoch, instance: '', previousEpoch: 0 };
     const request = { ...writer, topic, groups };
-    const limits = { timeoutMilliseconds };
+    const limits = { timeout: timeoutMilliseconds };
     const fence = this.#fenced.get(topic) === generation ? [] : [{ ...request, groups: [] }];
     let last: OpenWriterResponse | null = null;
     for (const one of [...fence, request]) {

@@ -19,7 +19,6 @@ import {
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { toSeriatimError, UnreachableError } from '../contracts/error.ts';
-import type { LegacyContent } from '../contracts/legacy.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
 import { RecentMap } from '../runtime/recent-map.ts';
 import { topicName } from './producer-core.ts';
@@ -44,7 +43,7 @@ const NO_GROUP: Buffer = Buffer.alloc(0);
 const WITHOUT_GROUP = { shared: { group: undefined } };
 const partitionNumber = wholeNumber(0, 0xffff_ffff);
 const callOptions = optionsOf<CallOptions>({
-  timeoutMilliseconds: optionalTimeout,
+  timeout: optionalTimeout,
   signal: optional(abortSignal),
 });
 
@@ -64,7 +63,7 @@ export class PartitionProducer extends ClusterClient {
   async send(
     topic: string,
     partition: number,
-    messages: readonly (MessageContent | LegacyContent)[],
+    messages: readonly MessageContent[],
     options: CallOptions = {},
   ): Promise<PartitionReceipt> {
     topicName(topic, 'topic');

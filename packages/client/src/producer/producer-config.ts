@@ -9,26 +9,24 @@ import {
   accepting,
   type Checks,
   choice,
-  type Durations,
+  duration,
   fields,
   flag,
   invalidArgument,
   optional,
   options,
   orDigits,
-  warnIgnored,
+  type WithDurations,
   wholeNumber,
 } from '../contracts/arguments.ts';
-import { hasIndependent, INDEPENDENT_ADVICE } from '../contracts/independent.ts';
-import { type LegacyProducerOption, withOldField } from '../contracts/legacy.ts';
 
-/** Limits of a producer. */
-export interface ProducerConfig extends LegacyProducerOption {
+/** Limits of a producer. Times are in milliseconds. */
+export interface ProducerConfig {
   /**
    * Time for a call to be settled, retries included.
    * @defaultValue 30,000
    */
-  readonly timeoutMilliseconds: number;
+  readonly timeout: number;
   /**
    * Use a producer id and sequences, so that no retry stores a message twice. With false, the
    * producer does not retry after an unknown outcome, even if the send has an id.
@@ -49,13 +47,13 @@ export interface ProducerConfig extends LegacyProducerOption {
    * not match the topic's setting: no retry stores a message twice.
    * @defaultValue 86,400,000, which is 24 hours
    */
-  readonly groupTtlMilliseconds: number;
+  readonly groupTtl: number;
   /**
    * How long single messages are collected, unless one of the next two limits is reached first. 0:
    * until the end of the event loop's turn. Longer times make larger batches at low rates.
    * @defaultValue 0
    */
-  readonly lingerMilliseconds: number;
+  readonly linger: number;
   /**
    * Maximum number of collected messages.
    * @defaultValue 8,192
@@ -95,7 +93,7 @@ export interface ProducerConfig extends LegacyProducerOption {
    * node. A request of more than 512 KiB gets more time, in proportion.
    * @defaultValue 10,000
    */
-  readonly attemptTimeoutMilliseconds: number;
+  readonly attemptTimeout: number;
   /**
    * Number of groups that the producer remembers. Above it, the producer takes a new identity and
    * forgets the groups without pending messages. Halted groups stay, and do not count. The same
@@ -144,42 +142,41 @@ export interface ProducerConfig extends LegacyProducerOption {
 }
 
 /** The limits of a producer that differ from `DEFAULT_PRODUCER_CONFIG`. */
-export interface ProducerSettings extends Partial<ProducerConfig>, Durations<keyof ProducerConfig> {}
+export interface ProducerSettings
+  extends WithDurations<ProducerConfig, 'timeout' | 'groupTtl' | 'linger' | 'attemptTimeout'> {}
 
 /** The defaults. */
-export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze(
-  withOldField(
-    {
-      timeoutMilliseconds: 30_000,
-      idempotent: true,
-      producerName: null,
-      groupTtlMilliseconds: 24 * 60 * 60 * 1000,
-      lingerMilliseconds: 0,
-      lingerMessagesMax: 8_192,
-      lingerBytesMax: 256 * 1024,
-      requestBytesTarget: 512 * 1024,
-      requestMessagesMax: 16_384,
-      requestsPerNodeMax: 4,
-      inFlightBytesMax: 8 * 1024 * 1024,
-      attemptTimeoutMilliseconds: 10_000,
-      lanesMax: 1_000_000,
-      pendingMessagesMax: 1_000_000,
-      pendingBytesMax: 64 * 1024 * 1024,
-      whenFull: 'wait',
-      waitingMessagesMax: 1_000_000,
-      waitingBytesMax: 64 * 1024 * 1024,
-      messageBytesMax: DEFAULT_LIMITS.messageBytesMax,
-      groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
-    } satisfies ProducerConfig & Partial<ProduceLimits>,
-    'withoutOrdered',
-    'refuse',
-  ),
-);
+export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({
+  timeout: 30_000,
+  idempotent: true,
+  producerName: null,
+  groupTtl: 24 * 60 * 60 * 1000,
+  linger: 0,
+  lingerMessagesMax: 8_192,
+  lingerBytesMax: 256 * 1024,
+  requestBytesTarget: 512 * 1024,
+  requestMessagesMax: 16_384,
+  requestsPerNodeMax: 4,
+  inFlightBytesMax: 8 * 1024 * 1024,
+  attemptTimeout: 10_000,
+  lanesMax: 1_000_000,
+  pendingMessagesMax: 1_000_000,
+  pendingBytesMax: 64 * 1024 * 1024,
+  whenFull: 'wait',
+  waitingMessagesMax: 1_000_000,
+  waitingBytesMax: 64 * 1024 * 1024,
+  messageBytesMax: DEFAULT_LIMITS.messageBytesMax,
+  groupBytesMax: DEFAULT_LIMITS.groupBytesMax,
+} satisfies ProducerConfig & Partial<ProduceLimits>);
 
 const count = optional(orDigits(wholeNumber(1)));
+const time = optional(duration(wholeNumber(1)));
 const CONFIG_CHECKS = {
   ...Object.fromEntries(Object.keys(DEFAULT_PRODUCER_CONFIG).map((name) => [name, count])),
-  lingerMilliseconds: optional(orDigits(wholeNumber(0))),
+  timeout: time,
+  groupTtl: time,
+  attemptTimeout: time,
+  linger: optional(duration(wholeNumber(0))),
   idempotent: optional(flag),
   whenFull: optional(choice('wait', 'refuse')),
   producerName: optional(
@@ -187,25 +184,21 @@ const CONFIG_CHECKS = {
   ),
 } as Checks<Partial<ProducerConfig>>;
 
-/** The cluster connection checks these, and a producer with a shared cluster needs none. */
+/** The cluster connection checks these. */
 const CONNECTION_CHECKS = Object.fromEntries(
   Object.keys(CLUSTER_CHECKS).map((name) => [name, (value: unknown) => value]),
 ) as unknown as Checks<ClusterOptions>;
 
 type Shared = { readonly cluster?: ClusterConnection | undefined };
-const configOptions = options<Partial<ProducerConfig>>(CONFIG_CHECKS, ['withoutOrdered', 'independent']);
-const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>(
-  {
-    ...CONFIG_CHECKS,
-    ...CONNECTION_CHECKS,
-    cluster: optional(sharedCluster),
-  },
-  ['withoutOrdered', 'independent'],
-);
+const configOptions = options<Partial<ProducerConfig>>(CONFIG_CHECKS);
+const producerOptions = fields<Partial<ProducerConfig> & ClusterOptions & Shared>({
+  ...CONFIG_CHECKS,
+  ...CONNECTION_CHECKS,
+  cluster: optional(sharedCluster),
+});
 
 /** Combines limits with the defaults. Throws INVALID_ARGUMENT with the name of an invalid one. */
 export function producerConfigOf(given: unknown): ProducerConfig {
-  warnAboutIndependent(given);
   const config = { ...DEFAULT_PRODUCER_CONFIG, ...configOptions(given, 'options') };
   if (config.producerName !== null && !config.idempotent) {
     throw invalidArgument('producerName', 'it needs an idempotent producer');
@@ -217,8 +210,10 @@ export function producerConfigOf(given: unknown): ProducerConfig {
 export function producerOptionsOf(
   given: unknown,
 ): Shared & { readonly config: ProducerConfig; readonly connection: ClusterOptions } {
-  warnAboutIndependent(given);
   const { cluster, ...rest } = producerOptions(given, 'options');
+  const unused = Object.keys(rest).find((name) => name in CONNECTION_CHECKS);
+  if (cluster !== undefined && unused !== undefined)
+    throw invalidArgument(unused, 'a shared cluster has its own; pass it to new Cluster()');
   const part = (checks: object): unknown =>
     Object.fromEntries(Object.entries(rest).filter(([name]) => name in checks));
   return {
@@ -226,9 +221,4 @@ export function producerOptionsOf(
     config: producerConfigOf(part(CONFIG_CHECKS)),
     connection: part(CONNECTION_CHECKS) as ClusterOptions,
   };
-}
-
-function warnAboutIndependent(given: unknown): void {
-  if (hasIndependent(given))
-    warnIgnored('independent', 'it is no setting of a producer', `; ${INDEPENDENT_ADVICE}`);
 }

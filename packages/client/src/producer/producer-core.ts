@@ -1,10 +1,17 @@
 import { EventEmitter } from 'node:events';
 import { type CallArguments, Caller } from '../calls/caller.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { accepting, flag, list, optional, options, text } from '../contracts/arguments.ts';
+import {
+  accepting,
+  flag,
+  type InMilliseconds,
+  list,
+  optional,
+  options,
+  text,
+} from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { Receipt, TimerReceipt } from '../contracts/message.ts';
-import { warnAboutIdFields } from '../contracts/send-id.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
@@ -25,9 +32,9 @@ export type TimeLimit = Omit<SendOptions, 'signal' | 'id' | 'independent'>;
 /** Options of a producer's `close`. */
 export interface ProducerCloseOptions extends TimeLimit {
   /**
-   * True: `close` throws if a message fails that was pending when it was called. The error has the
-   * code of the first such message, and their number in `details.lost`.
-   * @defaultValue false
+   * `close` throws if a message fails that was pending when it was called. The error has the code
+   * of the first such message, and their number in `details.lost`. False: only the sends fail.
+   * @defaultValue true
    */
   readonly throwIfLost?: boolean | undefined;
 }
@@ -37,9 +44,9 @@ export const topicName: (value: unknown, field: string) => string = accepting(
   'the name of a topic',
   (value) => typeof value === 'string' && value !== '',
 );
-const timeLimit = options<TimeLimit>({ timeoutMilliseconds: optionalTimeout });
-const closeOptions = options<ProducerCloseOptions>({
-  timeoutMilliseconds: optionalTimeout,
+const timeLimit = options<InMilliseconds<TimeLimit, 'timeout'>>({ timeout: optionalTimeout });
+const closeOptions = options<InMilliseconds<ProducerCloseOptions, 'timeout'>>({
+  timeout: optionalTimeout,
   throwIfLost: optional(flag),
 });
 const groupNames = list(text);
@@ -97,11 +104,10 @@ export class ProducerCore {
       subscription,
       options,
       readerFor,
-      defaultMilliseconds: this.#config.timeoutMilliseconds,
+      defaultMilliseconds: this.#config.timeout,
     };
     return Caller.of(this.#cluster).call(call, (order, waiter) => {
       const validate: SendArguments['validate'] = (messages) => {
-        if (order.isIdMadeUp) warnAboutIdFields(given.messages as Record<string, unknown>[]);
         const own = given.validate?.(messages) ?? null;
         if (own instanceof SeriatimError) return own;
         return firstObjection(own, order.objection(messages[0]?.group as string));
@@ -117,7 +123,7 @@ export class ProducerCore {
     receipt: unknown,
   ): Promise<Reply> {
     this.#requireOpen(given.topic);
-    const defaultMilliseconds = this.#config.timeoutMilliseconds;
+    const defaultMilliseconds = this.#config.timeout;
     return Caller.of(this.#cluster).reply({ ...given, defaultMilliseconds }, receipt);
   }
 
@@ -125,13 +131,13 @@ export class ProducerCore {
     this.#requireOpen(topic);
     const names = groupNames(groups, 'groups');
     for (const [index, name] of names.entries()) checkGroup(name, index, this.#config.groupBytesMax, 'group');
-    const { timeoutMilliseconds = this.#config.timeoutMilliseconds } = timeLimit(limit, 'options');
+    const { timeout = this.#config.timeout } = timeLimit(limit, 'options');
     const { opener, lanes } = this.loop;
     if (opener === null) {
       throw new SeriatimError('INVALID_ARGUMENT', 'positions need a producer with a producerName');
     }
     lanes.topic(topic);
-    return opener.positions(topic, names, timeoutMilliseconds);
+    return opener.positions(topic, names, timeout);
   }
 
   resumeGroup(topic: string, group: string): boolean {
@@ -146,12 +152,12 @@ export class ProducerCore {
   }
 
   async close(given: unknown): Promise<void> {
-    const { timeoutMilliseconds, throwIfLost = false } = closeOptions(given, 'options');
+    const { timeout, throwIfLost = true } = closeOptions(given, 'options');
     this.#closed = true;
     let cancel = (): void => {};
-    if (timeoutMilliseconds !== undefined) {
+    if (timeout !== undefined) {
       this.loop.calls.stopGivingWay();
-      cancel = this.#cluster.clock.schedule(Math.max(0, timeoutMilliseconds), () => this.abort());
+      cancel = this.#cluster.clock.schedule(Math.max(0, timeout), () => this.abort());
     }
     this.loop.gatherer.flushAll();
     const errors = await this.loop.calls.comingErrors();

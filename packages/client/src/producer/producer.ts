@@ -8,7 +8,6 @@ import {
   type ClusterOptions,
   type ConnectOptions,
 } from '../connection/cluster-connection.ts';
-import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import { GUARD_SENDS } from './guarded-sends.ts';
@@ -80,12 +79,10 @@ export class OrderedProducer {
     Object.defineProperty(this, GUARD_SENDS, { value: loop.guardSends.bind(loop) });
   }
 
-  /** @deprecated Name the field `group`. */
-  send(topic: string, message: LegacyMessage, options?: GroupSendOptions): Promise<Receipt>;
   /**
    * Sends one message, or an array of messages of any groups. Do not await each call before the
    * next: the producer combines overlapping calls into few requests (see
-   * {@link ProducerConfig.lingerMilliseconds}). The messages of a group keep the order of the
+   * {@link ProducerConfig.linger}). The messages of a group keep the order of the
    * calls. If your own code may repeat the call, pass {@link SendOptions.id}. Throws a
    * {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
    */
@@ -104,19 +101,13 @@ export class OrderedProducer {
   send(topic: string, message: Sent, options?: GroupSendOptions): Promise<Receipt>;
   send(
     topic: string,
-    message: OrderedMessage | LegacyMessage | readonly OrderedMessage[],
+    message: OrderedMessage | readonly OrderedMessage[],
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
     if (Array.isArray(message)) return this.sendOrderedMessages(topic, message, options);
     return this.#core.send({ topic, messages: [message], options, gathers: true }, receiptOf);
   }
 
-  /** @deprecated Name the field `group`. */
-  sendOrderedMessages(
-    topic: string,
-    messages: readonly LegacyMessage[],
-    options?: SendOptions,
-  ): Promise<readonly Receipt[]>;
   /**
    * Sends messages of any groups. When all are stored, it resolves with their receipts, in the
    * order of `messages`. Throws the first failed message's {@link SeriatimError}, whose
@@ -130,8 +121,7 @@ export class OrderedProducer {
     topic: string,
     messages: readonly Sent[],
     options?: SendOptions,
-  ): Promise<readonly Receipt[]>;
-  sendOrderedMessages(topic: string, messages: unknown, options?: SendOptions): Promise<readonly Receipt[]> {
+  ): Promise<readonly Receipt[]> {
     return this.#core.send({ topic, messages, options }, receiptsOf);
   }
 
@@ -150,21 +140,18 @@ export class OrderedProducer {
   sendMessageGroupBatch(
     topic: string,
     messageGroup: string,
-    messages: readonly (MessageContent | LegacyContent | (MessageContent & WithTimers))[],
+    messages: readonly (MessageContent | (MessageContent & WithTimers))[],
     options: GroupSendOptions = {},
   ): Promise<readonly Receipt[]> {
     return this.#core.send({ topic, messages, options, shared: { group: messageGroup } }, receiptsOf);
   }
 
-  /** @deprecated Name the field `group`. */
-  sendSettled(topic: string, messages: readonly LegacyMessage[], options?: SendOptions): Promise<SendResult>;
   /**
    * The fastest way to send many messages. It resolves when each message is stored or has failed,
    * and gives the results of all. It throws only if nothing was sent: for example because a message
    * is too large, or the producer is full or closed.
    */
-  sendSettled(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<SendResult>;
-  sendSettled(topic: string, messages: unknown, options?: SendOptions): Promise<SendResult> {
+  sendSettled(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<SendResult> {
     return this.#core.send({ topic, messages, options }, (result) => result);
   }
 
@@ -283,8 +270,8 @@ export class OrderedProducer {
 
   /**
    * Takes no more messages, waits until all pending ones are settled, and closes. After the time
-   * limit, if there is one, the remaining messages fail with CLOSED. Pass `throwIfLost` if you do
-   * not await each send.
+   * limit, if there is one, the remaining messages fail with CLOSED. Throws if a pending message
+   * fails: see {@link ProducerCloseOptions.throwIfLost}.
    */
   close(options: ProducerCloseOptions = {}): Promise<void> {
     return this.#core.close(options);

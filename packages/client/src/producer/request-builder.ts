@@ -89,7 +89,7 @@ export class RequestBuilder {
     this.#config = config;
     this.#writer = writer;
     this.#now = now;
-    this.#attemptMilliseconds = config.attemptTimeoutMilliseconds;
+    this.#attemptMilliseconds = config.attemptTimeout;
     this.#bytesMax = Math.min(config.requestBytesTarget, bytesMax);
     writer.reset();
   }
@@ -136,7 +136,7 @@ export class RequestBuilder {
     }
     if (run.timeouts > 0) {
       // A slow link may need more time than one attempt has.
-      const doubled = this.#config.attemptTimeoutMilliseconds * 2 ** run.timeouts;
+      const doubled = this.#config.attemptTimeout * 2 ** run.timeouts;
       const allowed = Math.min(doubled, run.first.call.order.timeoutMilliseconds);
       this.#attemptMilliseconds = Math.max(this.#attemptMilliseconds, allowed);
     }

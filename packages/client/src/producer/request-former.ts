@@ -77,8 +77,8 @@ export class RequestFormer {
     this.#lanes = lanes;
     this.#opener = opener;
     this.#calls = calls;
-    this.#window = new SendWindow(config.attemptTimeoutMilliseconds);
-    this.#uploadTurn = new UploadTurn(config.attemptTimeoutMilliseconds);
+    this.#window = new SendWindow(config.attemptTimeout);
+    this.#uploadTurn = new UploadTurn(config.attemptTimeout);
   }
 
   /** Gives all requests that can be sent now. New runs use `identity`. */
@@ -245,7 +245,7 @@ export class RequestFormer {
   #uploadsTo(link: NodeLink): Uploads {
     let uploads = this.#uploads.get(link);
     if (uploads === undefined) {
-      uploads = new Uploads(link.connection, this.#config.attemptTimeoutMilliseconds);
+      uploads = new Uploads(link.connection, this.#config.attemptTimeout);
       this.#uploads.set(link, uploads);
     }
     return uploads;
@@ -307,7 +307,7 @@ export class RequestFormer {
   /** Fails a run whose outcome has been unknown for longer than the producer retries. */
   #expires({ run }: Lane): boolean {
     if (run === null || !run.unknown) return false;
-    const limit = this.#config.groupTtlMilliseconds / 2;
+    const limit = this.#config.groupTtl / 2;
     if (this.#cluster.clock.now() - run.firstSentAt <= limit) return false;
     const { code, message } = run.refusal ?? { code: 'DEADLINE', message: 'no answer' };
     const text = `${message}; it is not retried later than ${limit} ms after its first attempt`;

@@ -8,18 +8,15 @@ import {
 import {
   abortSignal,
   type Duration,
-  durationIn,
+  duration,
   invalidArgument,
   milliseconds,
   object,
   optional,
-  orDigits,
-  warnIgnored,
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { asksForIndependence, readIndependent } from '../contracts/independent.ts';
-import { groupOf } from '../contracts/legacy.ts';
 import type { Receipt } from '../contracts/message.ts';
 import {
   groupProblem,
@@ -29,7 +26,7 @@ import {
   unreadable,
 } from '../contracts/message-input.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { meansId, type SendId, sendId, warnAboutIdFields } from '../contracts/send-id.ts';
+import { meansId, type SendId, sendId } from '../contracts/send-id.ts';
 import { EncodedMessages, idBytes, timerBytes } from './encoded-messages.ts';
 import type { GatheredKind, Gatherer } from './gatherer.ts';
 import type { ProducerConfig } from './producer-config.ts';
@@ -66,8 +63,6 @@ export interface SendOptions {
   readonly independent?: boolean | undefined;
   /** @defaultValue the producer's */
   readonly timeout?: Duration | undefined;
-  /** {@link timeout} as a number. */
-  readonly timeoutMilliseconds?: number | undefined;
   /**
    * Gives the call up. Messages that were already sent may be stored; the error's outcome is then
    * `unknown`.
@@ -95,6 +90,7 @@ export interface GroupSendOptions extends SendOptions {
 /** The options of a send after their checks. */
 interface CheckedOptions extends Omit<GroupSendOptions, 'id' | 'timeout'> {
   readonly id: string | undefined;
+  readonly timeoutMilliseconds?: number | undefined;
   /** True if the caller gave no options, or an id and at most `independent`. */
   readonly isPlain: boolean;
 }
@@ -128,20 +124,13 @@ const GROUP_FRAMING_BYTES = 8;
 /** More than the bytes of a request with one run, without its messages and its topic's name. */
 const ENVELOPE_BYTES = 48;
 const NO_OPTIONS: CheckedOptions = { id: undefined, isPlain: true };
-const OPTION_NAMES: readonly string[] = [
-  'id',
-  'timeout',
-  'timeoutMilliseconds',
-  'signal',
-  'expectedSequence',
-  'independent',
-];
+const OPTION_NAMES: readonly string[] = ['id', 'timeout', 'signal', 'expectedSequence', 'independent'];
 const optionalSignal = optional(abortSignal);
 const sequence = wholeNumber();
 
 /** Checks a timeout. One that is computed from a deadline may have passed already. */
 export const optionalTimeout: (value: unknown, field: string) => number | undefined = optional(
-  orDigits(milliseconds(Number.NEGATIVE_INFINITY)),
+  duration(milliseconds(Number.NEGATIVE_INFINITY)),
 );
 
 /** The exact size of each message without its group, and their sum with all timers. */
@@ -180,7 +169,6 @@ export class SendIntake {
       options = readOptions(given.options);
       const { id, expectedSequence } = options;
       let messages: readonly MessageInput[] = readMessages(given.messages, given, id);
-      if (id === undefined) warnAboutIdFields(given.messages as Record<string, unknown>[]);
       if (sendChannel.hasSubscribers) {
         trace = traceSend(topic, messages, messageBytesMax, (expectedSequence ?? id) !== undefined);
         messages = trace.messages;
@@ -226,7 +214,7 @@ export class SendIntake {
     options: CheckedOptions,
     waiter: Waiter<SendResult>,
   ): SendCall {
-    const { id, signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
+    const { id, signal, expectedSequence, timeoutMilliseconds = this.#config.timeout } = options;
     this.#gatherer.flush(topic);
     const deadline = this.#clock.now() + timeoutMilliseconds;
     const order = {
@@ -354,19 +342,17 @@ function readOptions(given: unknown): CheckedOptions {
       const advice = meansId(unknown) ? 'name it "id"' : `there are ${OPTION_NAMES.join(', ')}`;
       throw invalidArgument(unknown, `no such option; ${advice}; nothing was sent`);
     }
-    const hasId = names.includes('id');
-    // Released clients accept an object whose class has an `id`, which may mean something else.
-    if (!hasId && 'id' in options) warnIgnored('id', 'it is no own, enumerable property', '; pass { id }');
-    const id = hasId ? sendId(options['id'], 'id') : undefined;
-    const hasLimit = 'timeout' in options || 'timeoutMilliseconds' in options || 'signal' in options;
+    const id = sendId(options['id'], 'id');
+    const hasLimit = 'timeout' in options || 'signal' in options;
     const independent = readIndependent(options);
-    if (hasId && !hasLimit && !('expectedSequence' in options)) return { id, isPlain: true, independent };
+    if ('id' in options && !hasLimit && !('expectedSequence' in options))
+      return { id, isPlain: true, independent };
     const { signal, expectedSequence: expected } = options;
     return {
       id,
       isPlain: false,
       independent,
-      timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
+      timeoutMilliseconds: optionalTimeout(options['timeout'], 'timeout'),
       signal: optionalSignal(signal, 'signal'),
       // Null is refused: a caller who lost the number must not write without the condition.
       expectedSequence: expected === undefined ? expected : sequence(expected, 'expectedSequence'),
@@ -413,7 +399,7 @@ export function checkGroup(group: string | undefined, index: number, limit: numb
 function validGroups(messages: unknown, limit: number): string[] {
   const groups = new Set<string>();
   for (const index of attempt(() => (Array.isArray(messages) ? Object.keys(messages) : [])) ?? []) {
-    const group = attempt(() => groupOf(Reflect.get(messages as object, index)) as string);
+    const group = attempt(() => Reflect.get(messages as object, index).group as string);
     if (groupProblem(group, limit) === null) groups.add(group as string);
   }
   return [...groups];

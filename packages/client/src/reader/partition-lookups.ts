@@ -1,10 +1,11 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { Duration } from '../contracts/arguments.ts';
 import { cancelledBy } from '../contracts/error.ts';
 
 /** A question for the partitions of a topic. */
 export interface PartitionQuestion {
   readonly topic: string;
-  readonly timeoutMilliseconds?: number | undefined;
+  readonly timeout?: Duration | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -47,9 +48,9 @@ export class PartitionLookups {
    * answer is newer than that moment. Rejects with a SeriatimError.
    */
   async find(question: PartitionQuestion, after = 0): Promise<readonly number[]> {
-    const { topic, timeoutMilliseconds, signal } = question;
+    const { topic, timeout, signal } = question;
     if (signal?.aborted === true) throw cancelledBy(signal);
-    const key = `${timeoutMilliseconds} ${topic}`;
+    const key = `${timeout} ${topic}`;
     const running = this.#running.get(key);
     const lookup = running !== undefined && running.number > after ? running : this.#begin(question);
     this.#running.set(key, lookup);
@@ -70,11 +71,11 @@ export class PartitionLookups {
     }
   }
 
-  #begin({ topic, timeoutMilliseconds }: PartitionQuestion): Lookup {
+  #begin({ topic, timeout }: PartitionQuestion): Lookup {
     const controller = new AbortController();
     const { signal } = controller;
     const answer = this.#cluster
-      .retrying('DescribeTopic', { timeoutMilliseconds, signal }, (attempt) =>
+      .retrying('DescribeTopic', { timeout, signal }, (attempt) =>
         attempt.connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds, signal),
       )
       .then(({ partitions }) => partitions.map(({ partition }) => partition));

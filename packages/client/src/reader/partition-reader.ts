@@ -11,7 +11,6 @@ import {
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { NodeLink } from '../connection/node-link.ts';
-import { warnIgnored } from '../contracts/arguments.ts';
 import {
   isRetryable,
   replacedCluster,
@@ -192,12 +191,6 @@ export class PartitionReader {
           : this.#inTime(stream));
         if (bytes === null || this.#closed) return true;
         onResponse();
-        if (isFirst && this.#olderNode !== null)
-          warnIgnored(
-            'onReset',
-            'a node is of an earlier release',
-            '; reads from it can miss a deletion, so upgrade all nodes',
-          );
         // All values are views of these bytes. A transfer to a thread would empty them.
         markAsUntransferable(bytes.buffer);
         const response = decodeFetchResponse(bytes);

@@ -18,8 +18,6 @@ import {
   object,
   optional,
   orDigits,
-  orIgnored,
-  warnIgnored,
   wholeNumber,
 } from '../contracts/arguments.ts';
 
@@ -84,14 +82,13 @@ const place = accepting<ReadFrom>(
   (value) => value === 'earliest' || value === 'latest' || isWhole(value),
 );
 
-/** Earlier releases ignored `after` and `last`, so a program can have fields with these names. */
 export const START_CHECKS: Checks<StartOptions> = {
   from: optional<NonNullable<StartOptions['from']>>((value, field) => {
     if (typeof value !== 'object' || value === null || !('time' in value)) return place(value, field);
     const given = value.time;
     return { time: time(isDate(given) ? given.getTime() : given, `${field}.time`) };
   }),
-  after: orIgnored<number | string | MessagePosition>((value, field) => {
+  after: optional<number | string | MessagePosition>((value, field) => {
     const inText = typeof value === 'string' ? POSITION_TEXT.exec(value)?.groups : undefined;
     if (inText === undefined && typeof value === 'string' && parsePosition(value) !== null) return value;
     if (inText === undefined && typeof value !== 'object') return plainSequence(value, field);
@@ -103,10 +100,10 @@ export const START_CHECKS: Checks<StartOptions> = {
       sequence: count(sequence, `${field}.sequence`),
     };
   }),
-  last: orIgnored(count),
+  last: optional(count),
 };
 
-/** Warns of the options that do not count. Throws INVALID_ARGUMENT for an offset alone. */
+/** Throws INVALID_ARGUMENT for options that don't fit together. */
 export function startOf(
   options: StartOptions & { readonly partition?: number | undefined; readonly group?: string | undefined },
 ): PositionedStart {
@@ -123,11 +120,11 @@ export function startOf(
   let chosen: keyof StartOptions | null = options.from === undefined ? null : 'from';
   for (const name of ['after', 'last'] as const) {
     if (options[name] === undefined) continue;
-    if (chosen !== null) warnIgnored(name, `"${chosen}" is given too`, '');
+    if (chosen !== null) throw invalidArgument(name, `"${chosen}" is given too`);
     else if (fits[name]) chosen = name;
     else if (name === 'after' && position?.partition !== undefined)
-      warnIgnored(name, 'it is a position in another partition', '');
-    else warnIgnored(name, 'it needs a group, and no partition', '');
+      throw invalidArgument(name, 'it is a position in another partition');
+    else throw invalidArgument(name, 'it needs a group, and no partition');
   }
   if (chosen === 'after' && position !== null) return { from: startAt(position), position: String(after) };
   if (chosen === 'after' && after !== undefined)

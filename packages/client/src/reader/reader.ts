@@ -1,15 +1,7 @@
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
-import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
+import { timeoutIn } from '../connection/cluster-connection.ts';
 import { refreshWithin } from '../connection/request-sender.ts';
-import {
-  callback,
-  type Durations,
-  fields,
-  flag,
-  optional,
-  orIgnored,
-  warnIgnored,
-} from '../contracts/arguments.ts';
+import { callback, type Duration, fields, flag, invalidArgument, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
@@ -35,7 +27,7 @@ export interface ReadReset {
 }
 
 /** What to read. */
-export interface ReadOptions extends StartOptions, Durations<'timeoutMilliseconds'> {
+export interface ReadOptions extends StartOptions {
   readonly topic: string;
   /**
    * Only this partition. A read of all partitions keeps the order within each partition, but not
@@ -94,7 +86,7 @@ export interface ReadOptions extends StartOptions, Durations<'timeoutMillisecond
    * attempt. Without `untilEnd`, waiting for new messages causes no timeout.
    * @defaultValue 30,000
    */
-  readonly timeoutMilliseconds?: number | undefined;
+  readonly timeout?: Duration | undefined;
 }
 
 /**
@@ -111,9 +103,9 @@ const READ = fields<ReadOptions>({
   partition: optional(partitionNumber),
   group: optional(nameText),
   ...START_CHECKS,
-  onRemoved: orIgnored(callback()),
-  onReset: orIgnored(callback()),
-  onPosition: orIgnored(callback()),
+  onRemoved: optional(callback()),
+  onReset: optional(callback()),
+  onPosition: optional(callback()),
   untilEnd: optional(flag),
 });
 
@@ -122,9 +114,9 @@ function readOptions(given: unknown): ReadOptions {
   const options = READ(given, 'options');
   // An empty group is often a missing id, and the read shows the data of all other groups.
   if (!options.group && (given as ReadOptions).group !== undefined)
-    warnIgnored('group', 'it is empty', '; the read gives the messages of all groups');
+    throw invalidArgument('group', 'it is empty; leave the option out to read all groups');
   if (options.onPosition !== undefined && options.onReset === undefined)
-    warnIgnored('onPosition', 'it needs "onReset"', '');
+    throw invalidArgument('onPosition', 'it needs "onReset"');
   startOf(options);
   return options;
 }
@@ -231,7 +223,7 @@ export class Reader extends ClusterClient {
     const lookups = PartitionLookups.of(this.cluster);
     const { begun } = lookups;
     try {
-      const milliseconds = options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS;
+      const milliseconds = timeoutIn(options);
       await refreshWithin(this.cluster, milliseconds, signal, options.topic);
       return isWholeTopic ? await lookups.find({ ...options, signal }, begun) : [options.partition];
     } catch (error) {
@@ -251,7 +243,7 @@ export class Reader extends ClusterClient {
       notices: options.onReset !== undefined,
       untilEnd: options.untilEnd ?? false,
       responseBytes: RESPONSE_BYTES,
-      timeoutMilliseconds: options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS,
+      timeoutMilliseconds: timeoutIn(options),
     });
     reader
       .run((progress) => queue.put({ type: 'batch', progress, partition }))

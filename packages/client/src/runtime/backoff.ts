@@ -2,15 +2,15 @@ import type { ClientClock } from '../contracts/ports.ts';
 
 /** Pauses between attempts, in milliseconds. */
 export interface BackoffConfig {
-  readonly firstMilliseconds: number;
-  readonly maxMilliseconds: number;
+  readonly first: number;
+  readonly max: number;
 }
 
 /**
  * An election takes a few hundred milliseconds. Longer pauses would make callers wait much longer
  * than that.
  */
-export const DEFAULT_BACKOFF: BackoffConfig = { firstMilliseconds: 20, maxMilliseconds: 200 };
+export const DEFAULT_BACKOFF: BackoffConfig = { first: 20, max: 200 };
 
 /**
  * Pauses that double after each failure. Each pause is a random time between half of its limit and
@@ -44,8 +44,8 @@ export class Backoff {
 
   /** Gives a pause without making the next one longer. */
   pause(): number {
-    const { firstMilliseconds, maxMilliseconds } = this.#config;
-    const limit = Math.min(maxMilliseconds, firstMilliseconds * 2 ** Math.min(this.#failures, 30));
+    const { first, max } = this.#config;
+    const limit = Math.min(max, first * 2 ** Math.min(this.#failures, 30));
     return limit * (0.5 + this.#clock.random() / 2);
   }
 }

@@ -216,7 +216,7 @@ function withValue<Value>(message: ConsumedMessage, value: Value): TypedMessage<
   const { topic, partition, offset, group, sequence, routeEpoch, attempt } = message;
   const { timestamp, key, producerTimestamp, headers, timer } = message;
   const typed: TypedMessage<Value> = {
-    ...{ topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt },
+    ...{ topic, partition, offset, group, sequence, routeEpoch, attempt },
     ...{ timestamp, key, value, producerTimestamp, headers },
     ...(timer && { timer }),
     get messageId() {
@@ -285,7 +285,7 @@ for (const name of [
 function stepMessage(message: ConsumedMessage, value: unknown): unknown {
   const { topic, partition, offset, group, sequence, routeEpoch, attempt } = message;
   const { timestamp, key, producerTimestamp, headers, timer } = message;
-  const place = { topic, partition, offset, group, sequence, routeEpoch, life: routeEpoch, attempt };
+  const place = { topic, partition, offset, group, sequence, routeEpoch, attempt };
   const content = { timestamp, key, value, producerTimestamp, headers, [SOURCE]: message };
   return Object.assign(Object.create(DELEGATES), place, content, timer && { timer });
 }

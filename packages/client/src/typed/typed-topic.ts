@@ -11,7 +11,7 @@ import { beginNow, type CreateOptions, optionsReader } from '../connection/clust
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
-import { invalidArgument, object, orIgnored } from '../contracts/arguments.ts';
+import { invalidArgument, object, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { idSourceOf, withLazyId } from '../contracts/lazy-id.ts';
 import type { StoredMessage } from '../contracts/record.ts';
@@ -45,8 +45,7 @@ type Cluster = ClusterConnection & {
   consumer(options: ConsumerOptions): Consumer;
 };
 
-/** Earlier releases ignored this option, so a value that is no schema only draws a warning. */
-const replySchema = orIgnored((schema, field) => {
+const replySchema = optional((schema, field) => {
   checkSchema(schema as StandardSchema, field);
   return schema as StandardSchema;
 });
@@ -264,7 +263,7 @@ export class TypedTopic<Input, Output = Input> {
    * Gives the value of a message from an untyped consumer or reader. Throws INVALID_MESSAGE if it
    * does not fit. The error's `details` then have the message's place and the schema's `issues`.
    */
-  async parse(stored: Omit<StoredMessage, 'life'>): Promise<Output> {
+  async parse(stored: StoredMessage): Promise<Output> {
     object(stored, 'message');
     const { value, group, sequence, partition, offset } = stored;
     const result = await readValue(this.#schema, textOrBytes(value, 'value'), this.#warnings.messages);

@@ -74,7 +74,7 @@ export class EntityEndpoint {
   }
 
   async #call(request: HttpRequest): Promise<unknown> {
-    const { bodyBytesMax = DEFAULT_BODY_BYTES_MAX, timeoutMilliseconds: timeout } = this.#options;
+    const { bodyBytesMax = DEFAULT_BODY_BYTES_MAX, timeout } = this.#options;
     const target = this.#targetOf(request.path);
     if (request.verb !== 'POST')
       throw new HttpFailure(405, 'INVALID_REQUEST', 'use POST', { headers: { allow: 'POST' } });

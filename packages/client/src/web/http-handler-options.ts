@@ -3,12 +3,13 @@ import {
   type Check,
   callback,
   type Duration,
+  duration,
+  fields,
   milliseconds,
   optional,
   wholeNumber,
 } from '../contracts/arguments.ts';
 import type { SeriatimError } from '../contracts/error.ts';
-import { knownFields } from '../contracts/known-fields.ts';
 
 /** @inline */
 type Permission = boolean | { readonly user: string } | null | undefined;
@@ -43,8 +44,6 @@ export interface HttpHandlerOptions<Incoming, Method extends string = string> {
    * @defaultValue 30 s
    */
   readonly timeout?: Duration | undefined;
-  /** {@link timeout} as a number. */
-  readonly timeoutMilliseconds?: number | undefined;
   /**
    * Called with each error that is not the visitor's own. The visitor never gets its text.
    * @defaultValue a warning of the process, at most once a minute for each code
@@ -52,9 +51,7 @@ export interface HttpHandlerOptions<Incoming, Method extends string = string> {
   readonly onError?: ((error: SeriatimError) => unknown) | undefined;
 }
 
-export const HTTP_HANDLER_OPTIONS: Check<HttpHandlerOptions<unknown>> = knownFields<
-  HttpHandlerOptions<unknown>
->({
+export const HTTP_HANDLER_OPTIONS: Check<HttpHandlerOptions<unknown>> = fields<HttpHandlerOptions<unknown>>({
   authorize: accepting('a function that decides who may call', (value) => typeof value === 'function'),
   prefix: optional(
     accepting<string>(
@@ -63,6 +60,6 @@ export const HTTP_HANDLER_OPTIONS: Check<HttpHandlerOptions<unknown>> = knownFie
     ),
   ),
   bodyBytesMax: optional(wholeNumber(1)),
-  timeoutMilliseconds: optional(milliseconds(1)),
+  timeout: optional(duration(milliseconds(1))),
   onError: optional(callback()),
 });

@@ -92,7 +92,7 @@ describe('cluster.admin', () => {
     expect(await clock.until(admin.topics.list())).toEqual([]);
     refusals = Number.POSITIVE_INFINITY;
     const started = clock.now();
-    const error = await clock.until(failure(admin.topics.list({ timeoutMilliseconds: 1000 })));
+    const error = await clock.until(failure(admin.topics.list({ timeout: 1000 })));
     expect(error).toMatchObject({ code: 'NO_META_LEADER', retryable: true, outcome: 'not-applied' });
     expect(clock.now() - started).toBeLessThanOrEqual(1000);
   });

@@ -44,6 +44,6 @@ it('is refused if it is not the default', async () => {
 it('is left out together with the default of compress', async () => {
   const { taken, topics } = releasedNode();
   await expect(topics.alter('t', { compress: 1 })).rejects.toThrow('compress');
-  await topics.alter('t', { groupsMax: 6, idWindowMs: 0, compress: 0 });
+  await topics.alter('t', { groupsMax: 6, idWindow: 0, compress: 0 });
   expect(taken).toMatchObject([{ settings: [{ name: 'groups_max', value: 6 }] }]);
 });

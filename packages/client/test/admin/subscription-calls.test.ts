@@ -31,10 +31,10 @@ describe('requests for subscriptions and groups', () => {
       maxDeliveries: 2,
       poisonPolicy: 'skip',
       deadLetterTopic: 'dead',
-      leaseMilliseconds: 1_000,
+      lease: 1_000,
       retainUnread: true,
-      backoffMilliseconds: 5,
-      backoffMaxMilliseconds: 50,
+      backoff: 5,
+      backoffMax: 50,
     };
     expect(await clock.until(admin.subscriptions.create(chosen))).toMatchObject(chosen);
     expect(requests('CreateSubscription')).toMatchObject([
@@ -44,7 +44,7 @@ describe('requests for subscriptions and groups', () => {
 
   it('changes the settings that are given, also back to their defaults', async () => {
     const { clock, admin, requests } = setUp({ AlterSubscription: () => ({ subscription: INFO }) });
-    const changes = { leaseMilliseconds: 5_000, maxDeliveries: 0, retainUnread: undefined };
+    const changes = { lease: 5_000, maxDeliveries: 0, retainUnread: undefined };
     expect(await clock.until(admin.subscriptions.alter('t', 's', changes, { who: 'ada' }))).toMatchObject({
       name: 's',
     });
@@ -302,7 +302,7 @@ describe('parked groups', () => {
     expect(await clock.until(collect(admin.groups.listParked('t', 's')))).toEqual(['a', 'b', 'c']);
 
     world.pages = Array.from({ length: 1_000 }, () => [page('a'), broken]).flat();
-    const listing = collect(admin.groups.listParked('t', 's', { timeoutMilliseconds: 1_000 }));
+    const listing = collect(admin.groups.listParked('t', 's', { timeout: 1_000 }));
     expect(await clock.until(failure(listing))).toMatchObject({ code: 'NO_LEADER' });
   });
 
@@ -337,9 +337,7 @@ describe('parked groups', () => {
     const { clock, admin, world } = setUp();
     world.pages = Array.from({ length: 10_000 }, () => new RefusalError('NO_META_LEADER', 'none'));
     const started = clock.now();
-    const error = await clock.until(
-      failure(collect(admin.groups.listParked('t', 's', { timeoutMilliseconds: 1_000 }))),
-    );
+    const error = await clock.until(failure(collect(admin.groups.listParked('t', 's', { timeout: 1_000 }))));
     expect(error).toMatchObject({ code: 'NO_META_LEADER' });
     expect(clock.now() - started).toBeLessThanOrEqual(1_000);
   });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { failure, setUp } from '../producer/producer-setup.ts';
 
 it('gives an attempt enough time, also after the deadline of its call', async () => {
-  const { clock, transport, producer } = setUp({ timeoutMilliseconds: 500 });
+  const { clock, transport, producer } = setUp({ timeout: 500 });
   let neededMilliseconds = 0;
   const connect = transport.connect.bind(transport);
   transport.connect = (address) => {
@@ -20,14 +20,14 @@ it('gives an attempt enough time, also after the deadline of its call', async ()
   const first = failure(producer.send('t', { group: 'a', value: 'x' }));
   expect(await clock.until(first)).toMatchObject({ outcome: 'unknown' });
   neededMilliseconds = 1_000;
-  const second = producer.send('t', { group: 'a', value: 'y' }, { timeoutMilliseconds: 5_000 });
+  const second = producer.send('t', { group: 'a', value: 'y' }, { timeout: 5_000 });
   expect(await clock.until(second)).toMatchObject({ sequence: 3 });
 });
 
 it('doubles the time of an attempt that ran out of it, within the deadline of its call', async () => {
   const { clock, transport, producer } = setUp({
-    attemptTimeoutMilliseconds: 1_000,
-    timeoutMilliseconds: 14_000,
+    attemptTimeout: 1_000,
+    timeout: 14_000,
   });
   const timeouts: number[] = [];
   const connect = transport.connect.bind(transport);

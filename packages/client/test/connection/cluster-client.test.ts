@@ -27,7 +27,7 @@ describe('a call that looks for the view of a majority', () => {
   it('gives the view that it has when its time is over', async () => {
     const { admin, clock } = setUp();
     const began = clock.now();
-    const { nodes } = await clock.until(admin.cluster.get({ timeoutMilliseconds: 200 }));
+    const { nodes } = await clock.until(admin.cluster.get({ timeout: 200 }));
     expect(nodes.map(({ alive }) => alive)).toEqual([true, false, false]);
     expect(clock.now() - began).toBe(200);
   });

@@ -33,7 +33,7 @@ async function setUp(endpoints: string[], own: string[]) {
   const cluster = new Cluster({ endpoints, clock, transport: { connect }, quiet: true });
   await clock.until(cluster.refresh());
   const remove = (timeoutMilliseconds: number): Promise<unknown> =>
-    clock.until(cluster.admin.topics.delete('t', { timeoutMilliseconds })).catch((error) => error);
+    clock.until(cluster.admin.topics.delete('t', { timeout: timeoutMilliseconds })).catch((error) => error);
   return { cluster, running, deleted, warnings, hooks, remove };
 }
 

@@ -57,7 +57,7 @@ describe('Consumer.close', () => {
     await clock.until(take(member, 1, (message) => message.ack()));
     const told = member.flush().then(() => lost.length);
     const from = clock.now();
-    await clock.until(member.close({ timeoutMilliseconds: 700 }));
+    await clock.until(member.close({ timeout: 700 }));
     expect(clock.now() - from).toBe(700);
     expect(await told).toBe(1);
     expect(lost).toEqual(['g0 LEASE_LOST']);
@@ -104,7 +104,7 @@ describe('Consumer.close', () => {
         signals.push(signal);
         return new Promise(() => {});
       },
-      { signal: stopping.signal, closeMilliseconds: 700 },
+      { signal: stopping.signal, close: 700 },
     );
     running.catch(() => {});
     await clock.pass(100);

@@ -73,7 +73,7 @@ describe('leases', () => {
     subscriptions.leaseMilliseconds = 1_000;
     subscriptions.runMax = 40;
     publish(80, 2);
-    const member = consumer({ takeWithinMilliseconds: 2_000 });
+    const member = consumer({ takeWithin: 2_000 });
     const seen: number[] = [];
     await clock.until(
       take(member, 80, async (message) => {
@@ -312,7 +312,7 @@ describe('times', () => {
     async (limit) => {
       const { clock, consumer } = setUp(1);
       const member = consumer();
-      const refused = member.close({ timeoutMilliseconds: limit as number });
+      const refused = member.close({ timeout: limit as number });
       await expect(refused).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
       await clock.until(member.close());
     },
@@ -324,12 +324,12 @@ describe('times', () => {
     subscriptions.answerMilliseconds = 50_000;
     const member = consumer();
     await clock.until(take(member, 1, (message) => message.ack()));
-    await clock.until(member.close({ timeoutMilliseconds: Number.POSITIVE_INFINITY }));
+    await clock.until(member.close({ timeout: Number.POSITIVE_INFINITY }));
     expect(clock.now()).toBeGreaterThan(50_000);
   });
 
   it('takes no configuration that a timer would not', () => {
     const { consumer } = setUp(1);
-    expect(() => consumer({ pollMilliseconds: 2 ** 31 })).toThrow(INVALID);
+    expect(() => consumer({ poll: 2 ** 31 })).toThrow(INVALID);
   });
 });

@@ -52,7 +52,7 @@ describe('the events of a consumer', () => {
 
   it('say nothing of a short break after a long quiet time, which also ends no consumer', async () => {
     const { clock, cluster, subscriptions } = setUp(1);
-    const member = cluster.consumer({ topic: 't', subscription: 's', timeoutMilliseconds: 2000 });
+    const member = cluster.consumer({ topic: 't', subscription: 's', timeout: 2000 });
     const seen: string[] = [];
     member.events.on('connected', ({ address }) => seen.push(address));
     member.events.on('disconnected', ({ error }) => seen.push(error.code));

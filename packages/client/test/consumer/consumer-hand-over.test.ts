@@ -129,7 +129,7 @@ describe('Consumer, whose stream breaks before it has sent a failure', () => {
   it('sends it after resuming, with the acknowledgement before it', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     publish(2, 1);
-    const member = consumer({ lingerMilliseconds: 1_000 });
+    const member = consumer({ linger: 1_000 });
     const lost = losses(member);
     const [first, second] = await clock.until(take(member, 2));
     first?.ack();

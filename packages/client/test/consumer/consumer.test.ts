@@ -326,7 +326,7 @@ describe('Consumer, beginning and end', () => {
     await clock.until(take(member, 1));
     for (const stream of subscriptions.streams) stream.silent = true;
     const from = clock.now();
-    await clock.until(member.close({ timeoutMilliseconds: 700 }));
+    await clock.until(member.close({ timeout: 700 }));
     expect(clock.now() - from).toBe(700);
   });
 
@@ -376,7 +376,7 @@ describe('Consumer, beginning and end', () => {
     const errors: string[] = [];
     patient.events.on('streamError', ({ error }) => errors.push(error.code));
     void take(patient, 1);
-    const member = consumer({ timeoutMilliseconds: 4000 });
+    const member = consumer({ timeout: 4000 });
     const error = await clock.until(failure(take(member, 1)));
     expect(error.code).toBe('PEER_UNREACHABLE');
     expect(error.message).toContain('no stream for 4000 ms');

@@ -44,7 +44,7 @@ describe('Consumer.run', () => {
     publish(100, 100);
     await clock.pass(1000);
     expect(counts).toEqual({ slow: 4, fast: 192 });
-    const closing = [slow, fast].map((member) => member.close({ timeoutMilliseconds: 20_000 }));
+    const closing = [slow, fast].map((member) => member.close({ timeout: 20_000 }));
     await clock.until(Promise.all([...closing, ...running]));
     expect(subscriptions.rows.filter(({ code }) => code !== '')).toEqual([]);
   });
@@ -68,7 +68,7 @@ describe('Consumer.run', () => {
     void other.run(() => void taken++);
     await clock.pass(1000);
     expect([begun, begun + taken]).toEqual([before, expect.closeTo(2000, -1.5)]);
-    void member.close({ timeoutMilliseconds: 0 });
+    void member.close({ timeout: 0 });
     await expect(clock.until(running)).rejects.toMatchObject({ code: 'DEADLINE' });
     await clock.until(other.close());
   });
@@ -88,7 +88,7 @@ describe('Consumer.run', () => {
     );
     await clock.pass(200);
     expect(busy.size).toBe(10);
-    await clock.until(Promise.all([member.close({ timeoutMilliseconds: 20_000 }), running]));
+    await clock.until(Promise.all([member.close({ timeout: 20_000 }), running]));
   });
 });
 
@@ -98,7 +98,7 @@ describe('the bytes of a consumer', () => {
     subscriptions.runMax = 1000;
     for (let message = 0; message < 500; message++) subscriptions.publish(0, 'g', 'x'.repeat(1000));
     const member = consumer({ creditBytes: 50_000 });
-    const running = member.run(() => clock.sleep(10_000), { closeMilliseconds: 20_000 });
+    const running = member.run(() => clock.sleep(10_000), { close: 20_000 });
     await clock.pass(5000);
     const { delivered = 0 } = subscriptions.group(0, 'g').lease ?? {};
     expect(delivered).toBeGreaterThan(20);
@@ -112,7 +112,7 @@ describe('Consumer.batches', () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     subscriptions.leaseMilliseconds = 3000;
     publish(20, 20);
-    const member = consumer({ takeWithinMilliseconds: 20_000 });
+    const member = consumer({ takeWithin: 20_000 });
     const lost: string[] = [];
     member.events.on('leaseLost', ({ group }) => lost.push(group));
     let batches = 0;

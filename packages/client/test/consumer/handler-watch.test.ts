@@ -38,7 +38,7 @@ it('fails a handler at the time limit, aborts its signal, and frees its place', 
       signal.addEventListener('abort', () => aborted.push(`${attempt} ${signal.reason.code}`));
       return never();
     },
-    { concurrency: 1, handlerTimeoutMilliseconds: 5_000 },
+    { concurrency: 1, handlerTimeout: 5_000 },
   );
   await clock.pass(4_900);
   expect(aborted).toEqual([]);
@@ -58,7 +58,7 @@ it.each(['returns', 'throws'])('ignores a handler that %s after its time limit',
     await clock.sleep(2_000);
     if (how === 'throws') throw new Error('late');
   };
-  const end = member.run(late, { handlerTimeoutMilliseconds: 1_000 });
+  const end = member.run(late, { handlerTimeout: 1_000 });
   await clock.pass(5_000);
   expect(subscriptions.group(0, 'g0')).toMatchObject({ settled: 0, failures: 1 });
   await clock.until(Promise.all([member.close(), end]));
@@ -74,7 +74,7 @@ it('gives a fresh signal to the message after one that hung when it was acknowle
       message.ack();
       return signals.push(message.signal) === 1 ? never() : undefined;
     },
-    { handlerTimeoutMilliseconds: 1_000 },
+    { handlerTimeout: 1_000 },
   );
   await clock.pass(2_000);
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
@@ -86,7 +86,7 @@ it('does not fail a handler whose answer came while the process stood still', as
   const { clock, subscriptions, consumer, publish } = setUp(1);
   publish(1, 1);
   const member = consumer();
-  const end = member.run(() => clock.sleep(500), { handlerTimeoutMilliseconds: 1_000 });
+  const end = member.run(() => clock.sleep(500), { handlerTimeout: 1_000 });
   await clock.pass(50);
   clock.standStill(5_000);
   await clock.pass(500);
@@ -103,7 +103,7 @@ it('shows the reason to a handler that reads its signal only after the time limi
     await clock.sleep(2_000);
     codes.push(message.signal.reason?.code);
   };
-  void member.run(slow, { handlerTimeoutMilliseconds: 1_000 });
+  void member.run(slow, { handlerTimeout: 1_000 });
   await clock.pass(2_500);
   expect(codes).toEqual(['DEADLINE']);
   member.abort();

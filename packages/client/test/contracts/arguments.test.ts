@@ -31,7 +31,7 @@ const jobCheck = (): Check<Job> =>
       name: text,
       tags: optional(list(text)),
       retainUnread: optional(flag),
-      timeoutMilliseconds: optional(milliseconds()),
+      timeout: optional(milliseconds()),
       limits: optional(nested({ rate: wholeNumber() })),
     },
     ['id'],

@@ -166,12 +166,12 @@ it('refuses the other wrong arguments by their names', async () => {
     ['topic', () => producer.send(5 as never, message)],
     ['messages', () => producer.sendSettled('t', null as never)],
     ['options', () => producer.send('t', message, 5 as never)],
-    ['timeoutMilliseconds', () => producer.send('t', message, { timeoutMilliseconds: Number.NaN })],
+    ['timeoutMilliseconds', () => producer.send('t', message, { timeout: Number.NaN })],
     ['signal', () => typed.send(message, { signal: new AbortController() as never })],
     ['expectedSequence', () => producer.send('t', message, { expectedSequence: null as never })],
     ['groups', () => producer.positions('t', 'g' as never)],
     ['groups[0]', () => typed.positions([5 as never])],
-    ['timeoutMilliseconds', () => producer.close({ timeoutMilliseconds: '5s' as never })],
+    ['timeoutMilliseconds', () => producer.close({ timeout: '5s' as never })],
     ['partition', () => plain.send('t', -1, [message])],
     ['partition', () => plain.send('t', 0.5, [message])],
   ];
@@ -183,18 +183,13 @@ it('refuses the other wrong arguments by their names', async () => {
   }
   expect(() => producer.resumeGroup('t', 5 as never)).toThrow('group: 5');
   expect(stored()).toEqual([]);
-  await clock.until(producer.send('t', message, { timeoutMilliseconds: Number.POSITIVE_INFINITY }));
+  await clock.until(producer.send('t', message, { timeout: Number.POSITIVE_INFINITY }));
 });
 
 it('checks the options of a producer, and warns about unknown ones', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
-  for (const options of [
-    { timeoutMilliseconds: '5s' },
-    { idempotent: 'no' },
-    { producerName: 5 },
-    { cluster: {} },
-  ]) {
+  for (const options of [{ timeout: '5s' }, { idempotent: 'no' }, { producerName: 5 }, { cluster: {} }]) {
     expect(() => setUp(options as never)).toThrow(`${Object.keys(options)}: `);
   }
   setUp({ lingerMs: 5 } as never);

@@ -94,7 +94,7 @@ it('opens a group again while a failed array still waits for its other groups', 
 
 it('fails sent, lingering and new messages at once when its cluster closes', async () => {
   const { clock, cluster, transport } = setUpShared();
-  const producer = new OrderedProducer({ cluster, lingerMilliseconds: 5_000 });
+  const producer = new OrderedProducer({ cluster, linger: 5_000 });
   await clock.until(producer.send('t', messagesOf(1, 1)));
   await clock.pass(10);
   transport.latency = () => 100;
@@ -138,9 +138,9 @@ it('stores half a surrogate pair as U+FFFD, but refuses it in a group', async ()
 });
 
 it('takes digits as limits and timeouts', async () => {
-  const options = { pendingMessagesMax: '1', whenFull: 'refuse', lingerMilliseconds: '0' };
+  const options = { pendingMessagesMax: '1', whenFull: 'refuse', linger: '0' };
   const { clock, producer } = setUp(options as never);
-  const limit = { timeoutMilliseconds: '1000' as never };
+  const limit = { timeout: '1000' as never };
   const sent = producer.send('t', { group: 'a', value: 'v' }, limit);
   const refused = failure(producer.send('t', { group: 'b', value: 'v' }, limit));
   expect(await clock.until(refused)).toMatchObject({ code: 'BUFFER_FULL' });

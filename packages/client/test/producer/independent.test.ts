@@ -35,7 +35,7 @@ describe.each([{}, { producerName: 'p' }, { idempotent: false }])('with the sett
     ['MESSAGE_TOO_LARGE', 'x'.repeat(2_000), {}],
     ['INVALID_ARGUMENT', 'x', { id: '' }],
     ['INVALID_ARGUMENT', 'x', { delay: 1 }],
-    ['DEADLINE', 'x', { timeoutMilliseconds: 1 }],
+    ['DEADLINE', 'x', { timeout: 1 }],
     ['CANCELLED', 'x', { signal: AbortSignal.abort() }],
   ])('an independent send fails alone with %s', async (code, value, options) => {
     const { send, all, stored, halts, transport, broker } = setUpGroup(settings);
@@ -137,12 +137,7 @@ it('gets the refusal itself if a named producer can not open the group', async (
 
 it('counts for the limits of the buffer, and for flush', async () => {
   const { producer, send, clock, stored } = setUpGroup({ pendingMessagesMax: 1, waitingMessagesMax: 2 });
-  const sends = [
-    send('1', ALONE),
-    send('2', { ...ALONE, timeoutMilliseconds: 0 }),
-    send('3', ALONE),
-    send('4', ALONE),
-  ];
+  const sends = [send('1', ALONE), send('2', { ...ALONE, timeout: 0 }), send('3', ALONE), send('4', ALONE)];
   await clock.until(producer.flush());
   expect(stored()).toEqual(['1', '3']);
   expect(await Promise.all(sends)).toEqual(['ok', 'DEADLINE', 'ok', 'BUFFER_FULL']);
@@ -166,7 +161,7 @@ it.each([1, 2, 3, 4, 5])('stores each valid send once while attempts are lost, s
     ordered: undefined,
     alone: ALONE,
     bad: ALONE,
-    hurried: { ...ALONE, timeoutMilliseconds: 30 },
+    hurried: { ...ALONE, timeout: 30 },
   };
   const values: string[] = [];
   const sends: Promise<string>[] = [];

@@ -10,8 +10,8 @@ const MINUTE = 60_000;
  * earlier release, so the producer applies its own rule, unless a test sets `featureLevel`.
  */
 function setUpCut(fate: 'answer lost' | 'request lost', settings: Partial<TopicInfo>, options = {}) {
-  const backoff = { firstMilliseconds: 5_000, maxMilliseconds: 5_000 };
-  const parts = setUp({ partitions: 1, timeoutMilliseconds: 60 * MINUTE, quiet: true, backoff, ...options });
+  const backoff = { first: 5_000, max: 5_000 };
+  const parts = setUp({ partitions: 1, timeout: 60 * MINUTE, quiet: true, backoff, ...options });
   const { broker, transport, producer } = parts;
   broker.featureLevel = 8;
   Object.assign(broker.topic('t').info, settings);
@@ -75,11 +75,7 @@ it.each([
 });
 
 it('does not store a message again after its timeout, and the group goes on', async () => {
-  const { clock, send, reconnect, endGroup, stored } = setUpCut(
-    'answer lost',
-    {},
-    { timeoutMilliseconds: 20_000 },
-  );
+  const { clock, send, reconnect, endGroup, stored } = setUpCut('answer lost', {}, { timeout: 20_000 });
   expect(await clock.until(failure(send('charge')))).toMatchObject({ outcome: 'unknown' });
   endGroup();
   const next = send('next');
@@ -90,7 +86,7 @@ it('does not store a message again after its timeout, and the group goes on', as
 
 it('fails a send that waited behind a message that timed out and is not stored', async () => {
   const { clock, producer, send, reconnect, stored } = setUpCut('request lost', {});
-  const first = failure(producer.send('t', { group: 'a', value: '1' }, { timeoutMilliseconds: 1_000 }));
+  const first = failure(producer.send('t', { group: 'a', value: '1' }, { timeout: 1_000 }));
   await clock.pass(100);
   const second = failure(send('2'));
   await clock.until(first);
@@ -168,7 +164,7 @@ it.each([
 });
 
 it('counts that day from the end of the retries', async () => {
-  const backoff = { firstMilliseconds: 10 * MINUTE, maxMilliseconds: 10 * MINUTE };
+  const backoff = { first: 10 * MINUTE, max: 10 * MINUTE };
   const { clock, broker, transport, producer } = setUp({ partitions: 1, quiet: true, lanesMax: 2, backoff });
   const lost = failure(producer.send('t', { group: 'a', value: 'lost' }, { timeout: 1_000 }));
   transport.fate = () => {

@@ -79,7 +79,7 @@ describe('a named OrderedProducer', () => {
   });
 
   it('waits for the partition of a group that can not be asked, and lets the others flow', async () => {
-    const { broker, clock, producer } = setUp({ ...NAMED, timeoutMilliseconds: 1000 });
+    const { broker, clock, producer } = setUp({ ...NAMED, timeout: 1000 });
     broker.partition('t', 1).leader = -1;
     const result = await clock.until(producer.sendSettled('t', messagesOf(3, 3)));
     expect(result.failures.map(({ index, error }) => [index, error.code])).toEqual([[1, 'NO_LEADER']]);

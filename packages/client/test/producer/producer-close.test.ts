@@ -5,7 +5,7 @@ it.each([
   ['refused', 'not-applied'],
   ['answer lost', 'unknown'],
 ] as const)('reports the messages that a close has lost: %s', async (fate, outcome) => {
-  const { clock, transport, producer } = setUp({ timeoutMilliseconds: 1_000 });
+  const { clock, transport, producer } = setUp({ timeout: 1_000 });
   transport.fate = () => fate;
   const sends = messagesOf(5, 5).map((message) => failure(producer.send('t', message)));
   const error = await clock.until(failure(producer.close({ throwIfLost: true })));
@@ -17,7 +17,7 @@ it('reports the messages that the time limit of a close has ended', async () => 
   const { clock, transport, producer } = setUp();
   transport.fate = () => 'refused';
   const sending = failure(producer.send('t', messagesOf(3, 1)));
-  const error = await clock.until(failure(producer.close({ throwIfLost: true, timeoutMilliseconds: 100 })));
+  const error = await clock.until(failure(producer.close({ throwIfLost: true, timeout: 100 })));
   expect(error).toMatchObject({ code: 'CLOSED', details: { lost: 3 } });
   await sending;
 });
@@ -31,7 +31,7 @@ it('does not count a send that has failed before the close', async () => {
 });
 
 it('resolves without the option, although messages fail', async () => {
-  const { clock, transport, producer } = setUp({ timeoutMilliseconds: 1_000 });
+  const { clock, transport, producer } = setUp({ timeout: 1_000 });
   transport.fate = () => 'refused';
   const sending = failure(producer.send('t', messagesOf(3, 1)));
   await expect(clock.until(producer.close())).resolves.toBeUndefined();

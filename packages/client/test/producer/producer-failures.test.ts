@@ -6,7 +6,7 @@ import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 describe('OrderedProducer: what fails, and how', () => {
   it('gives up at the deadline and says what was wrong and that nothing is stored', async () => {
-    const { clock, broker, producer } = setUp({ timeoutMilliseconds: 1000 });
+    const { clock, broker, producer } = setUp({ timeout: 1000 });
     await clock.until(producer.sendOrderedMessages('t', messagesOf(3, 3)));
     broker.partition('t', 0).leader = -1;
     const started = clock.now();
@@ -48,7 +48,7 @@ describe('OrderedProducer: what fails, and how', () => {
   );
 
   it('says what kept it from getting a producer id', async () => {
-    const { clock, transport, producer } = setUp({ timeoutMilliseconds: 500 });
+    const { clock, transport, producer } = setUp({ timeout: 500 });
     transport.onCall = (_address, name) => {
       if (name === 'InitProducer') throw new RefusalError('NO_META_LEADER', 'meta has no leader');
     };
@@ -85,7 +85,7 @@ describe('OrderedProducer: what fails, and how', () => {
   });
 
   it('sends to a group again whose only message failed before the producer had its id', async () => {
-    const { clock, transport, producer } = setUp({ timeoutMilliseconds: 500 });
+    const { clock, transport, producer } = setUp({ timeout: 500 });
     const nodes = ['n:1', 'n:2', 'n:3'];
     for (const node of nodes) transport.down.add(node);
     await clock.until(failure(producer.sendSingleOrderedMessage('t', 'a', undefined, 'x')));
@@ -99,8 +99,8 @@ describe('OrderedProducer: what fails, and how', () => {
 
   it('says unknown when an attempt may have been done, and never lets a later message overtake it', async () => {
     const { clock, broker, transport, producer } = setUp({
-      timeoutMilliseconds: 1000,
-      attemptTimeoutMilliseconds: 400,
+      timeout: 1000,
+      attemptTimeout: 400,
     });
     await clock.until(producer.sendSingleOrderedMessage('t', 'a', undefined, '0'));
     const fates: Fate[] = ['late'];
@@ -170,7 +170,7 @@ describe('OrderedProducer: what fails, and how', () => {
   });
 
   it('settles a mixed bulk call message by message', async () => {
-    const { clock, broker, producer } = setUp({ timeoutMilliseconds: 500 });
+    const { clock, broker, producer } = setUp({ timeout: 500 });
     await clock.until(producer.sendOrderedMessages('t', messagesOf(3, 3)));
     broker.partition('t', 2).leader = -1;
     const result = await clock.until(producer.sendSettled('t', messagesOf(6, 3)));
@@ -197,7 +197,7 @@ describe('OrderedProducer: what fails, and how', () => {
   });
 
   it('uses a number again that a given-up run did not use', async () => {
-    const { clock, broker, transport, producer } = setUp({ timeoutMilliseconds: 1000 });
+    const { clock, broker, transport, producer } = setUp({ timeout: 1000 });
     await clock.until(producer.sendSingleOrderedMessage('t', 'g0', undefined, '0'));
     broker.partition('t', 0).leader = -1;
     transport.latency = () => 100;

@@ -30,12 +30,12 @@ describe('OrderedProducer.send', () => {
   });
 
   it('keeps the order of a group between single messages and batches', async () => {
-    const { broker, clock, producer } = setUp({ lingerMilliseconds: 50 });
+    const { broker, clock, producer } = setUp({ linger: 50 });
     const calls: Promise<unknown>[] = [
       producer.send('t', { group: 'a', value: '1' }),
       producer.sendMessageGroupBatch('t', 'a', [{ value: '2' }, { value: '3' }]),
       producer.send('t', { group: 'a', value: '4' }),
-      producer.send('t', { group: 'a', value: '5' }, { timeoutMilliseconds: 9000 }),
+      producer.send('t', { group: 'a', value: '5' }, { timeout: 9000 }),
     ];
     await clock.until(Promise.all(calls));
     expect(broker.group('t', 'a')).toEqual(['1', '2', '3', '4', '5']);
@@ -44,7 +44,7 @@ describe('OrderedProducer.send', () => {
   it('refuses a message without a group', async () => {
     const { producer } = setUp();
     const message = { value: '1' } as never;
-    for (const sent of [producer.send('t', message), producer.send('t', message, { timeoutMilliseconds: 9 })])
+    for (const sent of [producer.send('t', message), producer.send('t', message, { timeout: 9 })])
       await expect(sent).rejects.toMatchObject({ code: 'INVALID_GROUP', outcome: 'not-applied' });
   });
 
@@ -63,7 +63,7 @@ describe('OrderedProducer.send', () => {
   });
 
   it('lingers until its time, its count or its bytes, whichever comes first', async () => {
-    const limits = { lingerMilliseconds: 100, lingerMessagesMax: 5, lingerBytesMax: 1000 };
+    const limits = { linger: 100, lingerMessagesMax: 5, lingerBytesMax: 1000 };
     const { broker, clock, producer } = setUp(limits);
     await clock.until(producer.sendOrderedMessages('t', messagesOf(3, 3)));
     const sent = async (...values: string[]): Promise<number> => {
@@ -91,7 +91,7 @@ describe('OrderedProducer.send', () => {
   });
 
   it('says of each message what became of it', async () => {
-    const { broker, clock, producer } = setUp({ timeoutMilliseconds: 500 });
+    const { broker, clock, producer } = setUp({ timeout: 500 });
     await clock.until(producer.sendOrderedMessages('t', messagesOf(3, 3)));
     broker.partition('t', 1).leader = -1;
     const sent = await clock.until(
@@ -104,7 +104,7 @@ describe('OrderedProducer.send', () => {
 });
 
 describe('OrderedProducer: what it holds', () => {
-  const full = { pendingMessagesMax: 10, timeoutMilliseconds: 60_000 } as const;
+  const full = { pendingMessagesMax: 10, timeout: 60_000 } as const;
 
   it('refuses what passes its limits, when it is told so, and takes more once there is room', async () => {
     const { clock, transport, broker, producer } = setUp({ ...full, whenFull: 'refuse' });
@@ -152,7 +152,7 @@ describe('OrderedProducer: what it holds', () => {
   });
 
   it('stays within its bounds while the cluster is away and single messages keep coming', async () => {
-    const bounds = { pendingMessagesMax: 500, waitingMessagesMax: 500, timeoutMilliseconds: 120_000 };
+    const bounds = { pendingMessagesMax: 500, waitingMessagesMax: 500, timeout: 120_000 };
     const { broker, clock, transport, producer } = setUp(bounds);
     await clock.until(producer.sendOrderedMessages('t', messagesOf(10, 10)));
     transport.down.add('n:1').add('n:2').add('n:3');
@@ -226,8 +226,8 @@ describe('OrderedProducer: halted groups', () => {
 
   it("repeats no run longer than half of the groups' time to live", async () => {
     const hour = 60 * 60 * 1000;
-    const limits = { groupTtlMilliseconds: 2 * hour, timeoutMilliseconds: 24 * hour };
-    const { broker, clock, transport, producer } = setUp({ ...limits, attemptTimeoutMilliseconds: hour / 4 });
+    const limits = { groupTtl: 2 * hour, timeout: 24 * hour };
+    const { broker, clock, transport, producer } = setUp({ ...limits, attemptTimeout: hour / 4 });
     await clock.until(producer.send('t', { group: 'a', value: '1' }));
     transport.fate = () => 'request lost';
     const started = clock.now();
@@ -254,7 +254,7 @@ describe('OrderedProducer: its end, and watching it', () => {
     transport.down.add('n:1').add('n:2').add('n:3');
     const lost = failure(other.send('t', { group: 'a', value: 'z' }));
     const started = clock.now();
-    await clock.until(other.close({ timeoutMilliseconds: 700 }));
+    await clock.until(other.close({ timeout: 700 }));
     expect(clock.now() - started).toBe(700);
     expect(await clock.until(lost)).toMatchObject({ code: 'CLOSED', outcome: 'not-applied' });
   });
@@ -305,7 +305,7 @@ describe('OrderedProducer and servers without ordered produce', () => {
 });
 
 it('refuses an option that does not exist', async () => {
-  const options = { timeoutMilliseconds: 1_000, delay: 5_000 };
+  const options = { timeout: 1_000, delay: 5_000 };
   const { clock, producer } = setUp();
   await expect(clock.until(producer.send('t', { group: 'g', value: 'v' }, options))).rejects.toThrow(
     'delay: no such option',

@@ -148,7 +148,7 @@ describe('OrderedProducer', () => {
       const { clock, broker, transport, producer } = setUp({
         seed,
         requestBytesTarget: 400,
-        attemptTimeoutMilliseconds: 300,
+        attemptTimeout: 300,
         requestsPerNodeMax: 2,
       });
       const fates: readonly Fate[] = ['refused', 'request lost', 'answer lost', 'late'];
@@ -175,7 +175,7 @@ describe('OrderedProducer', () => {
           values.push(value);
           expected.set(group, values);
         }
-        calls.push(producer.sendOrderedMessages('t', messages, { timeoutMilliseconds: 300_000 }));
+        calls.push(producer.sendOrderedMessages('t', messages, { timeout: 300_000 }));
         await clock.pass(clock.random() * 30);
       }
       await clock.pass(2000);

@@ -5,7 +5,7 @@ const LARGE = { group: 'large', value: 'x'.repeat(200_000) };
 
 /** A producer behind a proxy that drops large requests. */
 async function setUpProxy() {
-  const parts = setUp({ partitions: 1, timeoutMilliseconds: 5_000 });
+  const parts = setUp({ partitions: 1, timeout: 5_000 });
   await parts.clock.until(parts.producer.send('t', [{ ...LARGE, value: 'first' }, ...messagesOf(500, 500)]));
   parts.transport.fate = (_address, bytes) => (bytes.length > 100_000 ? 'request lost' : 'ok');
   return parts;

@@ -103,18 +103,18 @@ it('reports BUFFER_FULL without waiting for earlier sends, and a refusal by its 
   void send('1');
   await clock.pass(10);
   await clock.until(send('2'), 10);
-  const large = producer.send('t', { group: 'a', value: TOO_LARGE }, { timeoutMilliseconds: 100 });
+  const large = producer.send('t', { group: 'a', value: TOO_LARGE }, { timeout: 100 });
   await clock.until(watch('3', large), 200);
   expect(ends).toEqual(['2 BUFFER_FULL', '3 MESSAGE_TOO_LARGE']);
 });
 
 it.each([
-  ['lingers', { lingerMilliseconds: 5_000 }],
+  ['lingers', { linger: 5_000 }],
   ['waits for space', { pendingMessagesMax: 1 }],
 ])('fails a send that %s when the one before it times out', async (_name, options) => {
   const { clock, transport, producer, ends, watch, send } = setUpWatched({ ...options, quiet: true });
   transport.fate = () => (ends.length === 0 ? 'refused' : 'ok');
-  const first = producer.send('t', { group: 'a', value: '1' }, { timeoutMilliseconds: 500 });
+  const first = producer.send('t', { group: 'a', value: '1' }, { timeout: 500 });
   await clock.until(Promise.all([watch('1', first), send('2')]));
   expect(ends).toEqual(['1 PEER_UNREACHABLE', '2 EARLIER_FAILED']);
 });
@@ -156,8 +156,8 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
       .producer({
         pendingMessagesMax: 8,
         waitingMessagesMax: 8,
-        lingerMilliseconds: pick(0, 10),
-        attemptTimeoutMilliseconds: 300,
+        linger: pick(0, 10),
+        attemptTimeout: 300,
       });
     transport.fate = () => (clock.random() < 0.8 ? 'ok' : pick('refused', 'request lost', 'answer lost'));
     const made: Made[] = [];
@@ -169,7 +169,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
       if (clock.random() < 0.1) clock.schedule(pick(0, 1, 20), () => cancel.abort());
       const options = pick(undefined, undefined, {
         signal: cancel.signal,
-        timeoutMilliseconds: pick(30, 5_000),
+        timeout: pick(30, 5_000),
       });
       const message = { group: call.group, value, key: (clock.random() < 0.03 ? 5 : 'k') as string };
       const sent = clock.random() < 0.2 ? producer.send([message], options) : producer.send(message, options);
@@ -196,7 +196,7 @@ it('names the nodes if a send times out without an attempt, because all of them 
   for (const address of broker.addresses) transport.down.add(address);
   // Another request finds the outage first.
   await expect(clock.until(cluster.admin.topics.list({ timeout: '5s' }))).rejects.toThrow();
-  const late = producer.send('t', { group: 'a', value: '2' }, { timeoutMilliseconds: 500 });
+  const late = producer.send('t', { group: 'a', value: '2' }, { timeout: 500 });
   await expect(clock.until(late)).rejects.toMatchObject({
     code: 'DEADLINE',
     outcome: 'not-applied',

@@ -327,7 +327,7 @@ describe('Reader', () => {
     const { clock, all, transport } = await setUp(3, 3);
     transport.silent = true;
     const started = clock.now();
-    expect(await failure(all({ partition: 0, timeoutMilliseconds: 1000 }))).toMatchObject({
+    expect(await failure(all({ partition: 0, timeout: 1000 }))).toMatchObject({
       code: 'DEADLINE',
     });
     expect(clock.now() - started).toBeLessThan(2500);
@@ -338,7 +338,7 @@ describe('Reader', () => {
     transport.silent = true;
     transport.queued = true;
     const started = clock.now();
-    const read = all({ partition: 0, untilEnd: false, timeoutMilliseconds: 10_000 });
+    const read = all({ partition: 0, untilEnd: false, timeout: 10_000 });
     expect(await failure(read)).toMatchObject({ code: 'DEADLINE' });
     expect(Math.round((clock.now() - started) / 1000)).toBe(10);
   });
@@ -346,7 +346,7 @@ describe('Reader', () => {
   it('waits beyond its timeout for a node that delays the first response', async () => {
     const { clock, reader, transport } = await setUp(3, 3);
     transport.silent = true;
-    const read = reader.read({ topic: 't', partition: 0, timeoutMilliseconds: 10_000 });
+    const read = reader.read({ topic: 't', partition: 0, timeout: 10_000 });
     expect((await clock.until(read.next())).value).toMatchObject({ offset: 0 });
     await clock.until(read.return());
   });
@@ -404,7 +404,7 @@ describe('Reader', () => {
     for (const address of ADDRESSES) transport.down.add(address);
     const started = clock.now();
     const error = await clock.until(
-      failure(collect(reader.read({ topic: 't', partition: 0, timeoutMilliseconds: 2000 }))),
+      failure(collect(reader.read({ topic: 't', partition: 0, timeout: 2000 }))),
     );
     expect(error).toBeInstanceOf(SeriatimError);
     expect(error).toMatchObject({ code: 'PEER_UNREACHABLE' });

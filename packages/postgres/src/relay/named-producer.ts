@@ -169,7 +169,7 @@ export class NamedProducer {
     clusterId: string,
     attempt: (connection: BrokerConnection, timeoutMilliseconds: number) => Promise<Answer>,
   ): Promise<Answer> {
-    const limits = { timeoutMilliseconds: QUESTION_MILLISECONDS, signal: this.#signal };
+    const limits = { timeout: QUESTION_MILLISECONDS, signal: this.#signal };
     const answer = await this.#cluster
       .retrying(name, limits, ({ connection, timeoutMilliseconds }) => {
         this.#requireCluster(clusterId);
@@ -199,7 +199,7 @@ export class NamedProducer {
   async #open(topic: string): Promise<Opened> {
     const producer = this.#cluster.producer({
       producerName: this.#name,
-      timeoutMilliseconds: SEND_MILLISECONDS,
+      timeout: SEND_MILLISECONDS,
     });
     const abort = (): void => {
       this.#signal.removeEventListener('abort', abort);
@@ -216,7 +216,7 @@ export class NamedProducer {
       });
     });
     try {
-      await producer.positions(topic, [], { timeoutMilliseconds: QUESTION_MILLISECONDS });
+      await producer.positions(topic, [], { timeout: QUESTION_MILLISECONDS });
     } catch (error) {
       abort();
       throw error;

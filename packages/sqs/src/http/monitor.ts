@@ -14,7 +14,7 @@ export class Monitor {
   #certificateExpiresAt: number | null = null;
 
   constructor({ clock, admin }: Cluster) {
-    const options = { timeoutMilliseconds: PROBE_MILLISECONDS };
+    const options = { timeout: PROBE_MILLISECONDS };
     this.#probe = cached(clock, PROBE_MILLISECONDS, () => admin.topics.list(options));
   }
 

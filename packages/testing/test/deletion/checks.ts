@@ -5,7 +5,7 @@ import type { Mistake } from '../../../testkit/test/mutants/mistakes.ts';
 import { type Library, setUp } from './scene.ts';
 
 const STEPS = { steps: true, emitsTo: ['full', 't'] };
-const SLEEPY = { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 };
+const SLEEPY = { groupTtl: '1s', cleanupInterval: '5s' };
 const API = 'api/admin/delete-group.ts';
 const COMMAND = 'partition/state/delete-command.ts';
 const ACTIONS = 'partition/state/subscription-state.ts';
@@ -86,7 +86,7 @@ const pendingTimer = (moves: boolean): Mistake<Library> => ({
 const sleepingState = (moves: boolean): Mistake<Library> => ({
   title: `deletes the state and the timer of a sleeping group${moves ? ' that has moved' : ''} for good`,
   async check(library) {
-    const topic = { partitions: 2, retentionMs: 600_000, groupTtlMs: 1_000, cleanupIntervalMs: 20_000 };
+    const topic = { partitions: 2, retention: '10m', groupTtl: '1s', cleanupInterval: '20s' };
     const { admin, broker, consumer, expectSettled, read, send, stateOf } = await setUp(
       library,
       STEPS,
@@ -322,7 +322,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'lets retention remove a parked group, and shows the next group with its number',
     async check(library) {
-      const brief = { retentionMs: 60_000, groupTtlMs: 1_000, cleanupIntervalMs: 5_000 };
+      const brief = { retention: '1m', groupTtl: '1s', cleanupInterval: '5s' };
       const { admin, broker, consumer, expectSettled, read, send } = await setUp(library, STEPS, brief);
       void consumer().run(({ value }, step) => {
         if (`${value}` === 'a2') throw new library.RejectMessage('broken');
@@ -345,7 +345,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'lets the group end although a subscription has no consumer',
     async check(library) {
-      const { admin, broker, send } = await setUp(library, {}, { ...SLEEPY, retentionMs: 60_000 });
+      const { admin, broker, send } = await setUp(library, {}, { ...SLEEPY, retention: '1m' });
       await send('a1');
       await admin.groups.delete('t', 'a');
       await broker.advance('15m');
@@ -356,7 +356,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'hides no loss of another group',
     async check(library) {
-      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retentionMs: 60_000 });
+      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retention: '1m' });
       await send('b1 b2');
       await broker.advance('5m');
       await send('a1 a2');
@@ -371,7 +371,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'tells a reader of the partition where to continue after deleted messages',
     async check(library) {
-      const { admin, broker, read, send } = await setUp(library, {}, { retentionMs: 60_000 });
+      const { admin, broker, read, send } = await setUp(library, {}, { retention: '1m' });
       await send('b1 a1 a2');
       await admin.groups.delete('t', 'a');
       const values: string[] = [];
@@ -393,7 +393,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'counts as lost only what retention had removed before',
     async check(library) {
-      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retentionMs: 60_000 });
+      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retention: '1m' });
       await send('a1 a2');
       await broker.advance('5m');
       await send('a3 b1');

@@ -12,7 +12,7 @@ beforeEach(async () => {
   broker = await TestBroker.start();
   admin = broker.cluster.admin;
   subscriptions = broker.cluster.admin.subscriptions;
-  await admin.topics.create({ name: 't', partitions: 1, retentionMs: 60_000 });
+  await admin.topics.create({ name: 't', partitions: 1, retention: '1m' });
   await subscriptions.create({ topic: 't', name: 's', maxDeliveries: 9 });
 });
 
@@ -31,7 +31,7 @@ describe('wrong arguments of administrative calls', () => {
     ['name', 'INVALID_ARGUMENT', () => topic({ name: 4.2 })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: '7d' })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: 0.5 })],
-    ['retentionMs', 'INVALID_ARGUMENT', () => admin.topics.alter('t', { retentionMs: Number.NaN })],
+    ['retentionMs', 'INVALID_ARGUMENT', () => admin.topics.alter('t', { retention: `${Number.NaN}ms` })],
     ['retainUnread', 'INVALID_ARGUMENT', () => subscription({ retainUnread: 'false' })],
     ['start.time', 'INVALID_ARGUMENT', () => subscription({ start: { time: null } })],
     ['partition', 'INVALID_ARGUMENT', () => admin.routes.pin('t', 'g', untyped(undefined))],

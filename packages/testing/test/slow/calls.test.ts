@@ -127,7 +127,7 @@ describe('the calls of one turn', () => {
   );
 
   it('do not linger', async () => {
-    const { producer, call } = await checked({ lingerMilliseconds: 60_000 });
+    const { producer, call } = await checked({ linger: 60_000 });
     const reply = call('g', '1');
     const later = producer.call('t', 's', { group: 'g', value: '1' });
     expect([await reply, String(await later)]).toEqual(['1', '2']);
@@ -555,7 +555,7 @@ describe('independent calls', () => {
       call('g', 9, { independent, id: 'a' }),
       call('g', 9, { independent, id: 'a'.repeat(300) }),
       call('g', 'ten' as never, { independent }),
-      call('g', 9, { independent, timeoutMilliseconds: 0 }),
+      call('g', 9, { independent, timeout: 0 }),
       topic.call('other', { group: 'g', value: 9 }, { independent }),
     ];
     expect(await resultsOf([...bad, call('g', 1, { independent }), call('g', 1)])).toEqual([

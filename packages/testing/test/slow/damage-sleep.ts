@@ -10,9 +10,9 @@ export async function damageSleepingGroup(broker: TestBroker, topic: string): Pr
     name: topic,
     compress: 1,
     partitions: 1,
-    retentionMs: 1_800_000,
-    groupTtlMs: 1_000,
-    cleanupIntervalMs: 5_000,
+    retention: '30m',
+    groupTtl: '1s',
+    cleanupInterval: '5s',
   });
   await broker.cluster.producer().send(topic, {
     group: 'a',

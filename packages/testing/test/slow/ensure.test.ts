@@ -61,9 +61,9 @@ it.each([
 
 it.each([
   [{ maxDeliveries: 2 }, { maxDeliveries: 0 }, { maxDeliveries: 5 }],
-  [{ lease: 0 }, { lease: '1m' }, { leaseMilliseconds: 60_000 }],
-  [{ retryFor: 0 }, { retryFor: '15s' }, { retryForMilliseconds: 15_000 }],
-  [{ retryFor: '1h' }, { retryFor: 'forever' }, { retryForMilliseconds: Number.MAX_SAFE_INTEGER }],
+  [{ lease: 0 }, { lease: '1m' }, { lease: 60_000 }],
+  [{ retryFor: 0 }, { retryFor: '15s' }, { retryFor: 15_000 }],
+  [{ retryFor: '1h' }, { retryFor: 'forever' }, { retryFor: Number.MAX_SAFE_INTEGER }],
   [{ retainUnread: false }, { retainUnread: true }, { retainUnread: true }],
   [{ steps: true, timersInOrder: false }, { timersInOrder: true }, { timersInOrder: true }],
 ])('changes a subscription from %j to %j, and never back', async (older, newer, result) => {

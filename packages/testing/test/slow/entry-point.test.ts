@@ -1,12 +1,10 @@
 /** `Cluster` as the one entry point, and durations as texts, against the test broker. */
 import * as client from '@seriatim/client';
-import { afterEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
 const DAY = 86_400_000;
 const billing = { topic: 'orders', subscription: 'billing' };
-
-afterEach(() => vi.restoreAllMocks());
 
 async function start(): Promise<TestBroker> {
   const broker = await TestBroker.start({ handlerWait: '1s' });
@@ -88,29 +86,6 @@ describe('a duration as a text', () => {
     });
   });
 
-  it('wins against the number in a copy of a result', async () => {
-    await using broker = await start();
-    const { subscriptions } = broker.cluster.admin;
-    const { subscription } = await subscriptions.get('orders', 'billing');
-    const copy = await subscriptions.create({ ...subscription, name: 'copy', lease: '1m' });
-    expect(copy.leaseMilliseconds).toBe(60_000);
-    const altered = await subscriptions.alter('orders', 'copy', { lease: '2m', leaseMilliseconds: 5_000 });
-    expect(altered.leaseMilliseconds).toBe(120_000);
-  });
-
-  it('wins against a deprecated name', async () => {
-    await using broker = await start();
-    const { topics, subscriptions } = broker.cluster.admin;
-    const topic = await topics.create({ name: 't', retention: '7d', retentionMilliseconds: 5_000 });
-    const created = await subscriptions.create({
-      topic: 't',
-      name: 's',
-      lease: '1m',
-      holdMilliseconds: 5_000,
-    });
-    expect([topic.retentionMs, created.leaseMilliseconds]).toEqual([7 * DAY, 60_000]);
-  });
-
   it('limits a call and a producer', async () => {
     await using broker = await start();
     const { cluster } = broker;
@@ -136,7 +111,7 @@ describe('a duration as a text', () => {
     await using broker = await TestBroker.start();
     const cluster = new client.Cluster({ ...broker.clientOptions, backoff: { max: '2s' } });
     cluster.close();
-    expect(cluster.backoff).toEqual({ firstMilliseconds: 20, maxMilliseconds: 2_000 });
+    expect(cluster.backoff).toEqual({ first: 20, max: 2_000 });
   });
 
   it('delays a failed message', async () => {
@@ -158,64 +133,29 @@ describe('a duration as a text', () => {
   });
 });
 
-describe("a program's own field", () => {
-  const warningAbout = (field: string) => [
-    [expect.stringContaining(`"${field}" is ignored, because it is no valid duration`), 'SeriatimWarning'],
-  ];
-
-  it('retention gives a new topic no limit, with one warning', async () => {
-    await using broker = await start();
-    const { topics } = broker.cluster.admin;
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    for (const [index, retention] of [7, 7n, -7, '7', '7 days', true, { days: 7 }].entries()) {
-      const topic = await topics.create({ name: `t${index}`, partitions: 1, retention: retention as never });
-      expect(topic.retentionMs).toBe(0);
-    }
-    await expect(
-      topics.create({ name: 't', retention: '7d', retentionMs: 'x' as never }),
-    ).resolves.toMatchObject({
-      retentionMs: 7 * DAY,
-    });
-    await expect(topics.create({ name: 'u', retentionMs: -7 })).rejects.toMatchObject({
-      details: { field: 'retentionMs' },
-    });
-    expect(warn.mock.calls).toEqual(warningAbout('retention'));
-  });
-
-  it('backoff gives a new subscription the default, unless it is a valid duration', async () => {
-    await using broker = await start();
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    const found: number[] = [];
-    for (const backoff of [250, '2s', { type: 'exponential' }, 'linear', false, [1, 2], -1, '2d']) {
-      const wanted = { topic: 'orders', name: `s${found.length}`, backoff: backoff as never };
-      found.push((await broker.cluster.admin.subscriptions.create(wanted)).backoffMilliseconds);
-    }
-    expect(found).toEqual([250, 2_000, ...new Array(6).fill(1_000)]);
-    expect(warn.mock.calls).toEqual(warningAbout('backoff'));
-  });
-});
-
-describe('a short name without a unit', () => {
-  it.for(['retention', 'groupTtl', 'cleanupInterval'])('is refused as the %s of a topic', async (field) => {
-    await using broker = await start();
-    const { topics } = broker.cluster.admin;
-    const before = await topics.list();
-    for (const value of [7, 0.5, 7n]) {
-      const refusal = {
-        code: 'INVALID_ARGUMENT',
-        message: expect.stringContaining(`has no unit; give a text such as "7d", or use ${field}Ms`),
-        details: { field },
-      };
-      await expect(topics.alter('orders', { [field]: value })).rejects.toMatchObject(refusal);
-      if (field !== 'retention')
+describe('a duration without a unit', () => {
+  it.for(['retention', 'groupTtl', 'cleanupInterval', 'idWindow'])(
+    'is refused as the %s of a topic',
+    async (field) => {
+      await using broker = await start();
+      const { topics } = broker.cluster.admin;
+      const before = await topics.list();
+      for (const value of [7, 0.5, 7n]) {
+        const refusal = {
+          code: 'INVALID_ARGUMENT',
+          message: expect.stringContaining('has no unit; give a text such as "7d"'),
+          details: { field },
+        };
+        await expect(topics.alter('orders', { [field]: value })).rejects.toMatchObject(refusal);
         await expect(topics.create({ name: 't', [field]: value })).rejects.toMatchObject(refusal);
-    }
-    expect(await topics.list()).toEqual(before);
-    for (const value of [0, null]) {
-      expect(await topics.alter('orders', { [`${field}Ms`]: DAY / 2 })).toHaveProperty(`${field}Ms`, DAY / 2);
-      expect(await topics.alter('orders', { [field]: value })).toEqual(before[0]);
-    }
-  });
+      }
+      expect(await topics.list()).toEqual(before);
+      for (const value of [0, null]) {
+        expect(await topics.alter('orders', { [field]: '12h' })).toHaveProperty(`${field}Ms`, DAY / 2);
+        expect(await topics.alter('orders', { [field]: value })).toEqual(before[0]);
+      }
+    },
+  );
 
   it('is refused as a change of retention, also in a preview', async () => {
     await using broker = await start();
@@ -225,55 +165,6 @@ describe('a short name without a unit', () => {
     await expect(topics.previewRetention({ ...limits, retention: 7 as never })).rejects.toThrow(
       'has no unit',
     );
-  });
-
-  it('is ignored if the program has computed the long name from it', async () => {
-    await using broker = await start();
-    const { cluster } = broker;
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    const { admin } = cluster;
-    const config = { name: 'a', retention: 7 };
-    const wanted: client.NewTopic = { ...config, retentionMs: config.retention * DAY };
-    const topics = [
-      await admin.topics.create({ ...config, retentionMs: config.retention * DAY }),
-      await admin.topics.create({ ...config, name: 'b', retentionMilliseconds: config.retention * DAY }),
-      await admin.topics.create({ ...wanted, name: 'c', retention: '7 days' }),
-      await admin.topics.alter('orders', { retention: '7', retentionMs: 7 * DAY }),
-    ];
-    expect(topics.map(({ retentionMs }) => retentionMs)).toEqual(new Array(4).fill(7 * DAY));
-    expect(warn.mock.calls).toEqual([
-      [
-        'the option "retention" is ignored, because it has no unit and "retentionMs" is given',
-        'SeriatimWarning',
-      ],
-    ]);
-
-    const consumer = cluster.consumer(billing);
-    const running = consumer.run(() => {}, { close: true, closeMilliseconds: 1_000 } as object);
-    await Promise.all([running, consumer.close()]);
-
-    broker.failNext('OVERLOADED', { times: Number.POSITIVE_INFINITY });
-    const began = broker.now;
-    const limits = { timeout: 3, timeoutMilliseconds: 3_000 };
-    await expect(cluster.producer().send('orders', { group: 'g', value: 'v' }, limits)).rejects.toThrow();
-    expect(Math.round((broker.now - began) / 1_000)).toBe(3);
-  });
-});
-
-describe('a program of an earlier release', () => {
-  it('reads numbers from the exported types of options', () => {
-    expectTypeOf<client.ClusterOptions['backoff']>().toEqualTypeOf<client.BackoffConfig | undefined>();
-    expectTypeOf<client.NackOptions['delay']>().toEqualTypeOf<number | undefined>();
-  });
-
-  it('adds partitions with a getter of a class', async () => {
-    await using broker = await start();
-    class Growth {
-      get partitions(): number {
-        return 3;
-      }
-    }
-    expect((await broker.cluster.admin.topics.alter('orders', new Growth())).partitions).toBe(3);
   });
 });
 
@@ -307,21 +198,14 @@ describe('a wrong duration from plain JavaScript', () => {
     }
   });
 
-  it('says which units exist, and which option takes them', async () => {
+  it('says which units exist, and which name a duration has', async () => {
     await using broker = await start();
     const { list } = broker.cluster.admin.topics;
     await expect(list({ timeout: '30' })).rejects.toThrow(
       'timeout: "30" is not a whole number with a unit: ms, s, m, h or d',
     );
-    await expect(list({ timeoutMilliseconds: '5s' } as object)).rejects.toThrow(
-      'the option "timeout" takes a text with a unit',
-    );
-    const { create, alter } = broker.cluster.admin.subscriptions;
-    await expect(create({ topic: 'orders', name: 's', holdMilliseconds: '30s' as never })).rejects.toThrow(
-      'holdMilliseconds: "30s" is not a number; the option "lease" takes a text with a unit',
-    );
-    await expect(alter('orders', 'billing', { leas: '5s' } as object)).rejects.toThrow(
-      'lease, retainUnread, backoff, backoffMax',
+    await expect(list({ timeoutMilliseconds: 5_000 } as object)).rejects.toThrow(
+      'timeoutMilliseconds: no such option; the nearest known one is "timeout"',
     );
   });
 });

@@ -3,7 +3,7 @@ import { type MessageHandler, OrderedProducer, RejectMessage } from '@seriatim/c
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
-const SHORT = { retentionMs: 1_000, groupTtlMs: 1_000, cleanupIntervalMs: 5_000 };
+const SHORT = { retention: '1s', groupTtl: '1s', cleanupInterval: '5s' };
 const LONG_ENOUGH = '3m';
 
 /** The topic `t`, its subscription `s`, and a consumer that rejects bad messages. */
@@ -76,7 +76,7 @@ describe('a group ends', () => {
     await expect(refused).rejects.toMatchObject({ code: 'SEQUENCE_CONFLICT' });
     await producer.send('t', { group: 'used', value: 'x' });
     expect(await routes()).toEqual(['g', 'used']);
-    await admin.topics.alter('t', { cleanupIntervalMs: 5_000 });
+    await admin.topics.alter('t', { cleanupInterval: '5s' });
     await broker.advance('30s');
     expect(await routes()).toEqual(['used']);
     expect(await producer.send('t', { group: 'used', value: 'x' })).toMatchObject({ sequence: 2 });
@@ -92,7 +92,7 @@ describe('a group that moves', () => {
     await admin.topics.alter('t', SHORT);
     await move();
     await broker.advance(LONG_ENOUGH);
-    await admin.topics.alter('t', { retentionMs: 0 });
+    await admin.topics.alter('t', { retention: 0 });
     await move();
     await move();
     await send('2');

@@ -25,7 +25,7 @@ async function setUp(topic: Partial<NewTopic> = {}) {
     memory: async () => (await admin.groups.get('t', 's', 'g')).memory,
     /** Lets idle groups sleep or end soon, and waits for that. */
     cleanUp: async (): Promise<void> => {
-      await admin.topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+      await admin.topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
       await broker.advance(LONG_ENOUGH);
     },
     isAsleep: async () => (await admin.routes.get('t', 'g')).asleep,
@@ -70,7 +70,7 @@ describe('the explanation of a group', () => {
   });
 
   it('names the reason "timers" while a timer is near', async () => {
-    const scene = await setUp({ groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    const scene = await setUp({ groupTtl: '1s', cleanupInterval: '5s' });
     await withTimer(scene, '50s');
     await scene.broker.advance('30s');
     expect([await scene.isAsleep(), (await scene.memory())?.keptBy]).toEqual([false, 'timers']);
@@ -86,7 +86,7 @@ describe('the explanation of a group', () => {
   });
 
   it('says that it can end when retention has removed its messages', async () => {
-    const { broker, cleanUp, memory } = await setUp({ retentionMs: 1_000 });
+    const { broker, cleanUp, memory } = await setUp({ retention: '1s' });
     await broker.advance(LONG_ENOUGH);
     expect(await memory()).toEqual({ keptBy: '', why: expect.stringContaining('It can end') });
     await cleanUp();

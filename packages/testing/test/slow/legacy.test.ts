@@ -15,7 +15,7 @@ it('each method starts the same request as the call that replaces it', async () 
       const asked = JSON.stringify([options, values], (key, value) => (key === 'tokenHash' ? '' : value));
       throw new Error(`asked ${what} ${asked}`);
     };
-    return attempt({ connection: new Proxy({}, { get: () => refuse }), timeoutMilliseconds: 1 } as never);
+    return attempt({ connection: new Proxy({}, { get: () => refuse }), timeout: 1 } as never);
   });
   for (const [name, { make, calls }] of Object.entries(LEGACY_SUBJECTS)) {
     const methods = REPLACEMENTS[name as keyof typeof REPLACEMENTS];

@@ -10,7 +10,7 @@ async function setUp() {
   onTestFinished(() => broker.close());
   const { cluster } = broker;
   const { admin } = cluster;
-  await admin.topics.create({ name: 't', partitions: 2, retentionMs: WEEK });
+  await admin.topics.create({ name: 't', partitions: 2, retention: `${WEEK}ms` });
   await admin.subscriptions.create({ topic: 't', name: 's' });
   const producer = new OrderedProducer({ cluster });
   const send = (group: string, value: string) => producer.send('t', { group, value });
@@ -60,7 +60,7 @@ it('counts in all partitions what a shorter retention then removes', async () =>
   await admin.subscriptions.create({ topic: 't', name: 'late', start: 'latest' });
   await send('d', 'd');
   await broker.advance('1h');
-  expect(await admin.topics.previewRetention({ topic: 't', retentionMs: 7, retentionBytes: 0 })).toEqual({
+  expect(await admin.topics.previewRetention({ topic: 't', retention: '7ms', retentionBytes: 0 })).toEqual({
     messages: 4,
     unsettled: expect.arrayContaining([
       { subscription: 's', messages: 4 },
@@ -68,7 +68,7 @@ it('counts in all partitions what a shorter retention then removes', async () =>
     ]),
   });
   expect(await stored()).toHaveLength(4);
-  await admin.topics.alter('t', { retentionMs: 7 });
+  await admin.topics.alter('t', { retention: '7ms' });
   await broker.advance('1m');
   expect(await stored()).toEqual([]);
 });

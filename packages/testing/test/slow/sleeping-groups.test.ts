@@ -15,8 +15,8 @@ async function setUp(topic: Partial<NewTopic> = {}) {
   await admin.topics.create({
     name: 't',
     partitions: 2,
-    groupTtlMs: 1_000,
-    cleanupIntervalMs: 5_000,
+    groupTtl: '1s',
+    cleanupInterval: '5s',
     ...topic,
   });
   await admin.subscriptions.create({ topic: 't', name: 's', steps: true });
@@ -45,7 +45,7 @@ async function setUp(topic: Partial<NewTopic> = {}) {
 
 describe('a group with a state', () => {
   it('sleeps beyond the retention and a restart, and continues its state and sequence', async () => {
-    const { broker, handled, send, state, isAsleep } = await setUp({ retentionMs: 60_000 });
+    const { broker, handled, send, state, isAsleep } = await setUp({ retention: '1m' });
     await send('1');
     await broker.advance('30d');
     await broker.restart();

@@ -68,7 +68,7 @@ async function setUp(partitions = 3) {
       }
     },
     sleep: async (): Promise<void> => {
-      await admin.topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+      await admin.topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
       await broker.advance('3m');
     },
     awake: async () => (await all(admin.routes.list({ topic: 't', awakeOnly: true }))).length,

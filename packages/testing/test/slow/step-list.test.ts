@@ -224,7 +224,7 @@ describe('the steps of a group', () => {
     await send('set=b');
     await move();
     await send('nothing', 'set=c');
-    await admin.topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    await admin.topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
     await broker.advance('3m');
     await broker.restart();
     const found = await lines();
@@ -272,7 +272,7 @@ describe('the steps of a group', () => {
     await broker.advance('1s');
     await send('emit=secret');
     expect(await lines()).toEqual(['1/1 mail/m=secret']);
-    await admin.topics.alter('mail', { retentionMs: 60_000 });
+    await admin.topics.alter('mail', { retention: '1m' });
     await broker.advance('3m');
     const values = new Set();
     for await (const { value } of broker.cluster.reader().read({ topic: 'mail', group: 'm', untilEnd: true }))
@@ -319,7 +319,7 @@ describe('the steps of a group', () => {
     const { broker, admin, work, send, lines } = await setUp();
     work();
     await send('set=old');
-    await admin.topics.alter('t', { retentionMs: 3_600_000 });
+    await admin.topics.alter('t', { retention: '1h' });
     await broker.advance('2h');
     await send('set=new', 'set=newer');
     expect(await lines()).toEqual(['2/1+ state=new', '3/1 state=newer']);

@@ -60,8 +60,8 @@ const many = (count: number, make: (at: number) => [string, string]) =>
 it('counts only the stuck emit as unsent, and lets the targets of later ones sleep', async () => {
   const { broker, producer, send, unsent, groupsOf, makeRoom } = await setUp({
     groupsMax: 20,
-    groupTtlMs: 2_000,
-    cleanupIntervalMs: 1_000,
+    groupTtl: '2s',
+    cleanupInterval: '1s',
   });
   await send(['bad', 'full/bad']);
   await send(...many(20, (at) => [`good-${at}`, `healthy/good-${at} full/only`]));

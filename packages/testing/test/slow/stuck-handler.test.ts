@@ -15,7 +15,7 @@ it('is a finding when a handler has kept its group for a minute', async () => {
   };
   const releases: (() => void)[] = [];
   const worker = cluster.consumer({ topic: 't', subscription: 's', name: 'w' });
-  void worker.run(() => new Promise((resolve) => releases.push(resolve)), { handlerWarningMilliseconds: 0 });
+  void worker.run(() => new Promise((resolve) => releases.push(resolve)), { handlerWarning: 0 });
 
   await Promise.all([send('a'), send('a')]);
   await broker.advance('10s');

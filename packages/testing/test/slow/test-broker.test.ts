@@ -93,7 +93,7 @@ describe('the clock', () => {
     await send('a2');
     const hanging = work(forEver);
     await expect.poll(() => seen, { interval: 1 }).toEqual(['a1', 'a2']);
-    void hanging.close({ timeoutMilliseconds: 50 });
+    void hanging.close({ timeout: 50 });
     await expect(hanging.running).rejects.toMatchObject({ code: 'DEADLINE' });
   });
 
@@ -110,7 +110,7 @@ describe('the clock', () => {
 
   it('lets a week pass, so that retention removes messages and the consumer goes on', async () => {
     const { broker, send, work, seen, stored } = await setUp();
-    await broker.cluster.admin.topics.alter('orders', { retentionMs: 6 * 86_400_000 });
+    await broker.cluster.admin.topics.alter('orders', { retention: `${6 * 86_400_000}ms` });
     work();
     await send('a1');
     await broker.advance('5d');
@@ -139,7 +139,7 @@ describe('the clock', () => {
 
 describe('drain', () => {
   it('parks a failing group after its retries, and continues it after a resolve', async () => {
-    const { broker, admin, send, work, seen } = await setUp({ backoffMilliseconds: 30_000 });
+    const { broker, admin, send, work, seen } = await setUp({ backoff: 30_000 });
     await send('a1', 'a2', 'b1');
     work(failing('a1'));
     await broker.drain();

@@ -51,8 +51,8 @@ export class CallScene {
       steps: true,
       emitsTo: [CALL_EFFECTS],
       maxDeliveries: 100,
-      backoffMilliseconds: 50,
-      leaseMilliseconds: 1_000,
+      backoff: 50,
+      lease: 1_000,
     });
     scene.programs.push((worker) => this.teller.work(worker));
     for (const worker of scene.consumers) this.teller.work(worker);
@@ -62,7 +62,7 @@ export class CallScene {
   async setWindow(): Promise<void> {
     const { scene } = this;
     await scene.until('window', async () => {
-      await scene.clients.admin.topics.alter(CALLS, { idWindowMs: this.windowMilliseconds });
+      await scene.clients.admin.topics.alter(CALLS, { idWindow: `${this.windowMilliseconds}ms` });
       return undefined;
     });
     // Each node must know the window before the first id.

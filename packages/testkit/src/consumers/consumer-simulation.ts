@@ -99,7 +99,7 @@ class ConsumerSimulation {
     const process = new SimulatedProcess(this.#scheduler, 900, 1);
     const producer = new OrderedProducer({
       ...this.#cluster.clientPorts(random, process),
-      timeoutMilliseconds: END_MILLISECONDS_MAX,
+      timeout: END_MILLISECONDS_MAX,
       quiet: true,
     });
     const sent: Promise<unknown>[] = [];

@@ -25,7 +25,7 @@ export async function checkOutage(world: OutageWorld, seed: number): Promise<voi
   const { routes, subscriptions, topics } = cluster.admin;
   const random = new Random(`outage ${seed}`);
   const round = (2 * day) / ROUNDS;
-  await topics.create({ name: TOPIC, partitions: PARTITIONS, retentionMs: day, compress: 1 });
+  await topics.create({ name: TOPIC, partitions: PARTITIONS, retention: `${day}ms`, compress: 1 });
   await subscriptions.create({
     topic: TOPIC,
     name: 'post',
@@ -50,7 +50,7 @@ export async function checkOutage(world: OutageWorld, seed: number): Promise<voi
   const producer = cluster.producer();
   const disturbedRound = () => Promise.all([world.pass(round), world.disturb?.(random)]);
   const stored = async (): Promise<number> => {
-    const preview = await topics.previewRetention({ topic: TOPIC, retentionMs: 1, retentionBytes: 0 });
+    const preview = await topics.previewRetention({ topic: TOPIC, retention: '1ms', retentionBytes: 0 });
     return preview.messages;
   };
   try {

@@ -28,7 +28,7 @@ export const VIEWS: Readonly<Record<string, Action>> = {
       dryRun: true,
     }),
   previewRetention: ({ clients }) =>
-    clients.admin.topics.previewRetention({ topic: ORDERS, retentionMs: 500, retentionBytes: 0 }),
+    clients.admin.topics.previewRetention({ topic: ORDERS, retention: '500ms', retentionBytes: 0 }),
 };
 
 export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {

@@ -64,7 +64,7 @@ export class CountingClients {
   async #send(group: string): Promise<void> {
     for (let value = 1; !this.#stopped; value++) {
       const messages = [{ group, value: `${value}`.padEnd(300) }];
-      const [receipt] = await this.#producer.send(TOPIC, messages, { timeoutMilliseconds: 600_000 });
+      const [receipt] = await this.#producer.send(TOPIC, messages, { timeout: 600_000 });
       if (receipt?.sequence !== value)
         this.#fail(`${group}: value ${value} got sequence ${receipt?.sequence}`);
       this.sent.set(group, value);

@@ -16,9 +16,9 @@ const SUBSCRIPTION_SETTINGS = {
   // A message fails up to three times by itself, and a few times with its consumer. One that kills
   // each of its consumers is parked.
   maxDeliveries: 10,
-  leaseMilliseconds: 2_000,
-  backoffMilliseconds: 5,
-  backoffMaxMilliseconds: 200,
+  lease: 2_000,
+  backoff: 5,
+  backoffMax: 200,
 };
 const DISK_BYTES = 2 ** 40;
 const POLL_MILLISECONDS = 100;

@@ -61,7 +61,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   alterSubscription: ({ clients, random }) =>
     clients.admin.subscriptions.alter(...WORK, {
       maxDeliveries: random.pick([1, 2, 5]),
-      leaseMilliseconds: random.pick([1_000, 30_000]),
+      lease: random.pick([1_000, 30_000]),
       retainUnread: random.chance(0.3),
     }),
   deadLetters: (scene) =>
@@ -110,7 +110,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   backup: (scene) => backUp(scene),
 };
 
-export const QUICK_EXPIRY = { groupTtlMs: 500, cleanupIntervalMs: 500 } as const;
+export const QUICK_EXPIRY = { groupTtl: '500ms', cleanupInterval: '500ms' } as const;
 export const SKIP_POLICY: SubscriptionChanges = { poisonPolicy: 'skip', deadLetterTopic: DEAD_LETTERS };
 
 /** Changes a topic's retention. The earlier settings may be in force until this is confirmed. */
@@ -125,7 +125,10 @@ export async function retain(
   const earlier = retentions.filter((one) => one.topic === topic && Number.isFinite(one.call.until));
   const call = { from: scene.now, until: Number.POSITIVE_INFINITY };
   retentions.push({ ...call, call, topic, retentionMs, retentionBytes });
-  await scene.within(call, scene.clients.admin.topics.alter(topic, { retentionMs, retentionBytes }));
+  await scene.within(
+    call,
+    scene.clients.admin.topics.alter(topic, { retention: `${retentionMs}ms`, retentionBytes }),
+  );
   for (const one of earlier) one.until = Math.min(one.until, call.until);
 }
 

@@ -198,7 +198,7 @@ export async function form(scene: Scene, bank: Bank | undefined): Promise<void> 
   await clients.admin.subscriptions.create({
     topic: ORDERS,
     name: SUBSCRIPTION,
-    backoffMilliseconds: 50,
+    backoff: 50,
     ...policy,
   });
   scene.programs.push((worker) => worker.consume((message) => scene.handle(message)));

@@ -142,7 +142,7 @@ export class Users {
     });
     for (const group of scene.groups) await retry(() => this.check(group));
     for (const group of scene.groups) await retry(() => this.#delete(group));
-    await retry(async () => void (await admin.topics.alter(USERS, { retentionMs: 500 })));
+    await retry(async () => void (await admin.topics.alter(USERS, { retention: '500ms' })));
   }
 
   /** Forgets the calls that a restore has undone. */

@@ -223,7 +223,7 @@ export class Rounds {
     const random = this.#random;
     const old = this.#named;
     // It is opened, else it would be the newer one.
-    await old.producer.positions(TOPIC, [], { timeoutMilliseconds: PATIENCE_MILLISECONDS });
+    await old.producer.positions(TOPIC, [], { timeout: PATIENCE_MILLISECONDS });
     const groups = Array.from(
       { length: 1 + random.below(3) },
       (_, at) => `g${(random.below(GROUPS) + at) % GROUPS}`,
@@ -240,7 +240,7 @@ export class Rounds {
     this.#named = next;
     const asked = [...new Set(groups)];
     const positions = await next.producer.positions(TOPIC, asked, {
-      timeoutMilliseconds: PATIENCE_MILLISECONDS,
+      timeout: PATIENCE_MILLISECONDS,
     });
     for (const { group, lastProducerSequence: told } of positions)
       this.takeovers.push({ instance, group, told });
@@ -301,9 +301,9 @@ export class Rounds {
       ...ports,
       producerName,
       quiet: true,
-      timeoutMilliseconds: PATIENCE_MILLISECONDS,
-      attemptTimeoutMilliseconds: 2000,
-      groupTtlMilliseconds: GROUP_TTL_MILLISECONDS * 4,
+      timeout: PATIENCE_MILLISECONDS,
+      attemptTimeout: 2000,
+      groupTtl: GROUP_TTL_MILLISECONDS * 4,
     });
     const client = { name, process, transport: ports.transport, producer };
     this.#clients.push(client);

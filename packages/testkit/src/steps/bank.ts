@@ -45,8 +45,8 @@ export class Bank {
       name: this.subscription,
       steps: true,
       emitsTo: [ORDERS, RECEIPTS],
-      backoffMilliseconds: 50,
-      leaseMilliseconds: 1_000,
+      backoff: 50,
+      lease: 1_000,
     });
     this.scene.programs.push((clients) => this.work(clients));
   }

@@ -73,7 +73,7 @@ export class OutboxScene {
     await this.until('start', async () =>
       (await admin.nodes.list()).featureLevel > 0 ? undefined : 'no cluster',
     );
-    await admin.topics.create({ name: SOURCE, partitions: PARTITIONS, retentionMs: 500, compress: 1 });
+    await admin.topics.create({ name: SOURCE, partitions: PARTITIONS, retention: '500ms', compress: 1 });
     for (const name of [ROOMY, TIGHT])
       await admin.topics.create({ name, partitions: PARTITIONS, compress: 1, ...QUICK_EXPIRY });
     await producer.send(TIGHT, { group: ANCHOR, value: '', timers: { awake: { after: '1d', value: '' } } });

@@ -63,8 +63,8 @@ class DeletionScenario {
     await topics.create({
       name: TOPIC,
       partitions: 3,
-      groupTtlMs: 1_000,
-      cleanupIntervalMs: 2_000,
+      groupTtl: '1s',
+      cleanupInterval: '2s',
       compress: 1,
     });
     await this.#subscribe('profile', true);

@@ -43,7 +43,7 @@ const drawRound = (random: Random): Round => ({
 
 class Scene extends FaultyCluster {
   readonly #client = new Cluster({ ...this.clientPorts(this.random.fork('client')), quiet: true });
-  readonly #producer = this.#client.producer({ timeoutMilliseconds: 120_000 });
+  readonly #producer = this.#client.producer({ timeout: 120_000 });
   readonly #sent = new Map<string, { readonly value: string; readonly receipt: Receipt }[]>();
 
   async send(group: string, value: string = group): Promise<void> {

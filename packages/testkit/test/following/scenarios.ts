@@ -6,7 +6,7 @@ import { PARTITIONS, TOPIC, TopicCluster } from '../../src/nodes/topic-cluster.t
 import { Random } from '../../src/simulation/random.ts';
 
 const SCENARIO_MILLISECONDS_MAX = 3_600_000;
-const QUICK_SLEEP = { groupTtlMs: 500, cleanupIntervalMs: 500 };
+const QUICK_SLEEP = { groupTtl: '500ms', cleanupInterval: '500ms' };
 /** Less than the wait of a call for changes, so a renewal hides no missed change. */
 const PROMPT_MILLISECONDS = 1_000;
 
@@ -215,12 +215,12 @@ export const followLives = (seed: number): Promise<void> =>
     await scene.check(PROMPT_MILLISECONDS);
 
     const { partition } = first.messages[0] as StoredMessage;
-    await admin.topics.alter(TOPIC, { retentionMs: 1_000 });
+    await admin.topics.alter(TOPIC, { retention: '1s' });
     const isRemoved = async (): Promise<boolean> =>
       (await admin.topics.get(TOPIC)).partitions[partition]?.lowWatermark === 4;
     while (!(await isRemoved())) await scheduler.sleep(5_000);
     await scene.untilNoRoutes();
-    await admin.topics.alter(TOPIC, { retentionMs: 0 });
+    await admin.topics.alter(TOPIC, { retention: 0 });
     await admin.routes.pin(TOPIC, 'g', (partition + 1) % PARTITIONS);
     for (let left = 5; left > 0; left--) await scene.send('g');
     scene.follow('g', { after: first.messages[3] }, 4);

@@ -89,7 +89,7 @@ export class HandOverRun {
     const cluster = this.#surroundings.connect();
     const { topics, subscriptions } = cluster.admin;
     await topics.create({ name: NAMES.topic, partitions: PARTITIONS, compress: 1 });
-    const retries = { maxDeliveries: 100, backoffMilliseconds: 20, backoffMaxMilliseconds: 100 };
+    const retries = { maxDeliveries: 100, backoff: 20, backoffMax: 100 };
     await subscriptions.create({
       topic: NAMES.topic,
       name: NAMES.subscription,

@@ -39,7 +39,7 @@ export function runCheckout(cluster: Cluster, signal?: AbortSignal): Promise<voi
       topic: ORDERS,
       subscription: CHECKOUT,
       steps: true,
-      lingerMilliseconds: 20,
+      linger: 20,
     }),
   );
   return consumer.run(

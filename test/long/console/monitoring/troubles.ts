@@ -34,8 +34,7 @@ const hanging: Trouble = {
   alerts: ['HandlersStuck', BEHIND],
   problems: [/stuck groups. Consumer worker has held/],
   groups: 'abcdef',
-  work: (consumer) =>
-    consumer.run(() => new Promise(() => {}), { concurrency: 2, handlerWarningMilliseconds: 0 }),
+  work: (consumer) => consumer.run(() => new Promise(() => {}), { concurrency: 2, handlerWarning: 0 }),
 };
 const slow: Trouble = {
   topic: 'slow',

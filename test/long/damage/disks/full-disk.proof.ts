@@ -29,7 +29,7 @@ async function restartWith(settings: Readonly<Record<string, unknown>>): Promise
 }
 
 const refusalOf = (producer: OrderedProducer): Promise<SeriatimError | null> =>
-  producer.send(TOPIC, { group: 'healthy-0', value: '3' }, { timeoutMilliseconds: 5_000 }).then(
+  producer.send(TOPIC, { group: 'healthy-0', value: '3' }, { timeout: 5_000 }).then(
     () => null,
     (error: SeriatimError) => error,
   );
@@ -69,7 +69,7 @@ describe('a full disk', () => {
       topic: TOPIC,
       name: 's',
       maxDeliveries: 2,
-      backoffMilliseconds: 1,
+      backoff: 1,
       poisonPolicy: 'skip',
       deadLetterTopic: 'dead',
     });
@@ -85,7 +85,7 @@ describe('a full disk', () => {
     expect(refused).toBeInstanceOf(SeriatimError);
     expect(refused).toMatchObject({ code: 'DISK_FULL' });
     // A retry that is on its way at the deadline has an unknown outcome. This client makes none.
-    const once = new Cluster({ endpoints, backoff: { firstMilliseconds: 60_000, maxMilliseconds: 60_000 } });
+    const once = new Cluster({ endpoints, backoff: { first: 60_000, max: 60_000 } });
     const certain = await refusalOf(new OrderedProducer({ cluster: once })).finally(() => once.close());
     expect(certain).toMatchObject({ code: 'DISK_FULL', outcome: 'not-applied' });
 

@@ -14,7 +14,12 @@ onEachTarget((target) => {
   }
 
   it('lets any number of groups pass through a topic, over a change of leaders', async () => {
-    const settings = { retentionMs: 500, groupTtlMs: 500, cleanupIntervalMs: 100, groupsMax: GROUPS_MAX };
+    const settings = {
+      retention: '500ms',
+      groupTtl: '500ms',
+      cleanupInterval: '100ms',
+      groupsMax: GROUPS_MAX,
+    };
     await target.admin.topics.create({ name: 'orders', partitions: 2, replicas: 3, ...settings });
     const producer = new OrderedProducer({ cluster: target.cluster });
     for (let wave = 0; wave < 5; wave++) {

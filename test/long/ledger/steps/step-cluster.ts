@@ -24,7 +24,7 @@ export class StepCluster {
 
   private constructor(nodes: ProcessCluster) {
     this.nodes = nodes;
-    this.#producer = nodes.cluster.producer({ timeoutMilliseconds: 2 * PATIENCE_MILLISECONDS });
+    this.#producer = nodes.cluster.producer({ timeout: 2 * PATIENCE_MILLISECONDS });
   }
 
   /** Ends all processes and removes the data after `work`. Throws if a process ended by itself. */

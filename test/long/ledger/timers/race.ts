@@ -29,7 +29,7 @@ export interface RaceResult {
 export async function race(nodes: ProcessCluster, orders: number): Promise<RaceResult> {
   const { admin } = nodes.cluster;
   await admin.topics.create({ name: TOPIC, partitions: PARTITIONS });
-  const options = { timeoutMilliseconds: PATIENCE_MILLISECONDS };
+  const options = { timeout: PATIENCE_MILLISECONDS };
   const [shop, bank] = [nodes.cluster.producer(options), nodes.cluster.producer(options)];
   const dues: number[] = [];
   const waiting = new Set<string>();

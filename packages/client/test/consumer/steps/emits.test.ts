@@ -46,7 +46,7 @@ it('collects emits behind unanswered ones, until the answer or the end of the li
   expect(rows()).toHaveLength(4);
 });
 
-it.each([{ lingerMilliseconds: 2 }, { linger: '2ms' }])('lets emits linger with %o', async (options) => {
+it.each([{ linger: 2 }, { linger: '2ms' }])('lets emits linger with %o', async (options) => {
   const { finish, clock, rows } = await setUp(['a'], options);
   expect(await finish()).toEqual([]);
   await clock.pass(2);
@@ -54,7 +54,7 @@ it.each([{ lingerMilliseconds: 2 }, { linger: '2ms' }])('lets emits linger with 
 });
 
 it("does not delay a remote worker's emits by the linger of its node", async () => {
-  const { finish } = await setUp(['quiet', 'a'], { lingerMilliseconds: 10 }, true);
+  const { finish } = await setUp(['quiet', 'a'], { linger: 10 }, true);
   expect(await finish()).toEqual([]);
   expect(await finish()).toEqual(['ack 1', 'ack 2']);
 });

@@ -150,7 +150,7 @@ describe('Consumer, after a broken stream', () => {
     subscriptions.breakNode('n:1');
     await clock.pass(300);
     expect(subscriptions.opens.at(-1)?.open).toMatchObject({ resumeHeadAttempts: [1] });
-    await clock.until(member.close({ timeoutMilliseconds: 100 }));
+    await clock.until(member.close({ timeout: 100 }));
   });
 
   it('settles what was settled while it had no stream when it is back', async () => {
@@ -274,7 +274,7 @@ describe('Consumer, after a broken stream', () => {
 describe('Consumer, whose cluster is closed', () => {
   it('ends its loops and opens nothing more', async () => {
     const { clock, subscriptions, consumer, cluster } = setUp(1);
-    const member = consumer({ pollMilliseconds: 1000 });
+    const member = consumer({ poll: 1000 });
     const waiting = failure(take(member, 1));
     await clock.pass(500);
     cluster.close();
@@ -417,7 +417,7 @@ describe('Consumer, after a change of leader', () => {
   it('finds partitions that were added, and their nodes', async () => {
     const { clock, subscriptions, consumer, publish, broker } = setUp(1);
     publish(1, 1);
-    const member = consumer({ pollMilliseconds: 1000 });
+    const member = consumer({ poll: 1000 });
     await clock.until(take(member, 1, (message) => message.ack()));
     broker.topic('t').partitions.push({ leader: 1, records: [] });
     subscriptions.publish(1, 'new', 'v');
@@ -429,7 +429,7 @@ describe('Consumer, after a change of leader', () => {
   it('settles at once when a node shuts down', async () => {
     const { clock, subscriptions, consumer, publish } = setUp(1);
     publish(1, 1);
-    const member = consumer({ lingerMilliseconds: 10_000 });
+    const member = consumer({ linger: 10_000 });
     await clock.until(take(member, 1, (message) => message.ack()));
     expect(subscriptions.rows).toEqual([]);
     const nothing = {

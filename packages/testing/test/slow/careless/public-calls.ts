@@ -25,7 +25,7 @@ export const none = (): Arguments => ({});
 const now = (given: PublicCall['given']): PublicCall => ({ given, throws: true });
 const refused = (refusal: string, given: PublicCall['given']): PublicCall => ({ given, refusal });
 
-const limit = () => ({ timeoutMilliseconds: 5_000 });
+const limit = () => ({ timeout: 5_000 });
 const call = () => ({ ...limit(), signal: new AbortController().signal });
 const actor = () => ({ ...call(), who: 'me', why: 'test' });
 const onlyOptions = (): Arguments => ({ options: call() });
@@ -64,10 +64,10 @@ const subscriptionSettings = () => ({
   maxDeliveries: 3,
   poisonPolicy: 'park',
   deadLetterTopic: '',
-  leaseMilliseconds: 5_000,
+  lease: 5_000,
   retainUnread: true,
-  backoffMilliseconds: 10,
-  backoffMaxMilliseconds: 100,
+  backoff: 10,
+  backoffMax: 100,
 });
 const replacement = () => {
   const { key, value, headers } = content();
@@ -92,7 +92,7 @@ const RUNNING = {
   abort: none,
   run: () => {
     const handled = new AbortController();
-    const options = { concurrency: 2, signal: handled.signal, closeMilliseconds: 1_000 };
+    const options = { concurrency: 2, signal: handled.signal, close: 1_000 };
     return { handler: () => handled.abort(), options };
   },
   'run with tasks': () => {
@@ -228,7 +228,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       // Each call checks the key.
       of: none,
-      serve: () => ({ handlers: { add: () => {} }, options: { concurrency: 2, closeMilliseconds: 1_000 } }),
+      serve: () => ({ handlers: { add: () => {} }, options: { concurrency: 2, close: 1_000 } }),
       state: refused('UNKNOWN_TOPIC', () => ({ key: 'g' })),
       states: refused('UNKNOWN_TOPIC', () => ({ options: { ...call(), onError: () => {} } })),
     },

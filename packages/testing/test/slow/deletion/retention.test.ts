@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import * as library from '../../deletion/library.ts';
 import { setUp } from '../../deletion/scene.ts';
 
-const BRIEF = { retentionMs: 60_000 };
+const BRIEF = { retention: '1m' };
 
 it.each([
   ['a1 a2 a3', 0],

@@ -156,7 +156,7 @@ class Scene {
       );
     await subscriptions.resume('t', 'paused', { group, why: marker('resumewhy') });
     await groups.discardSends('t', 'emits', group, { why: marker('discardwhy') });
-    await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    await topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
     while (!(await routes.get('t', group)).asleep) await this.world.scheduler.sleep(1_000);
   }
 
@@ -164,7 +164,7 @@ class Scene {
     const { routes, timers, topics } = this.cluster.admin;
     await this.send({ value: 'clear' });
     for (const place of ['timername', 'steptimername']) await timers.cancel('t', group, marker(place));
-    await topics.alter('t', { retentionMs: 10_000, idWindowMs: 5_000 });
+    await topics.alter('t', { retention: '10s', idWindow: '5s' });
     while ((await routes.get('t', group).catch((error) => error)).code !== 'UNKNOWN_GROUP')
       await this.world.scheduler.sleep(5_000);
   }

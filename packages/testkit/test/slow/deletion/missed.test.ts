@@ -30,14 +30,14 @@ test('a deletion succeeds while another partition is down, whose reasons go when
     await subscriptions.pause('t', 's', { group, why: 'secret' });
     await subscriptions.resume('t', 's', { group });
     await topics.alter('t', {
-      groupTtlMs: 1_000,
-      cleanupIntervalMs: 5_000,
-      retentionMs: 10_000,
-      idWindowMs: 5_000,
+      groupTtl: '1s',
+      cleanupInterval: '5s',
+      retention: '10s',
+      idWindow: '5s',
     });
     while ((await routes.get('t', group).catch((error) => error)).code !== 'UNKNOWN_GROUP')
       await world.scheduler.sleep(5_000);
-    await topics.alter('t', { groupTtlMs: 3_600_000, retentionMs: 3_600_000 });
+    await topics.alter('t', { groupTtl: '1h', retention: '1h' });
     // This group takes the old partition, so the customer comes back to another.
     await cluster.producer().send('t', { group: 'neighbour', value: '' });
     await routes.move('t', ['neighbour'], ended.partition);

@@ -17,7 +17,7 @@ it('a consumer does not notice that the only replica of its partition moves', ()
     await simulation.settle();
     const topic = 'single';
     await topics.create({ name: topic, partitions: 1, replicas: 1 });
-    const retries = { maxDeliveries: 100, backoffMilliseconds: 5, backoffMaxMilliseconds: 5 };
+    const retries = { maxDeliveries: 100, backoff: 5, backoffMax: 5 };
     await subscriptions.create({ topic, name: NAMES.subscription, ...retries });
     const places = (): string =>
       `${node(1)

@@ -40,7 +40,7 @@ async function withTopic(...[simulation, connect]: Parameters<Parameters<typeof 
     send: async (count: number): Promise<string | null> => {
       for (let sent = 0; sent < count; sent++) {
         const message = { group: 'g', value: new Uint8Array(4 * KIB) };
-        const sending = producer.send('big', message, { timeoutMilliseconds: 5_000 });
+        const sending = producer.send('big', message, { timeout: 5_000 });
         const code = await sending.then(
           () => null,
           (error: SeriatimError) => error.code,

@@ -16,7 +16,7 @@ import { SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3] as NodeId[];
-const SHORT = { retentionMs: 4_000, groupTtlMs: 4_000, idWindowMs: 4_000, cleanupIntervalMs: 1_000 };
+const SHORT = { retention: '4s', groupTtl: '4s', idWindow: '4s', cleanupInterval: '1s' };
 const STORED = { statuses: [MESSAGE_STATUS_STORED], sequences: [1] };
 const TOO_LATE = { code: 'WRITER_UNKNOWN', message: expect.stringContaining('forget a run after 4000 ms') };
 
@@ -141,7 +141,8 @@ test('longer settings count only for runs that began after the change', () =>
   inCluster(async ({ scheduler, cluster, send, begin, groupEnds }) => {
     const retry = await begin();
     await groupEnds();
-    for (const hours of [1, 2]) await cluster.admin.topics.alter('t', { retentionMs: hours * 3_600_000 });
+    for (const hours of [1, 2])
+      await cluster.admin.topics.alter('t', { retention: `${hours * 3_600_000}ms` });
     await scheduler.sleep(30_000);
     await expect(retry()).rejects.toMatchObject(TOO_LATE);
     expect(await send({ runAgesMs: [15_000] })).toMatchObject(STORED);
@@ -154,7 +155,7 @@ test.each([
   inCluster(async ({ scheduler, cluster, send, beginInSdk, groupEnds }) => {
     const retry = beginInSdk(options);
     await groupEnds();
-    await cluster.admin.topics.alter('t', { retentionMs: 3_600_000 });
+    await cluster.admin.topics.alter('t', { retention: '1h' });
     await scheduler.sleep(1_000);
     await expect(retry()).rejects.toMatchObject({ ...TOO_LATE, outcome: 'unknown' });
     expect(await send({})).toMatchObject({ ...STORED, offsets: [1] });

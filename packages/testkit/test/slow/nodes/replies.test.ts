@@ -214,7 +214,7 @@ test('a group that is parked in its earlier partition blocks a caller in the new
 test('a reply stays when its group moves and sleeps, and a wait wakes nothing', () =>
   withCalls(async ({ cluster, nodeOf, sleep, work, call, awaitAll, store }) => {
     const { routes, topics } = cluster.admin;
-    await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    await topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
     work();
     const receipt = await store('a', 'silent');
     const first = await call(1, 'a', 'y', { id: 'second' });
@@ -260,7 +260,7 @@ test("a sleeping group's dead letters have no step, and a timer's letter does no
       if (`${value}` === 'poison') throw new Error('no such account');
       if (`${value}` === 'timer') step.setTimer('t', { at: timestamp + 1_000, value: 'poison' });
     });
-    await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    await topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
     while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
     // The timer has come ahead of message 2, so its action names that message.
     expect(await subscriptions.listActions('t', name, { group: 'a' })).toMatchObject([

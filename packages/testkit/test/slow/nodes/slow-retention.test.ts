@@ -16,7 +16,7 @@ async function afterTenMessages(retentionMs: number, check: (cluster: Cluster) =
   const work = async (): Promise<void> => {
     await world.scheduler.sleep(5_000);
     const cluster = new Cluster({ ...clientPorts(world, IDS, random.fork('client')), quiet: true });
-    await cluster.admin.topics.create({ name: 't', partitions: 1, retentionMs });
+    await cluster.admin.topics.create({ name: 't', partitions: 1, retention: `${retentionMs}ms` });
     const producer = cluster.producer();
     for (let left = 10; left > 0; left--) {
       await producer.send('t', { group: 'g', value: 'x' });
@@ -37,7 +37,7 @@ test('old messages go although newer ones keep coming', () =>
 test('the preview of a shorter retention counts each message that is too old', () =>
   afterTenMessages(0, async ({ admin }) => {
     expect(
-      await admin.topics.previewRetention({ topic: 't', retentionMs: 12_500, retentionBytes: 0 }),
+      await admin.topics.previewRetention({ topic: 't', retention: '12500ms', retentionBytes: 0 }),
     ).toMatchObject({
       messages: 7,
     });

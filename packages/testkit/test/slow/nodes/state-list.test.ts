@@ -59,7 +59,7 @@ test('each group comes once while nodes die, and groups sleep and wake', () =>
   withStates('kills', async ({ world, cluster, send, list }) => {
     const { routes, topics } = cluster.admin;
     await routes.move('t', GROUPS.slice(0, 20), 1);
-    await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    await topics.alter('t', { groupTtl: '1s', cleanupInterval: '5s' });
     while (!(await routes.get('t', 'g59')).asleep) await world.scheduler.sleep(1_000);
     const found = await list(10, async (page) => {
       const node = IDS[page % 3] as NodeId;

@@ -50,7 +50,7 @@ describe('when a worker crashes', () => {
     }));
 
   it('silence ends its stream after the lease time, if it has promised to answer heartbeats', () =>
-    withWorkScene({ leaseMilliseconds: 1_000 }, async ({ worker, send, sleep }) => {
+    withWorkScene({ lease: 1_000 }, async ({ worker, send, sleep }) => {
       await send(['a1']);
       const frozen = worker(1, { answersHeartbeats: true });
       frozen.onHeartbeat = () => frozen.send({});
@@ -96,7 +96,7 @@ describe('a node that is cut off', () => {
   );
 
   it('does not say OK for a result that it could not store', () =>
-    withWorkScene({ leaseMilliseconds: 1_000 }, async (scene) => {
+    withWorkScene({ lease: 1_000 }, async (scene) => {
       await scene.send(['a1']);
       const one = scene.worker(scene.follower());
       await scene.until(() => one.tasks.length === 1);
@@ -108,7 +108,7 @@ describe('a node that is cut off', () => {
     }));
 
   it('reports a lost result at a stop, although another task is still open', () =>
-    withWorkScene({ leaseMilliseconds: 1_000 }, async (scene) => {
+    withWorkScene({ lease: 1_000 }, async (scene) => {
       await scene.send(['a1', 'b1']);
       const id = scene.follower();
       const one = scene.worker(id, { concurrency: 2 });

@@ -44,21 +44,18 @@ describe('a worker', () => {
     }));
 
   it('keeps a task for longer than the lease time, also across a change of leader', () =>
-    withWorkScene(
-      { leaseMilliseconds: 1_000 },
-      async ({ worker, send, sleep, leader, follower, simulation }) => {
-        await send(['a1', 'a2']);
-        const slow = worker(follower());
-        await sleep(5_000);
-        simulation.world.kill(leader() as never);
-        await sleep(10_000);
-        slow.finishAll().answer(slow.tasks[0]);
-        await sleep(1_000);
-        expect([slow.seen, slow.lost, slow.status]).toEqual([['a1#1', 'a2#1'], [], null]);
-        const [before, after] = slow.tasks.map(({ token }) => token?.epoch ?? 0);
-        expect(after).toBeGreaterThan(before as number);
-      },
-    ));
+    withWorkScene({ lease: 1_000 }, async ({ worker, send, sleep, leader, follower, simulation }) => {
+      await send(['a1', 'a2']);
+      const slow = worker(follower());
+      await sleep(5_000);
+      simulation.world.kill(leader() as never);
+      await sleep(10_000);
+      slow.finishAll().answer(slow.tasks[0]);
+      await sleep(1_000);
+      expect([slow.seen, slow.lost, slow.status]).toEqual([['a1#1', 'a2#1'], [], null]);
+      const [before, after] = slow.tasks.map(({ token }) => token?.epoch ?? 0);
+      expect(after).toBeGreaterThan(before as number);
+    }));
 
   it('can postpone a task or its rest, and the delay outlasts the leader', () =>
     withWorkScene({ partitions: 1 }, async ({ worker, send, until, sleep, follower, leader, simulation }) => {
@@ -235,7 +232,7 @@ describe('the node', () => {
     }));
 
   it('announces a large response with the time for a slow link, up to the lease time', () =>
-    withWorkScene({ leaseMilliseconds: 10_000 }, async ({ worker, send, until }) => {
+    withWorkScene({ lease: 10_000 }, async ({ worker, send, until }) => {
       await send([100_000, 300_000, 900_000].map((bytes) => 'a'.repeat(bytes)));
       const one = worker(1).finishAll();
       await until(() => one.tasks.length === 3);
