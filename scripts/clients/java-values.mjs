@@ -32,12 +32,15 @@ export function parameterType(field) {
  * The call of the protobuf builder that takes this variable.
  * @param {Field} field
  * @param {string} value
+ * @param {boolean} mayBeEmpty whether a text may be empty
  */
-export function setterCall(field, value) {
+export function setterCall(field, value, mayBeEmpty) {
   const name = pascal(field.protoName);
-  if (field.repeated && field.kind === 'string') return `addAll${name}(WireValues.texts(${value}))`;
-  if (field.repeated) return `addAll${name}(${value})`;
-  if (field.kind === 'enum') return `set${name}Value(${value}.number)`;
+  const text = mayBeEmpty ? 'text' : 'name';
+  if (field.repeated)
+    return `addAll${name}(WireValues.list(${value}, WireValues::${field.kind === 'string' ? text : 'number'}))`;
+  if (field.kind === 'string') return `set${name}(WireValues.${text}(${value}))`;
+  if (field.kind === 'enum') return `set${name}Value(${value}.toWire())`;
   return `set${name}(${toWire(field, value)})`;
 }
 
@@ -75,7 +78,7 @@ function javaType({ name, kind, type, repeated }) {
 /** @param {Field} field @param {string} value */
 function toWire({ name, kind, type }, value) {
   if (SWITCHES.has(name)) return `${value} ? 1 : 0`;
-  if (kind === 'string') return `WireValues.text(${value})`;
+  if (kind === 'number') return `WireValues.number(${value})`;
   if (kind === 'bytes') return `ByteString.copyFrom(${value})`;
   if (kind === 'instant') return `WireValues.millis(${value})`;
   if (kind === 'duration' && name.startsWith('retention')) return `WireValues.retentionMillis(${value})`;

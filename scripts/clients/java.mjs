@@ -10,8 +10,12 @@ const ADMIN = 'seriatim.client.admin';
 const WIRE = 'seriatim.proto.v1';
 
 /** The class Admin has these calls with typed settings. */
-const HAND_WRITTEN = new Set(['AlterTopic', 'AlterSubscription']);
-/** Creating and altering share these options, so they remember which ones are set. */
+const HAND_WRITTEN = new Set(['DeclareTopic', 'DeclareSubscription', 'AlterTopic', 'AlterSubscription']);
+/** These accept what exists without the wanted settings, so the client has neither. */
+const LEFT_OUT = new Set(['CreateTopic', 'CreateSubscription']);
+/** The class Requests refuses the contradictory options of these calls. */
+const CHECKED = new Set(['CancelTimer', 'GetOverview', 'ResetSubscription', 'ResolveGroup', 'StartRepair']);
+/** Declaring and altering share these options, so they remember which ones are set. */
 const SETTINGS = new Map([
   ['CreateTopicRequest', 'TopicSettings'],
   ['CreateSubscriptionRequest', 'SubscriptionSettings'],
@@ -41,11 +45,26 @@ const PARAMETERS = new Map(
     StartRepair: 'topic name cause resolution',
   }),
 );
-/**
- * A new constant in a released enum would break a program's `switch` without a default. So these
- * values have methods in place of constants.
- */
-const LATER_VALUES = [{ type: 'WaitKind', name: 'retrying', protoName: 'WAIT_KIND_RETRYING' }];
+/** These switches begin as true, because a node takes their absence for false. */
+const ON_BY_DEFAULT = new Set([
+  'ListRoutesRequest.any_partition',
+  'ListWaitingGroupsRequest.with_retrying',
+  'ResolveGroupRequest.with_retrying',
+]);
+/** These fields have no setter. */
+const HIDDEN = new Set(['ListRoutesRequest.any_partition', 'ListWaitingGroupsRequest.with_retrying']);
+/** What a setter does beside setting its field. */
+const ALSO = new Map([['ListRoutesRequest.partition', 'wire.setAnyPartition(false);']]);
+/** The comments of the options that differ from their fields. */
+const OPTION_COMMENTS = new Map(
+  Object.entries({
+    'ListRoutesRequest.partition': 'Only routes to this partition. The default is all partitions.',
+    'ResolveGroupRequest.with_retrying':
+      'The group may also be retrying, which is the default. All but RETRY then need `head_sequence`.',
+  }),
+);
+/** All other texts are names. A node would take an empty one for "all", or for "none". */
+const FREE_TEXTS = new Set(['after', 'cursor', 'dead_letter_topic', 'prefix', 'why']);
 /** Describes the instants whose comment has only their unit. */
 const MOMENTS = new Map(
   Object.entries({
@@ -68,10 +87,13 @@ const CLIENT_CODES = {
 };
 
 /** @param {Model} model @returns {Record<string, string>} */
-export function javaFiles({ methods, messages, enums, errors }) {
+export function javaFiles(model) {
+  const { messages, enums, errors } = model;
+  const methods = model.methods.filter(({ name }) => !LEFT_OUT.has(name));
   const calls = methods.filter(({ name }) => !HAND_WRITTEN.has(name));
   const withOptions = calls.filter((call) => optionsOf(call).length > 0);
   const given = nested(withOptions.flatMap(optionsOf), messages);
+  const settings = messages.filter(({ name }) => SETTINGS.has(name));
   const results = methods.map(({ response }) => response).filter(({ fields }) => fields.length > 0);
   const returned = nested(
     results.flatMap(({ fields }) => fields),
@@ -80,6 +102,7 @@ export function javaFiles({ methods, messages, enums, errors }) {
   const types = [
     ['AdminCalls', callsClass(calls)],
     ...withOptions.map((call) => [optionsName(call), optionsClass(call)]),
+    ...settings.map((type) => [SETTINGS.get(type.name), settingsClass(type)]),
     ...given.map((type) => [`${type.name}Options`, nestedOptionsClass(type)]),
     ...[...results, ...returned].map((type) => [resultName(type), resultClass(type)]),
     ...enums.map((type) => [type.name, enumType(type)]),
@@ -110,9 +133,17 @@ function parametersOf({ name, request }) {
 /** @param {Method} call */
 const optionsOf = (call) => call.request.fields.filter((field) => !parametersOf(call).includes(field));
 /** @param {Method} call */
-const optionsName = ({ name, request }) => SETTINGS.get(request.name) ?? `${name}Options`;
+const optionsName = ({ name }) => `${name}Options`;
 /** @param {Message} type */
 const resultName = ({ name }) => name.replace(/Response$/, 'Result');
+
+/** @param {string} request @param {Field} field */
+function mayBeEmpty(request, { name }) {
+  // Elsewhere, it only notes who asks.
+  if (name === 'who') return request !== 'ListAuditEventsRequest';
+  // A producer's timer has no subscription.
+  return FREE_TEXTS.has(name) || (name === 'subscription' && request === 'CancelTimerRequest');
+}
 
 /** @param {Method[]} calls */
 function callsClass(calls) {
@@ -140,12 +171,15 @@ function callMethods(call) {
   const result = response.fields.length > 0 ? resultName(response) : 'void';
   const head = `public ${streams ? `Stream<${result}>` : result} ${camel(name)}`;
   const hasOptions = optionsOf(call).length > 0;
+  // In a subscription, the empty group stands for the messages without a group.
+  const isUngrouped = (/** @type {Field} */ field) => isOfSubscription && field.name === 'group';
 
   const sent = `transport.call(method, request.build(), ${repeatable})`;
   const last = result === 'void' ? `${sent};` : `return new ${result}(${sent});`;
   const body = [
     hasOptions ? 'var request = options.toWire();' : `var request = ${WIRE}.${request.name}.newBuilder();`,
-    ...fields.map((field, at) => `request.${setterCall(field, names[at] ?? '')};`),
+    ...fields.map((field, at) => `request.${setterCall(field, names[at] ?? '', isUngrouped(field))};`),
+    ...(CHECKED.has(name) ? ['Requests.check(request);'] : []),
     `var method = ${service}Grpc.get${name}Method();`,
     streams ? `return transport.stream(method, request.build()).map(${result}::new);` : last,
   ];
@@ -170,6 +204,14 @@ function optionsClass(call) {
 }
 
 /** @param {Message} type */
+function settingsClass({ name, fields }) {
+  const what = name.replace(/^Create|Request$/g, '');
+  const comment = `The settings of a ${what.toLowerCase()}, as for {@link Admin#create${what}}. Each has a default.`;
+  const settings = fields.filter((field) => field.name !== 'topic' && field.name !== 'name');
+  return fluentClass(`${what}Settings`, comment, name, settings);
+}
+
+/** @param {Message} type */
 function nestedOptionsClass({ name, comment, fields }) {
   return fluentClass(`${name}Options`, comment || sentence(name), name, fields);
 }
@@ -178,24 +220,33 @@ function nestedOptionsClass({ name, comment, fields }) {
 function fluentClass(name, comment, wireName, fields) {
   const remembers = SETTINGS.has(wireName);
   const builder = `${WIRE}.${wireName}.Builder`;
-  const setters = fields.map((field) =>
-    method(
-      fieldComment(field),
-      `public ${name} ${camel(field.name)}`,
-      [`${parameterType(field)} value`],
-      [
-        ...(field.repeated ? [`wire.clear${pascal(field.protoName)}();`] : []),
-        `wire.${setterCall(field, 'value')};`,
-        ...(remembers ? [`changed.add("${field.protoName}");`] : []),
-        'return this;',
-      ],
-    ),
-  );
+  const keyOf = (/** @type {Field} */ field) => `${wireName}.${field.name}`;
+  const setters = fields
+    .filter((field) => !HIDDEN.has(keyOf(field)))
+    .map((field) =>
+      method(
+        OPTION_COMMENTS.get(keyOf(field)) ?? optionComment(field, mayBeEmpty(wireName, field)),
+        `public ${name} ${camel(field.name)}`,
+        [`${parameterType(field)} value`],
+        [
+          ...(field.repeated ? [`wire.clear${pascal(field.protoName)}();`] : []),
+          `wire.${setterCall(field, 'value', mayBeEmpty(wireName, field))};`,
+          ...[ALSO.get(keyOf(field)) ?? []].flat(),
+          ...(remembers ? [`changed.add("${field.protoName}");`] : []),
+          'return this;',
+        ],
+      ),
+    );
+  const defaults = [
+    `wire = ${WIRE}.${wireName}.newBuilder();`,
+    ...fields
+      .filter((field) => ON_BY_DEFAULT.has(keyOf(field)))
+      .map((field) => `wire.set${pascal(field.name)}(true);`),
+  ];
   const members = [
     `${remembers ? '  final Set<String> changed = new LinkedHashSet<>();\n' : ''}  private final ${builder} wire;`,
-    method('Begins with the defaults.', `public ${name}`, [], [`wire = ${WIRE}.${wireName}.newBuilder();`]),
+    method('Begins with the defaults.', `public ${name}`, [], defaults),
     ...setters,
-    ...fields.flatMap((field) => laterSetters(name, field)),
     `  ${builder} toWire() {\n    return wire.clone();\n  }`,
   ];
   return `${javadoc(comment, 0)}\npublic final class ${name} {\n${members.join('\n\n')}\n}`;
@@ -204,9 +255,9 @@ function fluentClass(name, comment, wireName, fields) {
 /** A class and no record, so that a new field breaks no program. @param {Message} type */
 function resultClass(type) {
   const name = resultName(type);
-  const call = type.name.replace(/Response$/, '');
+  const call = type.name.replace(/Response$/, '').replace(/^Declare/, 'Create');
   const comment =
-    type.comment || (call === type.name ? sentence(name) : `The result of {@link Admin#${camel(call)}}.`);
+    type.comment || (name === type.name ? sentence(name) : `The result of {@link Admin#${camel(call)}}.`);
   const getters = type.fields.map((field) => {
     const { returns, value } = accessor(field);
     return method(fieldComment(field), `public ${returns} ${camel(field.name)}`, [], [`return ${value};`]);
@@ -219,7 +270,7 @@ ${declaration(name, [`${WIRE}.${type.name} wire`])}
     this.wire = wire;
   }
 
-${[...getters, ...type.fields.flatMap(laterGetters)].join('\n\n')}
+${getters.join('\n\n')}
 
   @Override
   public boolean equals(Object other) {
@@ -238,34 +289,9 @@ ${[...getters, ...type.fields.flatMap(laterGetters)].join('\n\n')}
 }`;
 }
 
-/** @param {string} owner @param {Field} field @returns {string[]} */
-function laterSetters(owner, field) {
-  return LATER_VALUES.filter(({ type }) => type === field.type).map(({ type, name, protoName }) =>
-    method(
-      `Sets the ${field.name} to ${name}, for which {@link ${type}} has no constant.`,
-      `public ${owner} only${pascal(name)}`,
-      [],
-      [`wire.set${pascal(field.name)}(${WIRE}.${type}.${protoName});`, 'return this;'],
-    ),
-  );
-}
-
-/** @param {Field} field @returns {string[]} */
-function laterGetters(field) {
-  return LATER_VALUES.filter(({ type }) => type === field.type).map(({ type, name, protoName }) =>
-    method(
-      `Tells whether it is ${name}. Its ${field.name} is then {@link ${type}#UNRECOGNIZED}.`,
-      `public boolean is${pascal(name)}`,
-      [],
-      [`return wire.get${pascal(field.name)}() == ${WIRE}.${type}.${protoName};`],
-    ),
-  );
-}
-
 /** @param {Enum} type */
 function enumType({ name, comment, values }) {
-  const released = values.filter((one) => LATER_VALUES.every((later) => later.protoName !== one.protoName));
-  const constants = released.map((value) => ({
+  const constants = values.map((value) => ({
     text: `${value.name}(${value.number})`,
     comment: value.comment || sentence(value.name.toLowerCase()),
   }));
@@ -274,10 +300,15 @@ function enumType({ name, comment, values }) {
 public enum ${name} {
 ${enumConstants([...constants, unknown])}
 
-  final int number;
+  private final int number;
 
   ${name}(int number) {
     this.number = number;
+  }
+
+  int toWire() {
+    WireValues.require(this != UNRECOGNIZED, "UNRECOGNIZED is no value to send");
+    return number;
   }
 
   static ${name} of(int number) {
@@ -337,6 +368,16 @@ ${enumConstants(constants)}
 function method(comment, head, parameters, body) {
   const statements = body.map((statement) => `    ${statement}`);
   return [javadoc(comment, 2), declaration(head, parameters), ...statements, '  }'].join('\n');
+}
+
+/**
+ * A name can't be empty, so its comment speaks of the unset option.
+ * @param {Field} field @param {boolean} isFree
+ */
+function optionComment(field, isFree) {
+  const comment = fieldComment(field);
+  if (field.kind !== 'string' || isFree) return comment;
+  return comment.replaceAll(/\bEmpty\b/g, 'Unset').replaceAll(/\bempty(?=:)/g, 'unset');
 }
 
 /** Leaves out the units that Duration and Instant replace. @param {Field} field */

@@ -88,9 +88,8 @@ public final class SeriatimLoad {
       }
       byte[] value = values[sent % values.length];
       String group = "g" + sent % turn.groups();
-      pending.add(turn.action().equals("produce-ids")
-          ? producer.send(SendRequest.of(turn.topic(), group, Message.of(value)).withId("id-" + ids++))
-          : producer.send(turn.topic(), group, Message.of(value)));
+      var request = SendRequest.of(turn.topic(), group, Message.of(value));
+      pending.add(producer.send(turn.action().equals("produce-ids") ? request.withId("id-" + ids++) : request));
     }
     pending.forEach(CompletableFuture::join);
     return sent;

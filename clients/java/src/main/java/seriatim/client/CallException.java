@@ -2,13 +2,16 @@ package seriatim.client;
 
 import java.util.Objects;
 import java.util.Optional;
+import seriatim.client.internal.Values;
+import seriatim.client.serde.Deserializer;
 
 /**
- * The message of a call is stored, but the caller has no reply. Don't send the message again under
- * another id. Repeat the call with its {@link #sendId()}, or pass {@link #receipt()} to {@link
- * Producer#awaitReply}.
+ * The message of a call is stored, but the caller has no result. Unless it was refused, don't send
+ * it again under another id. Repeat the call with its {@link #sendId()}, or pass {@link #receipt()}
+ * to {@link Producer#awaitReply}.
  *
  * <ul>
+ *   <li>{@code REFUSED}: the step has refused the call. {@link #refusal} says why.
  *   <li>{@code DEADLINE}, {@code GROUP_BLOCKED}, {@code CLOSED}: the message can still be handled.
  *   <li>{@code NO_REPLY}: the message is settled, and has no reply. See {@link #stepOutcome()}.
  *   <li>{@code INVALID_MESSAGE}: the message was handled, but its reply can't be deserialized.
@@ -19,7 +22,10 @@ public final class CallException extends SeriatimException {
 
   private final CallReceipt receipt;
 
-  CallException(SeriatimException problem, CallReceipt receipt, String sendId) {
+  /** Null unless the step has refused the call. */
+  private final byte[] refusal;
+
+  CallException(SeriatimException problem, CallReceipt receipt, String sendId, byte[] refusal) {
     super(
         problem.code,
         "message %d of group \"%s\" was stored: %s"
@@ -27,6 +33,7 @@ public final class CallException extends SeriatimException {
         true,
         problem.getCause());
     this.receipt = receipt;
+    this.refusal = refusal;
     this.sendId = sendId;
     retryable = false;
     reason = problem.reason;
@@ -39,6 +46,16 @@ public final class CallException extends SeriatimException {
   }
 
   /**
+   * With {@code REFUSED}, returns the reply with which the step has refused the call.
+   *
+   * @throws SeriatimException with {@link ErrorCode#INVALID_MESSAGE} if the bytes are invalid
+   */
+  public <R> Optional<R> refusal(Deserializer<R> deserializer) {
+    Objects.requireNonNull(deserializer, "deserializer");
+    return Optional.ofNullable(refusal).map(bytes -> Values.decode(deserializer, bytes.clone()));
+  }
+
+  /**
    * With {@code GROUP_BLOCKED} and {@code DEADLINE}, returns why the group waits, such as a
    * handler's error. <b>It can be about another caller's message, so never show it to a
    * visitor.</b> It is empty unless the token has the right to explain the group.
@@ -48,8 +65,8 @@ public final class CallException extends SeriatimException {
   }
 
   /**
-   * Tells whether the step was committed. Only {@code NO_REPLY} and {@code INVALID_MESSAGE} can say
-   * so.
+   * Tells whether the step was committed. Only {@code REFUSED}, {@code NO_REPLY} and {@code
+   * INVALID_MESSAGE} can say so.
    */
   public StepOutcome stepOutcome() {
     return Objects.requireNonNullElse(stepOutcome, StepOutcome.UNKNOWN);

@@ -1,7 +1,6 @@
 package seriatim.client;
 
 import java.io.Serializable;
-import java.util.Objects;
 
 /**
  * Where the message of a call is stored. It is plain data, so another process can wait with it.
@@ -18,8 +17,8 @@ public record CallReceipt(
     implements Serializable {
   /** Refuses what a node can't read. */
   public CallReceipt {
-    Objects.requireNonNull(topic, "topic");
-    Checks.requireArgument(Checks.isName(group, 256), "a group is 1 to 256 bytes of UTF-8");
+    Checks.name("topic", topic);
+    Checks.name("group", group);
     // One number out of range would make the node refuse the waits of other callers too.
     long bits = partition | offset | sequence | routeEpoch;
     Checks.requireArgument(

@@ -14,8 +14,6 @@ record Caller(
   enum Kind {
     /** It never waits for space, and learns of a failure from its future. */
     TRYING,
-    /** As {@link #TRYING}, but its program may not expect an exception from a close. */
-    RELEASED,
     /** It waits for space, and might never look at its future. */
     WAITING,
     /** It waits for space, and then for a reply. */

@@ -29,6 +29,13 @@ final class Checks {
     return (int) time.toMillis();
   }
 
+  /** Returns the name of a topic, a subscription or a group. The node checks the rest. */
+  static String name(String what, String text) {
+    requireArgument(text != null && !text.isEmpty(), "the %s needs a name", what);
+    requireArgument(isName(text, 256), "the name of the %s is too long, or no valid text", what);
+    return text;
+  }
+
   /** Refuses a lone surrogate too, which would become "?" and so merge two names. */
   static boolean isName(String text, int bytesMax) {
     long bytes = utf8Length(text);

@@ -4,7 +4,6 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
-import java.util.Objects;
 import java.util.function.Supplier;
 
 /** How a client proves who it is. It is no record, so that no text shows the token. */
@@ -50,16 +49,22 @@ final class Credentials {
   }
 
   private String currentToken() {
+    String token;
     try {
-      return Objects.requireNonNullElse(tokens.get(), "").strip();
+      token = tokens.get();
     } catch (Throwable thrown) {
       // The supplier's text might have a secret.
-      var error =
-          new SeriatimException(
-              ErrorCode.UNAUTHENTICATED,
-              "the token supplier has thrown " + thrown.getClass().getName());
-      error.retryable = true;
-      throw error;
+      throw supplierFailure("has thrown " + thrown.getClass().getName());
     }
+    if (token == null || token.isBlank()) {
+      throw supplierFailure("has given no token");
+    }
+    return token.strip();
+  }
+
+  private static SeriatimException supplierFailure(String what) {
+    var error = new SeriatimException(ErrorCode.UNAUTHENTICATED, "the token supplier " + what);
+    error.retryable = true;
+    return error;
   }
 }

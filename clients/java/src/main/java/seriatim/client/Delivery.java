@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import seriatim.client.internal.LogLines;
 import seriatim.proto.v1.Effects;
 import seriatim.proto.v1.TaskOutcome;
 import seriatim.proto.v1.TaskProgress;
@@ -21,8 +22,6 @@ final class Delivery {
 
   /** The node keeps no more. */
   private static final int REASON_LENGTH_MAX = 1_024;
-
-  private static final Duration POSTPONEMENT_MAX = Duration.ofDays(1);
 
   final seriatim.proto.v1.Task wire;
   final Outbox outbox;
@@ -165,7 +164,7 @@ final class Delivery {
   private void handle(Task task) throws Exception {
     // Each node that knows calls sets this field, exactly for steps.
     if (wire.getCanPark()) {
-      RunningStep.handle(settings, task);
+      RunningStep.handle(settings.handler(), task);
     } else {
       settings.handler().handle(task);
     }
@@ -178,7 +177,7 @@ final class Delivery {
       return postponed(task, postponement);
     }
     if (!cancelled) {
-      Log.LOGGER.log(
+      LogLines.write(
           Level.WARNING, describe() + " has failed at attempt " + wire.getAttempt(), thrown);
     }
     if (cause instanceof UnreadableStateException) {
@@ -200,33 +199,23 @@ final class Delivery {
   }
 
   private TaskResult postponed(Task task, PostponeException postponement) {
-    Duration delay =
-        postponement.delay().compareTo(POSTPONEMENT_MAX) > 0
-            ? POSTPONEMENT_MAX
-            : postponement.delay();
+    // A node with this flag knows both options.
+    if (!wire.getCanKeepFailures()) {
+      String text = "the node is too old for a postponement; upgrade the cluster";
+      return thrown(task, new SeriatimException(ErrorCode.UNSUPPORTED, text));
+    }
+    Duration delay = postponement.delay();
     int delayMs = delay.isNegative() ? 1 : (int) Math.max(1, delay.toMillis());
-    if (postponement.keepsFailures() && !wire.getCanKeepFailures()) {
-      settings.warnOnce(
-          "the node can't keep failures, so this postponement forgets them; upgrade the cluster");
-    }
-    if (postponement.isWhole()
-        && !wire.getCanPostponeWhole()
-        && wire.getCanPark()
-        && wire.getMessagesCount() > 1) {
-      settings.warnOnce(
-          "the node does not know whole, so the messages may come again at once, one by one;"
-              + " upgrade the cluster");
-    }
     return notDone(task, TaskOutcome.TASK_OUTCOME_POSTPONED, postponement.getMessage())
         .setPostponeMs(delayMs)
-        .setPostponesWhole(postponement.isWhole() && wire.getCanPostponeWhole())
-        .setKeepsFailures(postponement.keepsFailures() && wire.getCanKeepFailures())
+        .setPostponesWhole(postponement.isWhole())
+        .setKeepsFailures(postponement.keepsFailures())
         .build();
   }
 
   private TaskResult.Builder notDone(Task task, TaskOutcome outcome, String why) {
     String reason = Objects.toString(why, "");
-    int done = doneMessages + Math.min(task.doneMessages, task.messages().size() - 1);
+    int done = doneMessages + Math.min(task.doneMessages, task.size - 1);
     return result(outcome, done)
         .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
   }

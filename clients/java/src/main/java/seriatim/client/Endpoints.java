@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import seriatim.client.internal.LogLines;
 
 /**
  * Chooses the endpoint for each new connection of a client. It holds the client's one back-off:
@@ -82,7 +83,7 @@ final class Endpoints {
       one.error = null;
       one.attempts = 0;
     }
-    Log.LOGGER.log(Level.INFO, "{0} answers again", address);
+    LogLines.write(Level.INFO, address + " answers again");
   }
 
   private static boolean claimAttempt(Health one, long now) {

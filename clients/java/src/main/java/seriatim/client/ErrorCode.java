@@ -188,8 +188,13 @@ public enum ErrorCode {
   UNSUPPORTED(false),
   /** A bug; the node's log has the details. */
   INTERNAL(false),
-  /** A deprecated name of {@code LEASE_LOST}; no node sends it. */
-  HOLD_LOST(false),
+  /** The step has refused the call. Its reply says why. */
+  REFUSED(false),
+  /**
+   * The messages that a reader has are no longer the stored history, for example after a deletion
+   * or a restore. Drop them, and read again from the oldest message.
+   */
+  READ_RESET(false),
   /** The client has refused an argument or a setting. */
   INVALID_ARGUMENT(false),
   /** The producer's buffer is full, or too many calls wait for replies. */

@@ -47,11 +47,6 @@ final class GroupQueue {
     return removeWaiting(send -> !send.isIndependent && send.number >= first.number);
   }
 
-  /** Returns the number of the newest send. The group must have a run. */
-  long lastNumber() {
-    return (waiting.isEmpty() ? run.sends.get(run.sends.size() - 1) : waiting.getLast()).number;
-  }
-
   /** Returns the sends whose callers still wait, in order. */
   Stream<PendingSend> unanswered() {
     return Stream.concat(unansweredInRun().stream(), waiting.stream());

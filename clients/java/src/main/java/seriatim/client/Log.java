@@ -2,11 +2,10 @@ package seriatim.client;
 
 import java.lang.System.Logger.Level;
 import java.util.function.Supplier;
+import seriatim.client.internal.LogLines;
 
 /** Writes warnings of one kind, and leaves most of them out while they come in great numbers. */
 final class Log {
-  static final System.Logger LOGGER = System.getLogger("seriatim.client");
-
   private static final long WINDOW_MS = 10_000;
   private static final int WINDOW_LINES_MAX = 10;
 
@@ -16,7 +15,7 @@ final class Log {
 
   void warn(Supplier<String> text) {
     if (admit()) {
-      LOGGER.log(Level.WARNING, text.get());
+      LogLines.write(Level.WARNING, text.get());
     }
   }
 
@@ -43,7 +42,7 @@ final class Log {
       omitted = 0;
     }
     if (count > 0) {
-      LOGGER.log(Level.WARNING, count + " similar warnings were left out");
+      LogLines.write(Level.WARNING, count + " similar warnings were left out");
     }
   }
 }

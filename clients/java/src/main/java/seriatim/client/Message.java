@@ -3,6 +3,7 @@ package seriatim.client;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import seriatim.client.internal.Values;
 import seriatim.client.serde.Deserializer;
@@ -17,8 +18,10 @@ import seriatim.proto.v1.Header;
  * @param headers at most 64 headers, whose names may repeat
  */
 public record Message(ByteString key, ByteString value, List<Header> headers) {
-  /** Copies the list of headers. */
+  /** Refuses null, and copies the list of headers. */
   public Message {
+    Objects.requireNonNull(key, "key");
+    Objects.requireNonNull(value, "value");
     headers = List.copyOf(headers);
   }
 
@@ -108,6 +111,7 @@ public record Message(ByteString key, ByteString value, List<Header> headers) {
   }
 
   private Optional<ByteString> firstHeader(String name) {
+    Objects.requireNonNull(name, "name");
     return headers.stream()
         .filter(header -> header.getName().equals(name))
         .findFirst()

@@ -17,7 +17,8 @@ import seriatim.proto.v1.FetchRequest;
 
 /**
  * Reads stored messages. It needs no subscription, and acknowledges nothing. After a failure of a
- * node, it continues without a gap or a repeat.
+ * node, it continues without a gap or a repeat. If it can't, it throws: see {@link Builder#onReset}
+ * and {@link Builder#onRemoved}.
  *
  * <pre>{@code
  * try (var reader = client.reader("orders").group("order-17").untilEnd().open()) {
@@ -48,8 +49,6 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
    * Returns the position after the last message that you have taken, or a later one that {@link
    * Builder#onPosition} has reported. It is empty before both. Keep it for {@link
    * ReadFrom#position}. If you read a whole topic, it covers only one partition.
-   *
-   * @throws IllegalStateException if the reader has no {@link Builder#onReset}
    */
   public Optional<String> position() {
     return streams.position();
@@ -98,25 +97,23 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
     private final FetchRequest.Builder scope = FetchRequest.newBuilder();
     private boolean hasPartition;
     private ReadFrom from = ReadFrom.earliest();
-    private LongConsumer onRemoved = count -> {};
-    private Consumer<ReadReset> onReset = reset -> {};
+    private Consumer<String> onPosition = position -> {};
 
-    /** Null for none. */
-    private Consumer<String> onPosition;
+    // Null for none.
+    private LongConsumer onRemoved;
+    private Consumer<ReadReset> onReset;
 
     Builder(SeriatimClient client, String topic) {
       this.client = client;
-      scope.setTopic(topic);
+      scope.setTopic(Checks.name("topic", topic)).setNotices(true);
     }
 
     /**
      * Reads one group in order, also over moves between partitions. The group need not exist yet.
-     * Without a group, only the messages of each partition keep their order.
+     * Without this call, the reader gives all groups of the topic, each in its order.
      */
     public Builder group(String group) {
-      Checks.require(
-          Checks.isName(group, 256), ErrorCode.INVALID_GROUP, "a group is 1 to 256 bytes of UTF-8");
-      scope.setGroup(group);
+      scope.setGroup(Checks.name("group", group));
       return this;
     }
 
@@ -140,7 +137,12 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
       return this;
     }
 
-    /** Reports how many messages of the group are left out, because they are no longer stored. */
+    /**
+     * Reports how many messages of the group are left out, because they are no longer stored.
+     * Without this listener, the read then fails with {@link ErrorCode#OFFSET_OUT_OF_RANGE}, unless
+     * it begins with the oldest message, the last ones or a time, and has given none yet. It needs
+     * a group, and no partition.
+     */
     public Builder onRemoved(LongConsumer listener) {
       onRemoved = Objects.requireNonNull(listener);
       return this;
@@ -149,18 +151,17 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
     /**
      * Reports that the reader's position no longer continues the stored history: after a deletion,
      * an end of the group, or a restore. The listener runs on the reading thread, in order with the
-     * messages. If it throws, the read ends with that exception. A node of an earlier release
-     * reports no resets.
+     * messages. If it throws, the read ends with that exception. Without this listener, the read
+     * fails with {@link ErrorCode#READ_RESET}.
      */
     public Builder onReset(Consumer<ReadReset> listener) {
       onReset = Objects.requireNonNull(listener);
-      scope.setNotices(true);
       return this;
     }
 
     /**
      * Reports each {@link MessageReader#position} that comes without a message: at the start of
-     * each connection, after a reset, and after removed messages. It needs {@link #onReset}.
+     * each connection, after a reset, and after removed messages.
      */
     public Builder onPosition(Consumer<String> listener) {
       onPosition = Objects.requireNonNull(listener);
@@ -177,11 +178,12 @@ public final class MessageReader implements Iterable<StoredMessage>, AutoCloseab
           hasPartition || !from.is(FetchFrom.FETCH_FROM_OFFSET), "an offset needs a partition");
       Checks.requireArgument(
           from.fitsPartition(scope.getPartition()), "the position is of another partition");
-      Checks.requireArgument(onPosition == null || scope.getNotices(), "onPosition needs onReset");
-      var listeners =
-          new ReadListeners(onReset, onRemoved, onPosition == null ? position -> {} : onPosition);
-      var streams = new ReadStreams(client, scope.setFollowGroup(followsGroup).build(), listeners);
-      streams.open(from, !followsGroup && !hasPartition);
+      Checks.requireArgument(
+          followsGroup || onRemoved == null, "onRemoved needs a group, and no partition");
+      scope.setFollowGroup(followsGroup).setWholeTopic(!followsGroup && !hasPartition);
+      var listeners = new ReadListeners(onReset, onRemoved, onPosition);
+      var streams = new ReadStreams(client, scope.build(), listeners);
+      streams.open(from);
       return new MessageReader(streams);
     }
   }

@@ -2,6 +2,7 @@ package seriatim.client;
 
 import java.lang.System.Logger.Level;
 import java.util.List;
+import seriatim.client.internal.LogLines;
 import seriatim.proto.v1.TimerChange;
 
 /** A send from its call until its future completes. The lock of the queues guards what changes. */
@@ -77,15 +78,6 @@ final class PendingSend {
     return caller.kind() == Caller.Kind.CALLING;
   }
 
-  /**
-   * Tells whether the future of a released method has a callback or a waiter, or its program has
-   * ended it. A future loses its dependents once it is done, so the order of the checks matters.
-   */
-  boolean isWatched() {
-    return caller.kind() == Caller.Kind.RELEASED
-        && (caller.future().getNumberOfDependents() > 0 || isDone());
-  }
-
   boolean isDone() {
     return caller.future().isDone();
   }
@@ -110,7 +102,7 @@ final class PendingSend {
     try {
       report.run();
     } catch (Throwable thrown) {
-      Log.LOGGER.log(Level.WARNING, "The telemetry has failed", thrown);
+      LogLines.write(Level.WARNING, "The telemetry has failed", thrown);
     }
   }
 }

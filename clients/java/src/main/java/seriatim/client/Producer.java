@@ -1,14 +1,11 @@
 package seriatim.client;
 
 import java.time.Duration;
-import java.util.List;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import seriatim.client.serde.Deserializer;
-import seriatim.proto.v1.TimerChange;
 
 /**
  * Sends messages in batches, and stores each of them once. The order of the calls is the order in
@@ -17,7 +14,8 @@ import seriatim.proto.v1.TimerChange;
  * <p>A method throws if the producer itself refuses a send. The group is unchanged then, unless the
  * producer has a {@linkplain Builder#name name}. All later failures come through the future, and
  * make the sends behind them fail with {@link ErrorCode#EARLIER_FAILED}. An {@linkplain
- * SendRequest#independent independent} send is exempt from the order, and fails alone.
+ * SendRequest#independent independent} send is exempt from the order, and fails alone. So is each
+ * call.
  *
  * <p>The futures of a group's ordered sends complete in order, on one thread for all groups. Use
  * the {@code Async} methods of the future for slow work. Cancelling a future, also with {@code
@@ -79,52 +77,6 @@ public final class Producer implements AutoCloseable {
     return future;
   }
 
-  /**
-   * Sends messages of one group as {@link #trySend} does, so it never waits for space. A close does
-   * not throw for a failure that a callback or a waiter of the future gets.
-   */
-  public CompletableFuture<List<Receipt>> send(String topic, String group, Message... messages) {
-    return send(topic, group, OptionalLong.empty(), List.of(), messages);
-  }
-
-  /**
-   * Sends only if the group has this many messages.
-   *
-   * @deprecated Use {@link SendRequest#withExpectedSequence}.
-   */
-  @Deprecated
-  public CompletableFuture<List<Receipt>> send(
-      String topic, String group, long expectedSequence, Message... messages) {
-    return send(topic, group, OptionalLong.of(expectedSequence), List.of(), messages);
-  }
-
-  /**
-   * Also changes the group's timers, in one commit with the messages.
-   *
-   * @deprecated Use {@link SendRequest#withTimer(String, Duration, Message)}.
-   */
-  @Deprecated
-  public CompletableFuture<List<Receipt>> send(
-      String topic,
-      String group,
-      OptionalLong expectedSequence,
-      List<TimerChange> timers,
-      Message... messages) {
-    Checks.requireArgument(messages.length > 0, "a send needs at least one message");
-    SendRequest request = SendRequest.of(topic, group, messages);
-    if (expectedSequence.isPresent()) {
-      request = request.withExpectedSequence(expectedSequence.getAsLong());
-    }
-    for (TimerChange change : timers) {
-      request = request.withChange(change);
-    }
-    var future = new CompletableFuture<List<Receipt>>();
-    submit(
-        request,
-        caller(Caller.Kind.RELEASED, future, result -> future.complete(result.receipts())));
-    return future;
-  }
-
   /** Makes a call whose timeout is the producer's send timeout. */
   public <R> R call(SendRequest request, String subscription, Deserializer<R> replies) {
     return call(request, subscription, replies, Duration.ofMillis(sendTimeoutMs));
@@ -133,7 +85,7 @@ public final class Producer implements AutoCloseable {
   /**
    * Does what {@link #callAsync} does, and waits for the reply. An interrupt ends only the wait.
    *
-   * @throws CallException if the message is stored, but has no reply
+   * @throws CallException if the message is stored, but is refused or has no reply
    */
   public <R> R call(
       SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
@@ -154,19 +106,20 @@ public final class Producer implements AutoCloseable {
    * <p>This method blocks as {@link #send(SendRequest)} does. The first call to a subscription also
    * blocks until a node confirms that it can reply, so that no message is stored in vain.
    *
-   * <p>The future fails with a {@link CallException} if the message is stored, but has no reply.
-   * After another error with an unknown outcome, repeat the call with its {@link
-   * SeriatimException#sendId}. The timeout covers the send: a call that has not left by then is
-   * withdrawn. The sends behind a call that is not stored fail, so make a server's calls
-   * {@linkplain SendRequest#independent independent}. The call itself never halts its group.
+   * <p>The future fails with a {@link CallException} if the message is stored, but the step has
+   * refused it or given no reply. After another error with an unknown outcome, repeat the call with
+   * its {@link SeriatimException#sendId}. The timeout covers the send: a call that has not left by
+   * then is withdrawn. A call is {@linkplain SendRequest#independent independent}: it fails alone.
+   * To keep it behind a send, wait for that send first.
    *
-   * <p>Inside a step, use {@code Task.emit} instead. A call is not part of the step, so each retry
-   * of the step would call again.
+   * @throws SeriatimException with {@link ErrorCode#INVALID_ARGUMENT} on the thread of a step,
+   *     because each attempt of the step would call again. Use {@code Task.emit} there.
    */
   public <R> CompletableFuture<R> callAsync(
       SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
     Checks.requireArgument(request.messages().size() == 1, "a call has exactly one message");
-    RunningStep.warnOfCall();
+    RunningStep.refuseCall();
+    encoder.checkNames(request.topic(), request.group());
     String id = request.id().orElseGet(() -> UUID.randomUUID().toString());
     var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout), id);
     return client.telemetry.call(
@@ -182,7 +135,7 @@ public final class Producer implements AutoCloseable {
           Consumer<SendResult> onStored =
               result -> client.replyWaits.add(wait, result.callReceipt());
           var caller = new Caller(Caller.Kind.CALLING, wait.future, onStored, wait.deadlineMs);
-          queues.buffer.awaitSpace(submit(request.withId(id), caller));
+          queues.buffer.awaitSpace(submit(request.withId(id).independent(), caller));
           return wait.future;
         });
   }
@@ -190,7 +143,7 @@ public final class Producer implements AutoCloseable {
   /**
    * Waits again for the reply to a stored message, and sends nothing.
    *
-   * @throws CallException if the message still has no reply
+   * @throws CallException if the message is refused, or still has no reply
    */
   public <R> R awaitReply(
       CallReceipt receipt, String subscription, Deserializer<R> replies, Duration timeout) {
@@ -238,6 +191,7 @@ public final class Producer implements AutoCloseable {
 
   /** Lets a group take sends again after a failure has halted it. */
   public void resumeGroup(String topic, String group) {
+    encoder.checkNames(topic, group);
     queues.resume(new GroupKey(topic, group));
   }
 
@@ -288,14 +242,14 @@ public final class Producer implements AutoCloseable {
       return enqueue(request, caller);
     } catch (SeriatimException refusal) {
       if (!request.isIndependent) {
-        queues.refusedAtCall(new GroupKey(request.topic(), request.group()), caller, refusal);
+        queues.refusedAtCall(new GroupKey(request.topic(), request.group()), refusal);
       }
       throw refusal;
     }
   }
 
   private PendingSend enqueue(SendRequest request, Caller caller) {
-    if (client.telemetry == Telemetry.NONE || request.changesOnlyTimers()) {
+    if (client.telemetry == Telemetry.NONE || request.messages().isEmpty()) {
       return queues.add(encoder.encode(request, caller, null));
     }
     Telemetry.SendObservation observation = client.telemetry.startSend(request);
@@ -341,6 +295,7 @@ public final class Producer implements AutoCloseable {
      * counts 256 more bytes.
      */
     public Builder bufferBytesMax(long bytes) {
+      Checks.requireArgument(bytes > 0, "bufferBytesMax must be positive");
       bufferBytesMax = bytes;
       return this;
     }
@@ -362,7 +317,6 @@ public final class Producer implements AutoCloseable {
 
     /** Starts the producer. It needs no reachable node yet. */
     public Producer build() {
-      Checks.requireArgument(bufferBytesMax > 0, "bufferBytesMax must be positive");
       return new Producer(this, new SendLimits(client.connections, client.requestTimeoutMs));
     }
 

@@ -1,12 +1,11 @@
 package seriatim.client;
 
-import java.lang.System.Logger.Level;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
-import java.util.concurrent.atomic.AtomicBoolean;
-import seriatim.proto.v1.FetchFrom;
 import seriatim.proto.v1.FetchRequest;
 import seriatim.proto.v1.FetchResponse;
 
@@ -20,52 +19,45 @@ final class ReadCursor {
    */
   private static final long BEHIND_MS_MAX = 5_000;
 
-  private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
+  /** The position before the oldest stored message. */
+  private static final String OLDEST = "0:0";
 
   /**
    * What a response gives the reader.
    *
    * @param removed how many messages of the group are missing before these
    * @param reset null for none
+   * @param isAtOldest the reader wanted what is stored and had no message, so it has missed nothing
    * @param position empty unless the response is a notice, which has no messages
    * @param history the last part of the messages' positions
+   * @param nextOffset how far the partition is read with this batch
+   * @param after by partition, the offsets that the reader must reach before this batch
    */
   record Batch(
       List<StoredMessage> messages,
       long removed,
       ReadReset reset,
+      boolean isAtOldest,
       String position,
-      String history) {}
+      String history,
+      long nextOffset,
+      Map<Integer, Long> after) {}
 
   private final FetchRequest scope;
   private final long timeoutMs;
-  private ReadFrom from;
+  private final ReadFrom from;
 
-  /** Null unless the last response came without notices. */
-  private FetchRequest resumption;
-
-  /** Where a stream with notices continues. Empty for the reader's start. */
+  /** Where the next stream continues. Empty for the reader's start. */
   private String position;
-
-  /** False while the stream goes to a node that knows no notices, or if the reader wants none. */
-  private boolean asksForNotices;
-
-  /** True from a node's refusal of notices until the next break. */
-  private boolean isAtOlderNode;
 
   /** A response has said where the stream is. */
   private boolean hasPlace;
 
-  /**
-   * Messages before this time are left out. A node gives some if it is old, or the time is ahead.
-   */
+  /** Messages before this time are left out. A node gives some if the time is ahead. */
   private long startTimeMs;
 
-  /** The last sequence that the read has given or passed over. -1 until it is known. */
-  private long lastSequence = -1;
-
-  /** A response has had a message. */
-  private boolean hasRead;
+  /** See {@link Batch#isAtOldest}. A reset sets it again. */
+  private boolean isAtOldest;
 
   private int failures;
   private long failingSinceMs;
@@ -76,15 +68,11 @@ final class ReadCursor {
     this.timeoutMs = timeoutMs;
     this.startTimeMs = from.fields.getTimeMs();
     this.position = from.position;
-    this.asksForNotices = scope.getNotices();
+    this.isAtOldest = from.beginsAtStored();
   }
 
   FetchRequest request() {
-    FetchRequest.Builder start = scope.toBuilder().mergeFrom(from.fields);
-    if (asksForNotices) {
-      return start.setPosition(position).build();
-    }
-    return resumption == null ? start.clearNotices().build() : resumption;
+    return scope.toBuilder().mergeFrom(from.fields).setPosition(position).build();
   }
 
   /** Returns the position after a message of a read with this scope. */
@@ -103,117 +91,48 @@ final class ReadCursor {
     return hasPlace;
   }
 
-  /** True if the stream lacks notices only because it began without a position. */
-  boolean canTurnToNotices() {
-    return scope.getNotices() && !asksForNotices && !isAtOlderNode && !position.isEmpty();
-  }
-
   Batch advance(FetchResponse response) {
-    if (isAtOlderNode && !HAS_WARNED.getAndSet(true)) {
-      Log.LOGGER.log(Level.WARNING, "a node gives no resets, so reads miss deletions; upgrade it");
-    }
     failures = 0;
     hasPlace = true;
     List<StoredMessage> messages = messagesOf(response);
-    hasRead |= !messages.isEmpty();
-    if (scope.getNotices() && !messages.isEmpty()) {
-      position = positionAfter(scope, messages.get(messages.size() - 1), response.getHistory());
-    }
-    return asksForNotices
-        ? advanceByPosition(response, messages)
-        : advanceByOffset(response, messages);
-  }
-
-  private Batch advanceByPosition(FetchResponse response, List<StoredMessage> messages) {
-    resumption = null;
-    lastSequence = -1;
-    if (!response.getPosition().isEmpty()) {
-      position = response.getPosition();
-    }
-    OptionalInt partition =
-        scope.getFollowGroup() ? OptionalInt.empty() : OptionalInt.of(scope.getPartition());
-    String reason = response.getResetReason();
-    return new Batch(
-        fromStartTime(messages),
-        response.getRemovedMessages(),
-        reason.isEmpty() ? null : new ReadReset(reason, position, partition),
-        response.getPosition(),
-        response.getHistory());
-  }
-
-  private Batch advanceByOffset(FetchResponse response, List<StoredMessage> messages) {
     long nextOffset = response.getBaseOffset();
-    long removed = response.getRemovedMessages();
     if (!messages.isEmpty()) {
-      // A node of an earlier release counts no gaps, so the cursor counts too.
-      if (scope.getFollowGroup() && lastSequence >= 0) {
-        removed = Math.max(removed, messages.get(0).sequence() - lastSequence - 1);
-      }
       StoredMessage last = messages.get(messages.size() - 1);
       nextOffset = last.offset() + 1;
-      lastSequence = last.sequence();
-    } else if (response.getPassedSequence() > 0) {
-      lastSequence = response.getPassedSequence();
+      position = positionAfter(scope, last, response.getHistory());
+    } else if (!response.getPosition().isEmpty()) {
+      position = response.getPosition();
     }
-    resumption =
-        scope.toBuilder()
-            .clearNotices()
-            .setFrom(FetchFrom.FETCH_FROM_OFFSET)
-            .setPartition(response.getPartition())
-            .setRouteEpoch(response.getRouteEpoch())
-            .setOffset(nextOffset)
-            .setAfterSequence(scope.getFollowGroup() ? Math.max(0, lastSequence) : 0)
-            .build();
-    return new Batch(fromStartTime(messages), removed, null, "", "");
+    var batch =
+        new Batch(
+            fromStartTime(messages),
+            response.getRemovedMessages(),
+            resetOf(response),
+            isAtOldest,
+            response.getPosition(),
+            response.getHistory(),
+            nextOffset,
+            earlierOffsets(response));
+    isAtOldest = (isAtOldest || batch.reset() != null) && batch.messages().isEmpty();
+    return batch;
   }
 
   /** Returns the pause before the next stream, or throws if the read can't go on. */
   long pauseAfter(SeriatimException error) {
-    if (canTurnToNotices()) {
-      asksForNotices = true;
-      return 0;
-    }
-    if (error.is(ErrorCode.INVALID_REQUEST) && asksForNotices) {
-      // A node of an earlier release refuses these fields.
-      asksForNotices = false;
-      isAtOlderNode = true;
-      from = position.isEmpty() ? from : ReadFrom.position(position);
-      return 0;
+    if (error.is(ErrorCode.INVALID_REQUEST) && scope.getWholeTopic()) {
+      throw WireErrors.unsupported("reads of a whole topic", error);
     }
     if (failures == 0) {
       failingSinceMs = Timing.nowMs();
     }
     long pauseMs = Timing.pauseMs(failures++, error);
-    if (error.is(ErrorCode.INVALID_REQUEST)
-        && resumption != null
-        && resumption.getAfterSequence() > 0) {
-      // A node of an earlier release refuses this field.
-      resumption = resumption.toBuilder().clearAfterSequence().build();
-      return 0;
-    }
-    if (error.is(ErrorCode.INVALID_REQUEST) && resumption == null) {
-      // A node of an earlier release knows only offsets, the start and the end.
-      if (from.needsGroup()) {
-        throw WireErrors.unsupported("this start of a read", error);
-      }
-      if (from.is(FetchFrom.FETCH_FROM_TIME)) {
-        from = ReadFrom.earliest();
-        return 0;
-      }
-    }
-    boolean mayBeBehind =
-        error.is(ErrorCode.OFFSET_OUT_OF_RANGE) && (hasPlace() || beginsAtStored());
+    boolean mayBeBehind = error.is(ErrorCode.OFFSET_OUT_OF_RANGE) && (hasPlace || isAtOldest);
     // Retention may have removed the start of the log before the first message was read.
-    if (mayBeBehind && beginsAtStored() && lastSequence < 0 && !hasRead) {
-      resumption = null;
-      position = "";
-      hasPlace = false;
+    if (mayBeBehind && isAtOldest && !scope.getFollowGroup()) {
+      position = OLDEST;
     }
-    // The next node may know notices, but it can't continue a group at an offset with them.
-    asksForNotices = scope.getNotices() && (!position.isEmpty() || resumption == null);
-    isAtOlderNode = false;
     // The token of a stream that has worked may have been replaced since.
-    boolean mayHaveNewToken = error.is(ErrorCode.UNAUTHENTICATED) && hasPlace() && failures == 1;
+    boolean mayHaveNewToken = error.is(ErrorCode.UNAUTHENTICATED) && hasPlace && failures == 1;
     boolean mayRetry = error.isRetryable() || mayBeBehind || mayHaveNewToken;
     if (!mayRetry
         || Timing.nowMs() + pauseMs - failingSinceMs > (mayBeBehind ? BEHIND_MS_MAX : timeoutMs)) {
@@ -222,8 +141,21 @@ final class ReadCursor {
     return pauseMs;
   }
 
-  private boolean beginsAtStored() {
-    return from.is(FetchFrom.FETCH_FROM_EARLIEST) || from.is(FetchFrom.FETCH_FROM_TIME);
+  private ReadReset resetOf(FetchResponse response) {
+    if (response.getResetReason().isEmpty()) {
+      return null;
+    }
+    OptionalInt partition =
+        scope.getFollowGroup() ? OptionalInt.empty() : OptionalInt.of(scope.getPartition());
+    return new ReadReset(response.getResetReason(), position, partition);
+  }
+
+  private static Map<Integer, Long> earlierOffsets(FetchResponse response) {
+    var offsets = new HashMap<Integer, Long>();
+    for (int i = 0; i < response.getAfterPartitionsCount(); i++) {
+      offsets.merge(response.getAfterPartitions(i), response.getAfterOffsets(i), Math::max);
+    }
+    return offsets;
   }
 
   private List<StoredMessage> fromStartTime(List<StoredMessage> messages) {

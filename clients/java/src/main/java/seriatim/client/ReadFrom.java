@@ -14,7 +14,7 @@ public final class ReadFrom {
   /** The fields of a request that say where it begins. */
   final FetchRequest fields;
 
-  /** Empty for none. A node that gives notices takes it in place of the fields. */
+  /** Empty for none. A node takes it in place of the fields. */
   final String position;
 
   private ReadFrom(FetchRequest.Builder fields) {
@@ -93,6 +93,14 @@ public final class ReadFrom {
 
   boolean is(FetchFrom kind) {
     return fields.getFrom() == kind;
+  }
+
+  /** Tells whether the read asks for what is stored, and so can't have missed a message. */
+  boolean beginsAtStored() {
+    return is(FetchFrom.FETCH_FROM_EARLIEST)
+        || is(FetchFrom.FETCH_FROM_TIME)
+        || is(FetchFrom.FETCH_FROM_AFTER_SEQUENCE) && fields.getAfterSequence() == 0
+        || fields.getLastMessages() > 0;
   }
 
   boolean fitsPartition(int partition) {

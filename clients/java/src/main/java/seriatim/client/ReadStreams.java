@@ -1,11 +1,13 @@
 package seriatim.client;
 
 import java.util.ArrayDeque;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import seriatim.proto.v1.BrokerGrpc;
@@ -14,30 +16,60 @@ import seriatim.proto.v1.FetchResponse;
 
 /**
  * The streams of one reader. Other threads only queue events, and the reading thread runs them. A
- * stream gets its next response only when the reader has begun with the last one.
+ * stream gets its next response only when the reader has begun with the last one. A response waits
+ * until the reader has given the earlier messages that its groups have in other partitions.
  */
 final class ReadStreams {
   private static final long NEW_PARTITIONS_MS = 5_000;
+
+  /** One cursor, with the streams that serve it one after the other. */
+  private static final class Source {
+    final ReadCursor cursor;
+    volatile ResponseStream<FetchResponse> stream;
+
+    /** The response that the reader has not begun. Null for none. */
+    ReadCursor.Batch batch;
+
+    /** Handles an end of the stream that has come behind the batch. Null for none. */
+    Runnable afterBatch;
+
+    /** The reader has given the partition's messages below this offset. */
+    long givenOffset;
+
+    boolean hasEnded;
+
+    Source(ReadCursor cursor) {
+      this.cursor = cursor;
+    }
+  }
 
   private final SeriatimClient client;
   private final FetchRequest scope;
   private final ReadListeners listeners;
   private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
+
+  /** They are all of one response. */
   private final Queue<StoredMessage> messages = new ArrayDeque<>();
 
-  /** What the reader has got while it was opening. Running these events gives the messages. */
-  private final Queue<Runnable> held = new ArrayDeque<>();
+  /** For a whole topic, the index is the partition. Otherwise there is only one. */
+  private final List<Source> sources = new CopyOnWriteArrayList<>();
 
-  /** The newest stream of each cursor that has not reached its end. */
-  private final Map<ReadCursor, ResponseStream<FetchResponse>> streams = new ConcurrentHashMap<>();
+  /** The sources with a batch, oldest first. */
+  private final Queue<Source> waiting = new ArrayDeque<>();
 
-  /** The history of the queued messages, which are all of one response. */
-  private String history = "";
+  private int endedSources;
 
-  /** The position after the last message or notice that the program has got. Null for none. */
-  private String position;
+  /** The history of the queued messages. */
+  private String queuedHistory = "";
 
-  private int partitions;
+  /** The last message that the program has got, and its history. Null after a notice. */
+  private StoredMessage last;
+
+  private String lastHistory;
+
+  /** The position of the last notice. Null for none. */
+  private String noticePosition;
+
   private RuntimeException failure;
   private volatile boolean closed;
 
@@ -48,20 +80,23 @@ final class ReadStreams {
   }
 
   /** Returns when a stream that follows new messages knows its place, so that it can't miss any. */
-  void open(ReadFrom from, boolean allPartitions) {
-    if (allPartitions) {
+  void open(ReadFrom from) {
+    if (scope.getWholeTopic()) {
       addPartitions(countPartitions(), from);
     } else {
-      start(new ReadCursor(scope, from, client.requestTimeoutMs));
+      add(scope, from);
+    }
+    if (scope.getUntilEnd()) {
+      return;
     }
     try {
-      while (!scope.getUntilEnd() && !streams.keySet().stream().allMatch(ReadCursor::hasPlace)) {
+      while (!sources.stream().allMatch(source -> source.cursor.hasPlace())) {
         runEvent(Long.MAX_VALUE);
       }
     } catch (SeriatimException error) {
       throw fail(error);
     }
-    if (allPartitions && !scope.getUntilEnd()) {
+    if (scope.getWholeTopic()) {
       Threads.after(NEW_PARTITIONS_MS, this::findNewPartitions);
     }
   }
@@ -73,9 +108,7 @@ final class ReadStreams {
     }
     long startNanos = System.nanoTime();
     while (messages.isEmpty() && !hasEnded()) {
-      if (!held.isEmpty()) {
-        held.remove().run();
-      } else if (!runEvent(Math.max(0, timeoutNanos) - (System.nanoTime() - startNanos))) {
+      if (!takeBatch() && !runEvent(Math.max(0, timeoutNanos) - (System.nanoTime() - startNanos))) {
         return false;
       }
     }
@@ -87,27 +120,23 @@ final class ReadStreams {
   }
 
   StoredMessage next() {
-    StoredMessage message = messages.remove();
-    if (scope.getNotices()) {
-      position = ReadCursor.positionAfter(scope, message, history);
-    }
-    return message;
+    last = messages.remove();
+    lastHistory = queuedHistory;
+    return last;
   }
 
   Optional<String> position() {
-    if (!scope.getNotices()) {
-      throw new IllegalStateException("only a reader with onReset has a position");
-    }
-    return Optional.ofNullable(position);
+    return Optional.ofNullable(
+        last == null ? noticePosition : ReadCursor.positionAfter(scope, last, lastHistory));
   }
 
   boolean hasEnded() {
-    return closed || messages.isEmpty() && held.isEmpty() && streams.isEmpty();
+    return closed || messages.isEmpty() && endedSources == sources.size();
   }
 
   void close() {
     closed = true;
-    streams.values().forEach(ResponseStream::cancel);
+    sources.forEach(source -> source.stream.cancel());
     events.add(() -> {}); // Wakes the reading thread.
   }
 
@@ -133,72 +162,124 @@ final class ReadStreams {
     return error;
   }
 
-  private void start(ReadCursor cursor) {
-    var stream =
+  private void add(FetchRequest part, ReadFrom from) {
+    var source = new Source(new ReadCursor(part, from, client.requestTimeoutMs));
+    start(source);
+    sources.add(source);
+    if (closed) {
+      source.stream.cancel();
+    }
+  }
+
+  private void start(Source source) {
+    source.stream =
         new ResponseStream<>(
             client.streamLinks,
             new ResponseStream.Observer<FetchResponse>() {
               @Override
               public void onResponse(FetchResponse response) {
-                events.add(() -> received(cursor, response));
+                events.add(() -> received(source, response));
               }
 
               @Override
               public void onEnd(SeriatimException error) {
-                events.add(() -> ended(cursor, error));
+                events.add(() -> streamEnded(source, error));
               }
             });
-    streams.put(cursor, stream);
-    stream.start(BrokerGrpc.getFetchMethod(), cursor.request());
+    source.stream.start(BrokerGrpc.getFetchMethod(), source.cursor.request());
     if (closed) {
-      stream.cancel();
+      source.stream.cancel();
     }
   }
 
-  private void received(ReadCursor cursor, FetchResponse response) {
-    ResponseStream<FetchResponse> stream = streams.get(cursor);
-    ReadCursor.Batch batch = cursor.advance(response);
-    if (cursor.canTurnToNotices()) {
-      stream.cancel(); // Its end starts the next stream.
+  private void received(Source source, FetchResponse response) {
+    source.batch = source.cursor.advance(response);
+    waiting.add(source);
+    if (!scope.getUntilEnd()) {
+      source.batch.after().keySet().forEach(one -> addPartitions(one + 1, ReadFrom.earliest()));
     }
-    held.add(
-        () -> {
-          stream.requestNext();
-          give(batch);
-        });
   }
 
-  private void give(ReadCursor.Batch batch) {
-    messages.addAll(batch.messages());
-    history = batch.history();
-    if (batch.reset() != null) {
-      try {
-        listeners.onReset().accept(batch.reset());
-      } catch (RuntimeException error) {
-        // The program may still have the old history, so it must not get the new one.
-        throw fail(error);
+  /** Gives or drops the oldest batch that need not wait. Returns false if there is none. */
+  private boolean takeBatch() {
+    for (Iterator<Source> candidates = waiting.iterator(); candidates.hasNext(); ) {
+      Source source = candidates.next();
+      List<Integer> behind = partitionsBehind(source.batch);
+      if (behind.isEmpty()) {
+        candidates.remove();
+        give(source);
+        return true;
+      }
+      if (behind.stream().anyMatch(one -> one >= sources.size() || sources.get(one).hasEnded)) {
+        // Its messages were stored after the read began.
+        candidates.remove();
+        end(source);
+        return true;
       }
     }
-    if (batch.removed() > 0) {
-      listeners.onRemoved().accept(batch.removed());
+    return false;
+  }
+
+  private List<Integer> partitionsBehind(ReadCursor.Batch batch) {
+    return batch.after().entrySet().stream()
+        .filter(needed -> givenOffset(needed.getKey()) < needed.getValue())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  private long givenOffset(int partition) {
+    return partition < sources.size() ? sources.get(partition).givenOffset : 0;
+  }
+
+  private void give(Source source) {
+    ReadCursor.Batch batch = source.batch;
+    source.batch = null;
+    source.givenOffset =
+        Math.max(batch.reset() == null ? source.givenOffset : 0, batch.nextOffset());
+    source.stream.requestNext();
+    if (source.afterBatch != null) {
+      events.add(source.afterBatch);
+      source.afterBatch = null;
     }
+    try {
+      listeners.reportBreak(batch);
+    } catch (RuntimeException error) {
+      // The program has not dealt with the break, so it must not get what follows.
+      throw fail(error);
+    }
+    messages.addAll(batch.messages());
+    queuedHistory = batch.history();
     if (!batch.position().isEmpty()) {
-      position = batch.position();
-      listeners.onPosition().accept(position);
+      last = null;
+      noticePosition = batch.position();
+      listeners.onPosition().accept(noticePosition);
     }
   }
 
-  private void ended(ReadCursor cursor, SeriatimException error) {
+  private void streamEnded(Source source, SeriatimException error) {
+    if (source.hasEnded) {
+      return;
+    }
+    if (source.batch != null) {
+      source.afterBatch = () -> streamEnded(source, error);
+      return;
+    }
     if (error == null && scope.getUntilEnd()) {
-      streams.remove(cursor);
+      end(source);
       return;
     }
     long pauseMs =
-        cursor.pauseAfter(
+        source.cursor.pauseAfter(
             error != null
                 ? error
                 : new SeriatimException(ErrorCode.PEER_UNREACHABLE, "the stream has ended"));
-    Threads.after(pauseMs, () -> events.add(() -> start(cursor)));
+    Threads.after(pauseMs, () -> events.add(() -> start(source)));
+  }
+
+  private void end(Source source) {
+    source.hasEnded = true;
+    source.stream.cancel();
+    endedSources++;
   }
 
   private int countPartitions() {
@@ -206,10 +287,8 @@ final class ReadStreams {
   }
 
   private void addPartitions(int count, ReadFrom from) {
-    while (partitions < count) {
-      start(
-          new ReadCursor(
-              scope.toBuilder().setPartition(partitions++).build(), from, client.requestTimeoutMs));
+    while (sources.size() < count) {
+      add(scope.toBuilder().setPartition(sources.size()).build(), from);
     }
   }
 

@@ -180,6 +180,10 @@ final class ReplyLine {
     }
 
     private void answer(ReplyWait<?> wait, CallAnswer answer) {
+      if (answer.getRefused()) {
+        wait.refuse(answer.getReply());
+        return;
+      }
       if (answer.getCode().isEmpty()) {
         wait.succeed(answer.getReply());
         return;

@@ -29,7 +29,7 @@ final class ReplyWait<R> {
 
   ReplyWait(String subscription, Deserializer<R> deserializer, long timeoutMs, String sendId) {
     this.sendId = sendId;
-    this.subscription = Objects.requireNonNull(subscription, "subscription");
+    this.subscription = Checks.name("subscription", subscription);
     this.deserializer = Objects.requireNonNull(deserializer, "deserializer");
     this.deadlineMs = Timing.nowMs() + timeoutMs;
   }
@@ -59,6 +59,13 @@ final class ReplyWait<R> {
         });
   }
 
+  void refuse(ByteString reply) {
+    var problem = new SeriatimException(ErrorCode.REFUSED, "its step has refused it");
+    problem.stepOutcome = StepOutcome.COMMITTED;
+    var error = new CallException(problem, receipt, sendId, reply.toByteArray());
+    Threads.POOL.execute(() -> future.completeExceptionally(error));
+  }
+
   private void failUnreadable(SeriatimException problem) {
     SeriatimException own = problem.withUnknown(true);
     own.stepOutcome = StepOutcome.COMMITTED;
@@ -66,12 +73,11 @@ final class ReplyWait<R> {
   }
 
   void fail(SeriatimException problem) {
-
     // With INVALID_REQUEST, the receipt names no stored message.
     boolean isStored = !problem.is(ErrorCode.INVALID_REQUEST);
     SeriatimException error =
         isStored
-            ? new CallException(problem, receipt, sendId)
+            ? new CallException(problem, receipt, sendId, null)
             : problem.withUnknown(true).withSendId(sendId);
     Threads.POOL.execute(() -> future.completeExceptionally(error));
   }

@@ -39,9 +39,6 @@ final class Run {
   /** The sends have timed out. The run goes on, so that nothing overtakes it. */
   boolean abandoned;
 
-  /** The number of the last send that waited behind a call of this run when it timed out, or 0. */
-  long lastFollower;
-
   /** The run shares no request, because it might be the reason of a refusal. */
   boolean alone;
 

@@ -1,29 +1,25 @@
 package seriatim.client;
 
-/** Knows whether the current thread runs the handler of a step, to warn of a call from there. */
+/** Knows whether the current thread runs the handler of a step, to refuse a call from there. */
 final class RunningStep {
-  private static final ThreadLocal<WorkerSettings> WORKER = new ThreadLocal<>();
+  private static final ThreadLocal<Boolean> IS_IN_STEP = ThreadLocal.withInitial(() -> false);
 
   private RunningStep() {}
 
-  static void handle(WorkerSettings worker, Task step) throws Exception {
-    WORKER.set(worker);
+  static void handle(Worker.Handler handler, Task step) throws Exception {
+    IS_IN_STEP.set(true);
     try {
-      worker.handler().handle(step);
+      handler.handle(step);
     } finally {
       // A removal would make each step allocate a new entry.
-      WORKER.set(null);
+      IS_IN_STEP.set(false);
     }
   }
 
-  /** Warns once for each worker. */
-  static void warnOfCall() {
-    WorkerSettings worker = WORKER.get();
-    if (worker != null) {
-      worker.warnOnce(
-          "a call from inside a step is not part of the step: each retry of the step calls"
-              + " again, and groups that call each other wait until they time out; use task.emit"
-              + " to send the message with the step");
-    }
+  static void refuseCall() {
+    Checks.requireArgument(
+        !IS_IN_STEP.get(),
+        "a step can't make a call, because each of its attempts would call again;"
+            + " use task.emit to send the message with the step");
   }
 }

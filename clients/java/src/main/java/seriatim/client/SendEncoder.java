@@ -91,7 +91,6 @@ final class SendEncoder {
   private static List<TimerChange> encodeTimers(SendRequest request) {
     var timers = new ArrayList<TimerChange>();
     for (TimerChange given : request.timers) {
-      TimerChanges.requireName(given.getName());
       var change = given.toBuilder().setGroup(request.group());
       if (request.messages().isEmpty()) {
         change.setTimersOnly(true);

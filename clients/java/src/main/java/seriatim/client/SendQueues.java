@@ -92,7 +92,7 @@ final class SendQueues {
     buffer.requireSpace(send);
     if (!send.isIndependent && (halted.containsKey(send.key) || hasUnreportedFailure(send.key))) {
       SeriatimException refusal = notTaken(send.key);
-      refusedAtCall(send.key, send.caller, refusal);
+      refusedAtCall(send.key, refusal);
       markIfHalted(send.key, refusal);
       if (send.caller.kind() == Caller.Kind.WAITING) {
         throw refusal;
@@ -117,8 +117,8 @@ final class SendQueues {
   }
 
   /** Keeps a named producer from going on behind a send that it has not taken. */
-  synchronized void refusedAtCall(GroupKey key, Caller caller, SeriatimException error) {
-    if (isNamed && caller.kind() != Caller.Kind.CALLING && !halted.containsKey(key)) {
+  synchronized void refusedAtCall(GroupKey key, SeriatimException error) {
+    if (isNamed && !halted.containsKey(key)) {
       halt(key, error);
     }
   }
@@ -191,7 +191,6 @@ final class SendQueues {
       // The failures of the waiting kind are counted already.
       sends.stream()
           .filter(send -> !send.isDone() && send.caller.kind() != Caller.Kind.WAITING)
-          .filter(send -> !send.isWatched())
           .forEach(flushes.unreported::add);
     }
   }
@@ -381,22 +380,12 @@ final class SendQueues {
     }
   }
 
-  /**
-   * Lets the sends of a shared run wait again. The run must certainly not be stored. No ordered
-   * send overtakes one that has timed out.
-   */
+  /** Lets the sends of a shared run wait again. The run must certainly not be stored. */
   private void dissolve(Run run) {
     GroupQueue group = run.group;
     List<PendingSend> sends = group.unansweredInRun();
     for (int i = sends.size() - 1; i >= 0; i--) {
       group.waiting.addFirst(sends.get(i));
-    }
-    PendingSend gone = run.firstTimedOut();
-    if (gone != null
-        && group
-            .waitingInOrder()
-            .anyMatch(send -> send.number > gone.number && send.number <= run.lastFollower)) {
-      failInOrder(group.key, group.removeOrderedFrom(gone), earlierFailed(gone.error), 0);
     }
     endRun(group);
   }
@@ -445,8 +434,7 @@ final class SendQueues {
     if (verdict == Verdict.HALT) {
       halt(group.key, error);
     }
-    boolean hasFollowers = group.waitingInOrder().anyMatch(send -> send.number <= run.lastFollower);
-    if (verdict != Verdict.FORGET || hasFollowers) {
+    if (verdict != Verdict.FORGET) {
       boolean hasTimedOut = group.unansweredInRun().isEmpty();
       failFrom(run, run.first(), hasTimedOut ? earlierFailed(error) : error, run.unknown);
     }
@@ -474,8 +462,7 @@ final class SendQueues {
     if (forgotten && !run.unknown) {
       return Verdict.RETRY;
     }
-    boolean hasOnlyCalls = run.sends.stream().allMatch(PendingSend::isCall);
-    return concernsOnlySend || hasOnlyCalls ? Verdict.FAIL : Verdict.HALT;
+    return concernsOnlySend ? Verdict.FAIL : Verdict.HALT;
   }
 
   private void halt(GroupKey key, SeriatimException error) {
@@ -528,7 +515,6 @@ final class SendQueues {
     }
   }
 
-  /** The sends behind a call keep waiting while it may be stored, because none can pass it. */
   private void expireRun(Run run, long now) {
     GroupQueue group = run.group;
     boolean unknown = run.mayBeStored();
@@ -545,9 +531,6 @@ final class SendQueues {
       SeriatimException error = timedOut(run.lastError);
       if (send.isIndependent) {
         failAlone(send, error.withUnknown(unknown));
-      } else if (unknown && send.isCall()) {
-        run.lastFollower = group.lastNumber();
-        failInOrder(group.key, List.of(send), error, 1);
       } else {
         failFrom(run, send, error, unknown);
       }
@@ -564,7 +547,7 @@ final class SendQueues {
     run.abandoned = sends.stream().allMatch(send -> send.error != null);
   }
 
-  /** Calls have timeouts of their own, so the sends before the first expired one go on. */
+  /** The sends before the first expired one go on. */
   private void expireWaiting(GroupQueue group, long now, SeriatimException cause) {
     Predicate<PendingSend> isDue = send -> now >= send.caller.deadlineMs();
     if (group.waiting.stream().noneMatch(isDue)) {
@@ -601,7 +584,7 @@ final class SendQueues {
   /** The first {@code doubtful} sends might be stored. */
   private void failInOrder(
       GroupKey key, List<PendingSend> sends, SeriatimException error, int doubtful) {
-    if (isNamed && !sends.stream().allMatch(PendingSend::isCall)) {
+    if (isNamed && !sends.isEmpty()) {
       halt(key, error);
     }
     for (int i = 0; i < sends.size(); i++) {
@@ -644,8 +627,6 @@ final class SendQueues {
   }
 
   private void settle(PendingSend send, Runnable tellCaller) {
-    // Ask before the callback thread can complete the future.
-    boolean concernsClose = closed && !send.isWatched();
     buffer.settled(send);
     completions.add(
         send.caller.future(),
@@ -653,7 +634,7 @@ final class SendQueues {
           buffer.completed(send);
           tellCaller.run();
         });
-    flushes.settled(send, concernsClose);
+    flushes.settled(send, closed);
   }
 
   private void endRun(GroupQueue group) {

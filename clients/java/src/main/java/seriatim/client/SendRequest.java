@@ -91,8 +91,8 @@ public final class SendRequest {
 
   /**
    * Gives up the order with the group's other pending sends. Use it in a server, where they come
-   * from different visitors. An independent send or call fails alone, halts nothing, and is sent
-   * even while its group is halted.
+   * from different visitors. An independent send fails alone, halts nothing, and is sent even while
+   * its group is halted. A call is always independent.
    */
   public SendRequest independent() {
     return new SendRequest(topic, group, messages, timers, firstSequence, id, true);
@@ -100,6 +100,7 @@ public final class SendRequest {
 
   /** Adds a header to each message of the request. The messages of timers stay as they are. */
   public SendRequest withHeader(String name, String text) {
+    Checks.requireArgument(!messages.isEmpty(), "the request has no message for the header");
     return withMessages(messages.stream().map(message -> message.withHeader(name, text)).toList());
   }
 
@@ -148,14 +149,9 @@ public final class SendRequest {
     return new SendRequest(topic, group, newMessages, timers, firstSequence, id, isIndependent);
   }
 
-  SendRequest withChange(TimerChange change) {
+  private SendRequest withChange(TimerChange change) {
     var all = new ArrayList<>(timers);
     all.add(change);
     return new SendRequest(topic, group, messages, all, firstSequence, id, isIndependent);
-  }
-
-  /** Tells whether the request has no message to store, or only placeholders. */
-  boolean changesOnlyTimers() {
-    return messages.isEmpty() || !timers.isEmpty() && timers.get(0).getTimersOnly();
   }
 }

@@ -61,6 +61,7 @@ public final class SendResult {
    * send without messages, and not after a lost answer or below feature level 9.
    */
   public Optional<Boolean> timerCancelled(String name) {
+    TimerChanges.requireName(name);
     return Optional.ofNullable(cancels.get(name));
   }
 

@@ -14,13 +14,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import seriatim.client.admin.Admin;
-import seriatim.client.internal.Transport;
-import seriatim.proto.v1.BrokerGrpc;
-import seriatim.proto.v1.CreateSubscriptionRequest;
-import seriatim.proto.v1.CreateTopicRequest;
-import seriatim.proto.v1.SubscriptionInfo;
-import seriatim.proto.v1.SubscriptionsGrpc;
-import seriatim.proto.v1.TopicInfo;
 
 /**
  * The connection to a cluster. Create one for your application, and share it between threads.
@@ -48,7 +41,6 @@ public final class SeriatimClient implements AutoCloseable {
   /** The producers that still need the connections. */
   final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
 
-  private final Transport transport;
   private final Admin admin;
 
   /** The lock of {@link #producers} guards it. */
@@ -61,8 +53,7 @@ public final class SeriatimClient implements AutoCloseable {
     replyWaits = new ReplyWaits(streamLinks);
     telemetry = settings.telemetry;
     requestTimeoutMs = settings.requestTimeoutMs;
-    transport = new ClientTransport(streamLinks, requestTimeoutMs);
-    admin = new Admin(transport);
+    admin = new Admin(new ClientTransport(streamLinks, requestTimeoutMs));
   }
 
   /** Begins a client for these {@code host:port} addresses. One is enough, and no other is used. */
@@ -81,19 +72,6 @@ public final class SeriatimClient implements AutoCloseable {
    */
   public Producer producer() {
     return producerBuilder().buildConnected();
-  }
-
-  /**
-   * Starts a producer with its own limits for a send's time and the pending sends' memory.
-   *
-   * @deprecated Use {@link #producerBuilder()}.
-   */
-  @Deprecated
-  public Producer producer(Duration sendTimeout, long bufferBytesMax) {
-    return producerBuilder()
-        .sendTimeout(sendTimeout)
-        .bufferBytesMax(bufferBytesMax)
-        .buildConnected();
   }
 
   /** Begins a producer with its own settings. */
@@ -119,28 +97,6 @@ public final class SeriatimClient implements AutoCloseable {
   /** Begins a reader that also gives the topic's values. */
   public <T> TypedReader.Builder<T> reader(Topic<T> topic) {
     return new TypedReader.Builder<>(reader(topic.name()), topic);
-  }
-
-  /**
-   * Creates a topic, unless it exists.
-   *
-   * @deprecated Use {@link Admin#createTopic(String)}.
-   */
-  @Deprecated
-  public TopicInfo createTopic(CreateTopicRequest.Builder request) {
-    return transport.call(BrokerGrpc.getCreateTopicMethod(), request.build(), true).getTopic();
-  }
-
-  /**
-   * Creates a subscription, unless it exists.
-   *
-   * @deprecated Use {@link Admin#createSubscription(String, String)}.
-   */
-  @Deprecated
-  public SubscriptionInfo createSubscription(CreateSubscriptionRequest.Builder request) {
-    return transport
-        .call(SubscriptionsGrpc.getCreateSubscriptionMethod(), request.build(), true)
-        .getSubscription();
   }
 
   /**
@@ -194,6 +150,9 @@ public final class SeriatimClient implements AutoCloseable {
 
     /** Uses TLS with gRPC's {@link TlsChannelCredentials}, for example from a key store. */
     public Builder tls(ChannelCredentials credentials) {
+      Checks.requireArgument(
+          credentials != null && !(credentials instanceof InsecureChannelCredentials),
+          "tls needs credentials that use TLS");
       transport = () -> credentials;
       encrypted = credentials instanceof TlsChannelCredentials;
       return this;
@@ -203,7 +162,8 @@ public final class SeriatimClient implements AutoCloseable {
      * Uses TLS, and trusts the authorities in this PEM file. Each new connection reads it again.
      */
     public Builder tlsFiles(Path authority) {
-      return tlsFiles(authority, null, null);
+      Checks.requireArgument(authority != null, "give the file of the authorities, or call tls");
+      return useFiles(new TlsFiles(authority, null, null));
     }
 
     /**
@@ -216,21 +176,21 @@ public final class SeriatimClient implements AutoCloseable {
      */
     public Builder tlsFiles(Path authority, Path certificate, Path key) {
       Checks.requireArgument(
-          (certificate == null) == (key == null), "give both a certificate and its key");
-      transport = new TlsFiles(authority, certificate, key);
-      encrypted = true;
-      return this;
+          certificate != null && key != null, "give both a certificate and its key");
+      return useFiles(new TlsFiles(authority, certificate, key));
     }
 
-    /** Sends this token with each call; null means none. It needs TLS, except on loopback. */
+    /** Sends this token with each call. It needs TLS, except on loopback. */
     public Builder token(String token) {
-      tokens = token == null || token.isBlank() ? null : () -> token;
+      Checks.requireArgument(
+          token != null && !token.isBlank(), "the token is empty; to send none, don't call token");
+      tokens = () -> token;
       return this;
     }
 
     /**
      * Asks for the token before each call and stream, so that it can change. The supplier must be
-     * thread-safe, and should cache. If it throws, the client retries the call.
+     * thread-safe, and should cache. If it throws or gives no token, the client retries the call.
      */
     public Builder tokenSupplier(Supplier<String> supplier) {
       tokens = Objects.requireNonNull(supplier);
@@ -264,6 +224,12 @@ public final class SeriatimClient implements AutoCloseable {
 
     Builder beginAtFirstEndpoint() {
       firstIndex = 0;
+      return this;
+    }
+
+    private Builder useFiles(TlsFiles files) {
+      transport = files;
+      encrypted = true;
       return this;
     }
 

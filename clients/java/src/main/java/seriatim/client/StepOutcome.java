@@ -1,8 +1,8 @@
 package seriatim.client;
 
-/** What has become of a call's message that has no reply. */
+/** What has become of a call's message that has no result. */
 public enum StepOutcome {
-  /** Its step is committed. It gave no reply, or the reply has expired or is unreadable. */
+  /** Its step is committed. Its reply is a refusal, or is missing, expired or unreadable. */
   COMMITTED,
   /** The message is settled without a step: for example, it was skipped, or is a dead letter. */
   NOT_COMMITTED,

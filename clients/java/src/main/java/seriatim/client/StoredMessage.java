@@ -52,7 +52,7 @@ public record StoredMessage(
    * @param topic the name of the message's topic; {@link Task#messageId()} fills it in
    */
   public String messageId(String topic) {
-    return MessageId.of(topic, this);
+    return MessageId.of(Checks.name("topic", topic), this);
   }
 
   /** Returns the position after which a later reader can continue. */

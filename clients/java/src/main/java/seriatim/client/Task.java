@@ -1,7 +1,6 @@
 package seriatim.client;
 
 import com.google.protobuf.ByteString;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,6 +34,10 @@ public final class Task {
   private static final int SENDS_MAX = 1_024;
 
   final seriatim.proto.v1.Task wire;
+
+  /** The number of its messages. */
+  final int size;
+
   volatile int doneMessages;
   volatile PostponeException postponement;
 
@@ -44,7 +47,6 @@ public final class Task {
   /** The index of this task's first message in the delivery. */
   private final int first;
 
-  private final List<Message> messages;
   private final ByteString stateBefore;
 
   /** Null until the handler records an effect. */
@@ -58,21 +60,14 @@ public final class Task {
   /** Null unless a serde of the application has read the present state. */
   private WrappedJson wrappedState;
 
-  /** The handler has the builder, so any of its texts can be malformed. */
-  private boolean hasRawEffects;
-
   Task(Delivery delivery, WorkerSettings settings, int first, int count, ByteString state) {
     this.wire = delivery.wire;
     this.delivery = delivery;
     this.settings = settings;
     this.first = first;
+    this.size = count;
     this.stateBefore = state;
     this.traces = new StepTraces(settings.telemetry());
-    var all = new Message[count];
-    for (int i = 0; i < count; i++) {
-      all[i] = Message.fromWire(wire.getMessages(first + i));
-    }
-    this.messages = List.of(all);
   }
 
   /** Returns the name of the topic. */
@@ -115,14 +110,9 @@ public final class Task {
     return stored(index).messageId(topic());
   }
 
-  /** Returns at least one message. */
-  public List<Message> messages() {
-    return messages;
-  }
-
-  /** Returns the messages with their sequences and time stamps. */
-  public List<StoredMessage> storedMessages() {
-    return IntStream.range(0, messages.size()).mapToObj(this::stored).toList();
+  /** Returns at least one message, with its sequence and time stamp. */
+  public List<StoredMessage> messages() {
+    return IntStream.range(0, size).mapToObj(this::stored).toList();
   }
 
   /**
@@ -133,7 +123,7 @@ public final class Task {
    */
   public <T> T value(Deserializer<T> deserializer) {
     requireSingleMessages();
-    return decode(messages.get(0), deserializer);
+    return decode(messageAt(0), deserializer);
   }
 
   /**
@@ -143,13 +133,9 @@ public final class Task {
    * @throws RejectException if the bytes are invalid
    */
   public <T> List<T> values(Deserializer<T> deserializer) {
-    return messages.stream().map(message -> decode(message, deserializer)).toList();
-  }
-
-  /** Returns the partition, offset and sequence of the message with this index. */
-  public Receipt receipt(int index) {
-    int at = inDelivery(index);
-    return new Receipt(wire.getPartition(), wire.getOffsets(at), wire.getSequences(at));
+    return IntStream.range(0, size)
+        .mapToObj(index -> decode(messageAt(index), deserializer))
+        .toList();
   }
 
   /** Returns 1 for the first delivery, and a higher number after failures. */
@@ -177,22 +163,12 @@ public final class Task {
    * one fails.
    */
   public void markDone(int count) {
-    doneMessages = Objects.checkIndex(count, messages.size() + 1);
+    doneMessages = Objects.checkIndex(count, size + 1);
   }
 
   /** Does what a {@link PostponeException} does, without throwing. Return from the handler next. */
   public void postpone(Duration delay, String why) {
-    postpone(delay, why, false);
-  }
-
-  /** With {@code keepFailures}, the broker does not forget the message's earlier failures. */
-  public void postpone(Duration delay, String why, boolean keepFailures) {
-    postponement = new PostponeException(delay, why, keepFailures);
-  }
-
-  /** Takes a postponement with any options, such as {@link PostponeException#whole}. */
-  public void postpone(PostponeException how) {
-    postponement = Objects.requireNonNull(how, "how");
+    postponement = new PostponeException(delay, why);
   }
 
   /**
@@ -200,6 +176,7 @@ public final class Task {
    * invalid, this method throws, and the worker parks the group.
    */
   public <S> Optional<S> state(Deserializer<S> deserializer) {
+    Objects.requireNonNull(deserializer, "deserializer");
     ByteString bytes = stateBytes();
     if (bytes.isEmpty()) {
       return Optional.empty();
@@ -246,6 +223,8 @@ public final class Task {
 
   /** Sends a message once, to a topic that the subscription names in {@code emitsTo}. */
   public void emit(String topic, String group, Message message) {
+    Checks.name("topic", topic);
+    Checks.name("group", group);
     recorded()
         .addEmits(Emit.newBuilder().setTopic(topic).setMessage(traces.ofEmit(message, group)));
   }
@@ -294,7 +273,7 @@ public final class Task {
    * nothing.
    */
   public <R> void reply(Serializer<? super R> serializer, R value) {
-    reply(messages.size() - 1, serializer, value);
+    reply(size - 1, serializer, value);
   }
 
   /** Answers the caller of the message with this index. Each message can have one reply. */
@@ -308,69 +287,19 @@ public final class Task {
     }
   }
 
-  /**
-   * Returns the token of the group's lease.
-   *
-   * @deprecated Use {@link #leaseToken}.
-   */
-  @Deprecated
-  public FencingToken token() {
-    return wire.getToken();
-  }
-
-  /**
-   * Returns the group's state before this task. It is empty if there is none.
-   *
-   * @deprecated Use {@link #state(Deserializer)}.
-   */
-  @Deprecated
-  public ByteString state() {
-    return stateBefore;
-  }
-
-  /**
-   * Returns the effects in the form of the protocol.
-   *
-   * @deprecated Use {@link #setState}, {@link #emit(String, String, Message)} and their like.
-   */
-  @Deprecated
-  public Effects.Builder effects() {
-    hasRawEffects = true;
-    return recorded();
-  }
-
   /** Returns null for none. It refuses what would end the stream, or arrive changed. */
-  Effects checkedEffects() throws IOException {
+  Effects checkedEffects() {
     if (effects == null) {
       return null;
     }
-    if (!wire.getCanReply()) {
-      effects.clearReplies();
-    }
-
     Effects all = traces.fit(effects.build());
     Checks.requireArgument(
         all.getSerializedSize() <= EFFECTS_BYTES_MAX
             && all.getEmitsCount() + all.getTimersCount() <= SENDS_MAX,
         "the effects exceed 2 MiB, or 1,024 emits and timer changes");
-    Checks.requireArgument(
-        all.getRepliesCount() <= messages.size(), "a message can have only one reply");
-    for (TimerChange timer : all.getTimersList()) {
-      Checks.requireArgument(
-          Math.min(timer.getAtMs(), timer.getAfterMs()) >= 0
-              && Math.max(timer.getAtMs(), timer.getAfterMs()) <= Checks.NUMBER_MAX,
-          "the time of a timer is out of range");
-      checkHeaders(timer.getMessage());
-    }
-    for (Emit emit : all.getEmitsList()) {
-      Checks.requireWellFormed(emit.getTopic());
-      Checks.requireWellFormed(emit.getMessage().getMessageGroup());
-      checkHeaders(emit.getMessage());
-    }
-    Checks.require(
-        !hasRawEffects || Effects.parseFrom(all.toByteString()).equals(all),
-        ErrorCode.INVALID_MESSAGE,
-        "the effects have a lone surrogate");
+    Checks.requireArgument(all.getRepliesCount() <= size, "a message can have only one reply");
+    all.getTimersList().forEach(timer -> checkHeaders(timer.getMessage()));
+    all.getEmitsList().forEach(emit -> checkHeaders(emit.getMessage()));
     return all.getSerializedSize() == 0 ? null : all;
   }
 
@@ -445,7 +374,7 @@ public final class Task {
   }
 
   private int inDelivery(int index) {
-    return first + Objects.checkIndex(index, messages.size());
+    return first + Objects.checkIndex(index, size);
   }
 
   private StoredMessage stored(int index) {
@@ -457,14 +386,17 @@ public final class Task {
         wire.getSequences(at),
         wire.getToken().getRouteEpoch(),
         Instant.ofEpochMilli(wire.getTimestampsMs(at)),
-        messages.get(index));
+        messageAt(index));
+  }
+
+  private Message messageAt(int index) {
+    return Message.fromWire(wire.getMessages(first + index));
   }
 
   /** It looks at the setting, so that the mistake shows with the first task, and not under load. */
   private void requireSingleMessages() {
     if (settings.messagesPerTask() > 1) {
-      throw new IllegalStateException(
-          "with messagesPerTask above 1, use storedMessages() or values()");
+      throw new IllegalStateException("with messagesPerTask above 1, use messages() or values()");
     }
   }
 

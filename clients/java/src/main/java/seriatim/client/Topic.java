@@ -12,9 +12,9 @@ import seriatim.client.serde.Serde;
  * @param serde converts the values
  */
 public record Topic<T>(String name, Serde<T> serde) {
-  /** Refuses null. */
+  /** Refuses null, and an empty name. */
   public Topic {
-    Objects.requireNonNull(name, "name");
+    Checks.name("topic", name);
     Objects.requireNonNull(serde, "serde");
   }
 

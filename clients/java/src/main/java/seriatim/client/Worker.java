@@ -23,7 +23,8 @@ public final class Worker implements AutoCloseable {
   public interface Handler {
     /**
      * Returns when the task is done. After an exception, the message comes again after a back-off,
-     * and its group waits. {@link RejectException} and {@link PostponeException} change that.
+     * and its group waits. {@link RejectException} and {@link PostponeException} change that. The
+     * worker sees no value of a lambda, so throw them, and wait for each future.
      */
     void handle(Task task) throws Exception;
   }
@@ -111,7 +112,8 @@ public final class Worker implements AutoCloseable {
 
     Builder(SeriatimClient client, String topic, String subscription) {
       this.client = client;
-      open.setTopic(topic).setSubscription(subscription);
+      open.setTopic(Checks.name("topic", topic));
+      open.setSubscription(Checks.name("subscription", subscription));
     }
 
     /**
@@ -170,7 +172,6 @@ public final class Worker implements AutoCloseable {
               executor,
               client.telemetry,
               stuckAfterMs,
-              new Warnings(),
               new Warnings());
       return new Worker(client.connections, settings, listener);
     }
@@ -180,10 +181,9 @@ public final class Worker implements AutoCloseable {
       return this;
     }
 
-    /** As in the protocol, 0 means the default. */
     private static int checked(String setting, int count) {
       Checks.requireArgument(
-          count >= 0 && count <= 1_024, "%s is %d, not 1 to 1,024", setting, count);
+          count >= 1 && count <= 1_024, "%s is %d, not 1 to 1,024", setting, count);
       return count;
     }
   }

@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import java.lang.System.Logger.Level;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import seriatim.client.internal.LogLines;
 import seriatim.proto.v1.WorkOpen;
 
 /** The thread of a worker. It opens one stream after the other, until a stop or a lasting error. */
@@ -47,7 +48,7 @@ final class WorkerLoop implements Runnable {
       }
       ended.complete(null);
     } catch (InterruptedException | RuntimeException | Error error) {
-      Log.LOGGER.log(Level.ERROR, "The worker of " + name + " has ended", error);
+      LogLines.write(Level.ERROR, "The worker of " + name + " has ended", error);
       ended.completeExceptionally(error);
     } finally {
       handlers.close();

@@ -10,8 +10,7 @@ import seriatim.proto.v1.WorkOpen;
  * @param open the first request of each stream
  * @param executor runs the handlers; null for the worker's own threads
  * @param stuckAfterMs how long a cancelled handler may run without a warning
- * @param warnings what the worker has warned of
- * @param stateWarnings the same for states, which can reach the limit of texts
+ * @param stateWarnings what the worker has warned of
  */
 record WorkerSettings(
     WorkOpen open,
@@ -19,17 +18,12 @@ record WorkerSettings(
     Executor executor,
     Telemetry telemetry,
     long stuckAfterMs,
-    Warnings warnings,
     Warnings stateWarnings) {
   private static final long START_WAIT_MS_MAX = 1_000;
 
   /** Names the subscription in a log line. */
   String describe() {
     return open.getTopic() + "/" + open.getSubscription();
-  }
-
-  void warnOnce(String text) {
-    warnings.warnOnce(describe() + ": " + text);
   }
 
   void warnOfState(String text) {

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import seriatim.client.internal.LogLines;
 
 /** What the threads of a worker and its user share: the status, and the wish to stop. */
 final class WorkerState {
@@ -88,7 +89,7 @@ final class WorkerState {
         told.thenRunAsync(() -> listener.accept(next), Threads.POOL)
             .exceptionally(
                 thrown -> {
-                  Log.LOGGER.log(Level.WARNING, "A status listener has failed", thrown);
+                  LogLines.write(Level.WARNING, "A status listener has failed", thrown);
                   return null;
                 });
   }

@@ -1,6 +1,8 @@
 package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.async;
 import static seriatim.client.FakeNode.failure;
 
@@ -12,27 +14,99 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import seriatim.client.admin.Admin;
+import seriatim.client.admin.CancelTimerOptions;
+import seriatim.client.admin.GetOverviewOptions;
 import seriatim.client.admin.GroupResolution;
 import seriatim.client.admin.GroupState;
+import seriatim.client.admin.ListRoutesOptions;
+import seriatim.client.admin.ResolveGroupOptions;
 import seriatim.client.admin.SubscriptionSettings;
+import seriatim.client.admin.SubscriptionStart;
 import seriatim.client.admin.TopicSettings;
 import seriatim.client.admin.WaitKind;
 import seriatim.client.serde.JsonSerde;
 import seriatim.proto.v1.AlterSubscriptionResponse;
 import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.DeclareTopicResponse;
 import seriatim.proto.v1.ExplainGroupResponse;
 import seriatim.proto.v1.ListParkedGroupsResponse;
 import seriatim.proto.v1.ListStatesResponse;
+import seriatim.proto.v1.ListWaitingGroupsResponse;
 import seriatim.proto.v1.ResolveGroupResponse;
 import seriatim.proto.v1.SubscriptionsGrpc;
 
 class AdminTest extends WithFakeNode {
   @Test
-  void keepsTheReleasedKindsOfWaitingForASwitchWithoutDefault() {
-    assertEquals(
-        "[UNSPECIFIED, PARKED, PAUSED, POSTPONED, BLOCKED, UNRECOGNIZED]",
-        List.of(WaitKind.values()).toString());
+  void declaresATopicWithTheSettingsThatAreSetAndGivesTheReport() throws Exception {
+    var settings = new TopicSettings().retention(Duration.ZERO);
+    var created = async(() -> client.admin().createTopic("t", settings));
+    var create = node.next(BrokerGrpc.getDeclareTopicMethod());
+    assertEquals(List.of("retention_ms"), create.request().getNamedList());
+    assertFalse(create.request().getEnsure());
+    create.refuse("TOPIC_EXISTS");
+    assertEquals("TOPIC_EXISTS NOT_APPLIED", failure(created));
+
+    var ensured = async(() -> client.admin().ensureTopic("t", settings));
+    node.next(BrokerGrpc.getDeclareTopicMethod()).loseAnswer();
+    var ensure = node.next(BrokerGrpc.getDeclareTopicMethod());
+    assertTrue(ensure.request().getEnsure());
+    var response = DeclareTopicResponse.newBuilder();
+    response.getReportBuilder().addChangedBuilder().setSetting("retention_ms").setFound("1h");
+    ensure.reply(response.build());
+    assertEquals("1h", ensured.get().report().changed().get(0).found());
+  }
+
+  @Test
+  void declaresASubscription() throws Exception {
+    async(() -> client.admin().createSubscription("t", "s"));
+    assertFalse(node.next(SubscriptionsGrpc.getDeclareSubscriptionMethod()).request().getEnsure());
+    async(
+        () -> client.admin().ensureSubscription("t", "s", new SubscriptionSettings().steps(false)));
+    var request = node.next(SubscriptionsGrpc.getDeclareSubscriptionMethod()).request();
+    assertTrue(request.getEnsure());
+    assertEquals(List.of("steps"), request.getNamedList());
+    assertEquals("s", request.getSubscription().getName());
+  }
+
+  @Test
+  void listsAndResolvesRetryingGroupsWithoutAnOption() throws Exception {
+    var listed = async(() -> client.admin().waitingGroups("t", "s").toList());
+    var list = node.next(SubscriptionsGrpc.getListWaitingGroupsMethod());
+    assertTrue(list.request().getWithRetrying());
+    var page = ListWaitingGroupsResponse.newBuilder();
+    page.addGroupsBuilder().setKind(seriatim.proto.v1.WaitKind.WAIT_KIND_RETRYING);
+    list.reply(page.build());
+    assertEquals(WaitKind.RETRYING, listed.get().get(0).kind());
+    async(() -> client.admin().resolveGroup("t", "s", "g", GroupResolution.RETRY));
+    assertTrue(node.next(SubscriptionsGrpc.getResolveGroupMethod()).request().getWithRetrying());
+  }
+
+  @Test
+  void listsTheRoutesOfAllPartitionsUnlessOneIsNamed() throws Exception {
+    async(() -> client.admin().listRoutes("t").toList());
+    assertTrue(node.next(BrokerGrpc.getListRoutesMethod()).request().getAnyPartition());
+    async(() -> client.admin().listRoutes("t", new ListRoutesOptions().partition(0)).toList());
+    assertFalse(node.next(BrokerGrpc.getListRoutesMethod()).request().getAnyPartition());
+  }
+
+  @Test
+  void refusesOptionsThatContradictEachOther() {
+    Admin admin = client.admin();
+    var replacing = new ResolveGroupOptions().replacement(Message.of(""));
+    List<Executable> calls =
+        List.of(
+            () -> admin.createSubscription("t", "s", new SubscriptionSettings().startOffset(5)),
+            () ->
+                admin.createSubscription(
+                    "t", "s", new SubscriptionSettings().startTime(Instant.now())),
+            () -> admin.resetSubscription("t", "s", SubscriptionStart.TIME),
+            () -> admin.resolveGroup("t", "s", "g", GroupResolution.SKIP, replacing),
+            () -> admin.startRepair("t", "s", "all", GroupResolution.REPLACE),
+            () -> admin.cancelTimer("t", "g", "n", new CancelTimerOptions().subscription("s")),
+            () -> admin.getOverview(new GetOverviewOptions().name("s")));
+    calls.forEach(call -> assertEquals("INVALID_ARGUMENT", refusal(call)));
   }
 
   @Test

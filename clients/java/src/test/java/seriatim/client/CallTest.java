@@ -17,8 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.JsonSerde;
@@ -29,6 +27,7 @@ import seriatim.proto.v1.CallAnswer;
 import seriatim.proto.v1.FirstReceipt;
 import seriatim.proto.v1.PartitionError;
 import seriatim.proto.v1.SubscriptionsGrpc;
+import seriatim.proto.v1.TaskOutcome;
 
 class CallTest extends WithFakeNode {
   private static final CallReceipt RECEIPT = new CallReceipt("t", "g", 0, 0, 1, 0);
@@ -107,7 +106,7 @@ class CallTest extends WithFakeNode {
   }
 
   @Test
-  void withdrawsACallThatHasNotLeftAndLetsNothingPassIt() throws Exception {
+  void withdrawsACallThatHasNotLeftAndFailsNoOtherSend() throws Exception {
     var earlier = call(Duration.ofSeconds(30));
     var first = node.nextProduce();
     CompletableFuture<String> late;
@@ -117,11 +116,9 @@ class CallTest extends WithFakeNode {
       behind = producer.send(request("behind"));
     }
     assertEquals("DEADLINE NOT_APPLIED", failure(late));
-    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
-    assertFalse(earlier.isDone());
-    producer.send(request("next"));
+    assertFalse(earlier.isDone() || behind.isDone());
     first.store();
-    assertEquals(List.of("next"), node.nextProduce().values());
+    assertEquals(List.of("behind"), node.nextProduce().values());
   }
 
   @Test
@@ -164,14 +161,14 @@ class CallTest extends WithFakeNode {
   }
 
   @Test
-  void failsTheKeptSendsOnceTheCallIsCertainlyNotStored() throws Exception {
+  void goesOnOnceACallThatHasTimedOutIsCertainlyNotStored() throws Exception {
     var reply = call(Duration.ofSeconds(20));
     var first = node.nextProduce();
-    var behind = producer.send(request("behind"));
+    producer.send(request("behind"));
     producer.queues.expire(Timing.nowMs() + 20_000);
     assertEquals("DEADLINE UNKNOWN", failure(reply));
     first.refuse("NO_LEADER");
-    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
+    assertEquals(List.of("behind"), node.nextProduce().values());
   }
 
   @Test
@@ -228,11 +225,15 @@ class CallTest extends WithFakeNode {
   @Test
   void givesTheFirstReceiptOfAReusedIdButNotToTheSendBehind() throws Exception {
     var first = Optional.of(new CallReceipt("t", "g", 1, 2, 3, 4));
-    var reply = call(Duration.ofSeconds(30));
+    var reply = producer.trySend(request("").withId("a"));
     var behind = producer.trySend(request("behind"));
     node.nextProduce().refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2:3:4");
     assertEquals(first, errorOf(reply).firstReceipt());
     assertEquals(Optional.empty(), errorOf(behind).firstReceipt());
+
+    var called = call(Duration.ofSeconds(30));
+    node.nextProduce().refuse("ID_REUSED", Headers.FIRST_RECEIPT, "1:2:3:4");
+    assertEquals(first, errorOf(called).firstReceipt());
 
     var sent = producer.trySend(request("").withId("a"));
     var place =
@@ -266,24 +267,37 @@ class CallTest extends WithFakeNode {
   }
 
   @Test
-  void warnsOnceOfACallFromInsideAStep() throws Exception {
+  void failsAStepThatCalls() throws Exception {
     call(Duration.ofSeconds(30));
-    var lines = new LinkedBlockingQueue<String>();
-    var logger = Logger.getLogger("seriatim.client");
-    logger.setFilter(
-        entry -> entry.getMessage().contains("task.emit") && lines.add(entry.getMessage()));
-    try {
-      client.worker("t", "s").start(task -> producer.callAsync(request(""), "s", Serde.string()));
-      var work = node.nextStream();
-      for (int id = 1; id <= 3; id++) {
-        boolean isStep = id > 1;
-        work.give(FakeNode.task(id, "a", 1).setCanPark(isStep));
-        work.next();
-        assertEquals(isStep ? 1 : 0, lines.size());
-      }
-    } finally {
-      logger.setFilter(null);
-    }
+    client.worker("t", "s").start(task -> producer.callAsync(request(""), "s", Serde.string()));
+    var work = node.nextStream();
+    work.give(FakeNode.task(1, "a", 1).setCanPark(true));
+    var step = work.next().getResults(0);
+    assertEquals(TaskOutcome.TASK_OUTCOME_FAILED, step.getOutcome());
+    assertTrue(step.getReason().contains("task.emit"));
+    work.give(2, "a", 1);
+    assertEquals(TaskOutcome.TASK_OUTCOME_DONE, work.next().getResults(0).getOutcome());
+  }
+
+  @Test
+  void failsNoOtherCallOfItsGroup() throws Exception {
+    var reused = call(Duration.ofSeconds(30));
+    var first = node.nextProduce();
+    producer.callAsync(request("other"), "s", Serde.string());
+    first.refuse("ID_REUSED");
+    assertEquals("ID_REUSED NOT_APPLIED", failure(reused));
+    assertEquals(List.of("other"), node.nextProduce().values());
+  }
+
+  @Test
+  void givesARefusalAsAnErrorWithTheReply() throws Exception {
+    var reply = ByteString.copyFromUtf8("no money");
+    var error = errorAfter(CallAnswer.newBuilder().setRefused(true).setReply(reply));
+    assertEquals(ErrorCode.REFUSED, error.errorCode());
+    assertEquals(Optional.of("no money"), error.refusal(Serde.string()));
+    assertEquals(StepOutcome.COMMITTED, error.stepOutcome());
+    var other = errorAfter(CallAnswer.newBuilder().setCode("NO_REPLY"));
+    assertEquals(Optional.empty(), other.refusal(Serde.string()));
   }
 
   private CallException errorAfter(CallAnswer.Builder answer) throws InterruptedException {

@@ -60,6 +60,12 @@ class CredentialsTest extends WithFakeNode {
   }
 
   @Test
+  void makesNoCallWithoutTheSuppliersToken() {
+    var credentials = new Credentials(InsecureChannelCredentials::create, () -> " ");
+    assertEquals("UNAUTHENTICATED", refusal(credentials::newHeaders));
+  }
+
+  @Test
   void showsNoInvalidToken() {
     try (var invalid = SeriatimClient.builder(node.endpoint()).token("secret\nword").build()) {
       var error = assertThrows(SeriatimException.class, invalid.admin()::listTopics);

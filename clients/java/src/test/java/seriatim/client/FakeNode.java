@@ -37,14 +37,20 @@ import java.util.function.UnaryOperator;
 import seriatim.proto.v1.AlterTopicRequest;
 import seriatim.proto.v1.AlterTopicResponse;
 import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.DeclareTopicRequest;
+import seriatim.proto.v1.DeclareTopicResponse;
 import seriatim.proto.v1.DescribeClusterRequest;
 import seriatim.proto.v1.DescribeClusterResponse;
+import seriatim.proto.v1.DescribeTopicRequest;
+import seriatim.proto.v1.DescribeTopicResponse;
 import seriatim.proto.v1.FetchRequest;
 import seriatim.proto.v1.FetchResponse;
 import seriatim.proto.v1.GetCapabilitiesRequest;
 import seriatim.proto.v1.GetCapabilitiesResponse;
 import seriatim.proto.v1.InitProducerRequest;
 import seriatim.proto.v1.InitProducerResponse;
+import seriatim.proto.v1.ListRoutesRequest;
+import seriatim.proto.v1.ListRoutesResponse;
 import seriatim.proto.v1.ListTopicsRequest;
 import seriatim.proto.v1.ListTopicsResponse;
 import seriatim.proto.v1.OpenWriterRequest;
@@ -308,12 +314,29 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
   }
 
   @Override
+  public void declareTopic(DeclareTopicRequest request, StreamObserver<DeclareTopicResponse> to) {
+    calls.add(new Call<>(request, to));
+  }
+
+  @Override
+  public void describeTopic(
+      DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> to) {
+    reply(to, DescribeTopicResponse.newBuilder().setTopic(topic).build());
+  }
+
+  @Override
+  public void listRoutes(ListRoutesRequest request, StreamObserver<ListRoutesResponse> to) {
+    calls.add(new Call<>(request, to));
+  }
+
+  @Override
   public void close() {
     server.shutdownNow();
   }
 
   static seriatim.proto.v1.Task.Builder task(long id, String group, int messages) {
     var task = seriatim.proto.v1.Task.newBuilder().setId(id).setGroup(group).setAttempt(1);
+    task.setCanKeepFailures(true);
     for (int sequence = 1; sequence <= messages; sequence++) {
       task.addMessages(Message.of("m" + sequence).toWire(group))
           .addSequences(sequence)

@@ -1,9 +1,7 @@
 package seriatim.client;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -171,34 +169,15 @@ class LostSendsTest extends WithFakeNode {
   }
 
   @Test
-  void closesQuietlyIfTheCallbackOfAReleasedSendGetsTheError() throws Exception {
-    Producer producer = client.producer();
-    var seen = producer.send("t", "g", Message.of("")).handle((receipts, error) -> error);
-    producer.queues.close();
-    node.nextProduce().refuse("UNKNOWN_TOPIC");
-    producer.close();
-    assertInstanceOf(SeriatimException.class, seen.get());
-  }
-
-  @Test
-  void closesQuietlyIfTheProgramHasEndedTheFutureOfAReleasedSend() throws Exception {
-    Producer producer = client.producer();
-    producer.send("t", "g", Message.of("")).cancel(false);
-    producer.queues.close();
-    node.nextProduce().refuse("UNKNOWN_TOPIC");
-    assertDoesNotThrow(() -> producer.close());
-  }
-
-  @Test
-  void countsExactlyTheReleasedSendsWithoutACallback() throws Exception {
+  void countsEachSendThatFailsDuringTheCloseAlsoWithACallback() throws Exception {
     Producer producer = client.producer();
     for (int i = 0; i < 4_000; i++) {
-      producer.send("t", "g", Message.of("")).handle((receipts, error) -> error);
-      producer.send("t", "g", Message.of(""));
+      producer.trySend(request("")).handle((result, error) -> error);
+      producer.trySend(request(""));
     }
     producer.queues.close();
     node.nextProduce().refuse("UNKNOWN_TOPIC");
-    assertEquals(4_000, assertThrows(LostSendsException.class, producer::close).count());
+    assertEquals(8_000, assertThrows(LostSendsException.class, producer::close).count());
   }
 
   @Test

@@ -1,7 +1,6 @@
 package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.async;
@@ -10,7 +9,9 @@ import static seriatim.client.FakeNode.failure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +19,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.JsonSerde;
 import seriatim.proto.v1.BrokerGrpc;
-import seriatim.proto.v1.FetchFrom;
 import seriatim.proto.v1.FetchRequest;
 import seriatim.proto.v1.FetchResponse;
 
@@ -42,23 +42,10 @@ class MessageReaderTest extends WithFakeNode {
     first.answer().onNext(response(10, 1));
     first.loseAnswer();
     var second = nextFetch();
-    assertEquals(
-        FetchRequest.newBuilder()
-            .setTopic("t")
-            .setGroup("g")
-            .setFollowGroup(true)
-            .setUntilEnd(true)
-            .setPartition(3)
-            .setRouteEpoch(2)
-            .setOffset(11)
-            .setAfterSequence(1)
-            .build(),
-        second.request());
-    // A node of an earlier release does not know the sequence's field.
-    second.refuse("INVALID_REQUEST");
-    var third = nextFetch();
-    assertEquals(second.request().toBuilder().clearAfterSequence().build(), third.request());
-    third.reply(response(20, 4));
+    assertTrue(second.request().getNotices());
+    assertEquals("2:1:1", second.request().getPosition());
+    second.answer().onNext(notice("2:3").setRemovedMessages(2).build());
+    second.reply(response(20, 4));
     assertEquals(List.of(new GroupPosition(2, 1), new GroupPosition(2, 4)), read.get());
     assertEquals(List.of(2L), List.copyOf(removed));
   }
@@ -67,38 +54,20 @@ class MessageReaderTest extends WithFakeNode {
   void keepsItsPlaceAtTheEndAndEndsQuietlyWhenClosed() throws Exception {
     var opened = async(client.reader("t").partition(3).from(ReadFrom.latest())::open);
     var first = nextFetch();
-    first.answer().onNext(FetchResponse.newBuilder().setPartition(3).setBaseOffset(7).build());
+    first.answer().onNext(notice("p3:7").build());
     MessageReader reader = opened.get();
     assertEquals(Optional.empty(), reader.poll(Duration.ZERO));
     var read = async(() -> reader.stream().toList());
     first.loseAnswer();
-    assertEquals(7, nextFetch().request().getOffset());
+    assertEquals("p3:7", nextFetch().request().getPosition());
     reader.close();
     assertEquals(List.of(), read.get());
   }
 
   @Test
-  void findsAStartTimeItselfAtAnOlderNode() throws Exception {
-    var read = readAll(client.reader("t").group("g").from(ReadFrom.time(Instant.ofEpochMilli(2))));
-    nextFetch().refuse("INVALID_REQUEST");
-    var again = nextFetch();
-    assertEquals(FetchFrom.FETCH_FROM_EARLIEST, again.request().getFrom());
-    again.answer().onNext(response(0, 1));
-    again.reply(response(1, 2));
-    assertEquals(List.of(new GroupPosition(2, 2)), read.get());
-  }
-
-  @Test
-  void saysThatAnOlderNodeLacksAStart() throws Exception {
-    var read =
-        readAll(client.reader("t").group("g").from(ReadFrom.after(GroupPosition.parse("2:4"))));
-    nextFetch().refuse("INVALID_REQUEST");
-    assertEquals("UNSUPPORTED NOT_APPLIED", failure(read));
-  }
-
-  @Test
   void refusesSettingsThatWouldReadOtherMessages() {
-    assertEquals("INVALID_GROUP", refusal(() -> client.reader("t").group("")));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> client.reader("t").group("")));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> client.reader("t").group(null)));
     assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").from(ReadFrom.last(1))::open));
     assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").from(ReadFrom.offset(1))::open));
     assertEquals("INVALID_ARGUMENT", refusal(() -> GroupPosition.parse("17")));
@@ -156,40 +125,6 @@ class MessageReaderTest extends WithFakeNode {
   }
 
   @Test
-  void readsOnWithoutNoticesAtAnOlderNodeAndAsksTheNextNodeAgain() throws Exception {
-    var read = readAll(client.reader("t").group("g").onReset(reset -> {}));
-    var first = nextFetch();
-    first.answer().onNext(response(10, 1));
-    first.loseAnswer();
-    nextFetch().refuse("INVALID_REQUEST");
-    var old = nextFetch();
-    assertFalse(old.request().getNotices());
-    assertEquals("", old.request().getPosition());
-    assertEquals(FetchFrom.FETCH_FROM_AFTER_SEQUENCE, old.request().getFrom());
-    assertEquals(1, old.request().getAfterSequence());
-    old.answer().onNext(response(11, 2));
-    old.loseAnswer();
-    var next = nextFetch();
-    assertEquals("2:2:2", next.request().getPosition());
-    next.reply(response(12, 3));
-    assertEquals("[2:1, 2:2, 2:3]", read.get().toString());
-  }
-
-  @Test
-  void asksTheNextNodeForNoticesAsSoonAsItHasAPosition() throws Exception {
-    var read = readAll(client.reader("t").group("g").onReset(reset -> {}));
-    nextFetch().refuse("INVALID_REQUEST");
-    var old = nextFetch();
-    old.answer().onNext(FetchResponse.newBuilder().setBaseOffset(10).build());
-    old.loseAnswer();
-    nextFetch().answer().onNext(response(10, 1));
-    var next = nextFetch();
-    assertEquals("2:1:1", next.request().getPosition());
-    next.reply(response(11, 2));
-    assertEquals("[2:1, 2:2]", read.get().toString());
-  }
-
-  @Test
   void givesNothingOfTheNewHistoryIfTheListenerOfAResetThrows() throws Exception {
     var settings = client.reader("t").partition(3).untilEnd();
     settings.onReset(
@@ -217,7 +152,123 @@ class MessageReaderTest extends WithFakeNode {
     ReadFrom start = ReadFrom.position("p12:5");
     assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").partition(1).from(start)::open));
     assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").group("g").from(start)::open));
-    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").onPosition(text -> {})::open));
+    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").onRemoved(count -> {})::open));
+  }
+
+  @Test
+  void leavesOutMessagesBeforeAStartTimeThatWasAhead() throws Exception {
+    var read = readAll(client.reader("t").group("g").from(ReadFrom.time(Instant.ofEpochMilli(2))));
+    var fetch = nextFetch();
+    fetch.answer().onNext(response(0, 1));
+    fetch.reply(response(1, 2));
+    assertEquals(List.of(new GroupPosition(2, 2)), read.get());
+  }
+
+  @Test
+  void throwsAtABreakWithoutAListener() throws Exception {
+    var breaks =
+        Map.of(
+            "READ_RESET", notice("0:0").setResetReason("deleted").build(),
+            "OFFSET_OUT_OF_RANGE", notice("2:3").setRemovedMessages(2).build());
+    for (var one : breaks.entrySet()) {
+      try (var reader = client.reader("t").group("g").untilEnd().open()) {
+        var fetch = nextFetch();
+        fetch.answer().onNext(response(10, 1));
+        fetch.answer().onNext(one.getValue());
+        fetch.reply(response(20, 4));
+        reader.iterator().next();
+        assertEquals(one.getKey(), refusal(reader.iterator()::next));
+        assertEquals(one.getKey(), refusal(reader.iterator()::next));
+        assertEquals(Optional.of("2:1:1"), reader.position());
+      }
+    }
+  }
+
+  @Test
+  void throwsForEarlierRemovalsOnlyAfterAPosition() throws Exception {
+    for (ReadFrom start :
+        List.of(ReadFrom.earliest(), ReadFrom.last(9), ReadFrom.time(Instant.EPOCH))) {
+      assertEquals("[2:4]", readAfterRemovals(start).get().toString());
+    }
+    assertEquals(
+        "OFFSET_OUT_OF_RANGE NOT_APPLIED", failure(readAfterRemovals(ReadFrom.position("2:1"))));
+  }
+
+  @Test
+  void holdsAMovedGroupUntilItsEarlierPartitionIsRead() throws Exception {
+    try (var reader = readTopic(2).untilEnd().open()) {
+      var fetches = nextFetches(2);
+      fetches
+          .get(0)
+          .reply(response(0, 3).toBuilder().addAfterPartitions(1).addAfterOffsets(9).build());
+      fetches.get(1).answer().onNext(response(5, 1));
+      assertEquals(1, reader.iterator().next().sequence());
+      fetches.get(1).answer().onNext(response(6, 2));
+      assertEquals(2, reader.iterator().next().sequence());
+      assertEquals(Optional.empty(), reader.poll(Duration.ZERO));
+      fetches.get(1).reply(notice("p1:9").setBaseOffset(9).build());
+      assertEquals(List.of(3L), reader.stream().map(StoredMessage::sequence).toList());
+    }
+  }
+
+  @Test
+  void endsAPartitionThatWaitsForMessagesBeyondTheEnd() throws Exception {
+    var read = readAll(readTopic(3));
+    var fetches = nextFetches(3);
+    fetches
+        .get(0)
+        .reply(response(0, 3).toBuilder().addAfterPartitions(1).addAfterOffsets(9).build());
+    fetches.get(1).reply(response(5, 1));
+    fetches
+        .get(2)
+        .reply(response(0, 7).toBuilder().addAfterPartitions(3).addAfterOffsets(1).build());
+    assertEquals("[2:1]", read.get().toString());
+  }
+
+  @Test
+  void followsANewPartitionThatAMovedGroupComesFrom() throws Exception {
+    var read =
+        async(() -> readTopic(1).open().stream().limit(2).map(StoredMessage::sequence).toList());
+    nextFetch()
+        .answer()
+        .onNext(response(0, 2).toBuilder().addAfterPartitions(1).addAfterOffsets(1).build());
+    var added = nextFetch();
+    assertEquals(1, added.request().getPartition());
+    added.answer().onNext(response(0, 1));
+    assertEquals(List.of(1L, 2L), read.get());
+  }
+
+  @Test
+  void saysThatAnOlderNodeCannotReadAWholeTopic() throws Exception {
+    var read = readAll(readTopic(1));
+    nextFetch().refuse("INVALID_REQUEST");
+    assertEquals("UNSUPPORTED NOT_APPLIED", failure(read));
+  }
+
+  private CompletableFuture<List<GroupPosition>> readAfterRemovals(ReadFrom start)
+      throws InterruptedException {
+    var read = readAll(client.reader("t").group("g").from(start));
+    var fetch = nextFetch();
+    fetch.answer().onNext(notice("2:3").setRemovedMessages(2).build());
+    fetch.reply(response(20, 4));
+    return read;
+  }
+
+  private MessageReader.Builder readTopic(int partitions) {
+    node.topic = node.topic.toBuilder().setPartitions(partitions).build();
+    return client.reader("t");
+  }
+
+  /** Returns the streams of a whole topic by partition. */
+  private Map<Integer, FakeNode.Call<FetchRequest, FetchResponse>> nextFetches(int count)
+      throws InterruptedException {
+    var fetches = new HashMap<Integer, FakeNode.Call<FetchRequest, FetchResponse>>();
+    while (fetches.size() < count) {
+      var fetch = nextFetch();
+      assertTrue(fetch.request().getWholeTopic());
+      fetches.put(fetch.request().getPartition(), fetch);
+    }
+    return fetches;
   }
 
   private static FetchResponse.Builder notice(String position) {

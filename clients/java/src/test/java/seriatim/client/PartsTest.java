@@ -135,27 +135,20 @@ class PartsTest extends WithFakeNode {
 
   @Test
   void goOnWithoutATimedOutCallAfterVerdicts() throws Exception {
-    judge(timeOutCallInFlight(true), 2, 0);
+    judge(timeOutCallInFlight(), 2, 0);
     expect("ac");
   }
 
   @Test
   void keepATimedOutCallWhileTheyMightBeStored() throws Exception {
-    timeOutCallInFlight(false).loseAnswer();
+    timeOutCallInFlight().loseAnswer();
     expect("abc").store();
     assertEquals(3, behind.get().receipts().get(0).sequence());
   }
 
   @Test
-  void overtakeNoTimedOutCall() throws Exception {
-    timeOutCallInFlight(false).refuse("OVERLOADED");
-    expect("a");
-    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
-  }
-
-  @Test
-  void goOnWithoutATimedOutCallIfTheyAreIndependent() throws Exception {
-    timeOutCallInFlight(true).refuse("OVERLOADED");
+  void goOnWithoutATimedOutCallAfterARefusal() throws Exception {
+    timeOutCallInFlight().refuse("OVERLOADED");
     expect("ac");
   }
 
@@ -177,15 +170,15 @@ class PartsTest extends WithFakeNode {
     return sends;
   }
 
-  private FakeNode.Produce timeOutCallInFlight(boolean independent) throws InterruptedException {
+  private FakeNode.Produce timeOutCallInFlight() throws InterruptedException {
     var busy = startBusy(10);
-    send("a", independent);
+    send("a", true);
     var call = new CompletableFuture<SendResult>();
     var encoder = new SendEncoder(new SendLimits(client.connections, 30_000));
     long deadlineMs = Timing.nowMs() + SHORT_TIMEOUT_MS;
     var caller = new Caller(Caller.Kind.CALLING, call, call::complete, deadlineMs);
-    producer.queues.add(encoder.encode(part("b", independent), caller, null));
-    behind = send("c", independent).get(0);
+    producer.queues.add(encoder.encode(part("b", true), caller, null));
+    behind = send("c", true).get(0);
     busy.store();
     var shared = expect("abc");
     producer.queues.expire(deadlineMs);

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -24,8 +23,6 @@ import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** It uses the methods of the first release, so it also shows that they still work. */
-@SuppressWarnings("deprecation")
 class ProducerTest extends WithFakeNode {
   private Producer producer;
 
@@ -48,7 +45,7 @@ class ProducerTest extends WithFakeNode {
     assertEquals(List.of("2", "3"), next.values());
     assertEquals(List.of(2L), next.request().getRunSequencesList());
     next.store();
-    assertEquals(List.of(new Receipt(0, 1, 2)), last.get());
+    assertEquals(List.of(new Receipt(0, 1, 2)), last.get().receipts());
   }
 
   @Test
@@ -89,7 +86,8 @@ class ProducerTest extends WithFakeNode {
 
   @Test
   void reportsAConflictAndTakesNewSends() throws Exception {
-    var conditional = producer.send("t", "g", 4, Message.of("1"));
+    var conditional =
+        producer.trySend(SendRequest.of("t", "g", Message.of("1")).withExpectedSequence(4));
     var request = node.nextProduce();
     assertEquals(List.of(5L), request.request().getRunExpectedSequencesList());
     request.conflict(7);
@@ -127,7 +125,7 @@ class ProducerTest extends WithFakeNode {
   @Test
   void haltsAGroupWhenTheRetryOfASendThatTimedOutIsTooLate() throws Exception {
     node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
-    producer = client.producer(Duration.ofMillis(300), 1 << 20);
+    producer = client.producerBuilder().sendTimeout(Duration.ofMillis(300)).buildConnected();
     while (!failure(send("1")).equals("DEADLINE UNKNOWN")) {
       Thread.yield();
     }
@@ -143,11 +141,13 @@ class ProducerTest extends WithFakeNode {
 
   @Test
   void knowsThatALostAttemptIsNotStoredOnlyIfTheGroupHasPassedIt() throws Exception {
-    var passed = producer.send("t", "passed", 4, Message.of(""));
+    var passed =
+        producer.trySend(SendRequest.of("t", "passed", Message.of("")).withExpectedSequence(4));
     node.nextProduce().loseAnswer();
     node.nextProduce().conflict(5);
     assertEquals("SEQUENCE_CONFLICT NOT_APPLIED", failure(passed));
-    var ahead = producer.send("t", "ahead", 4, Message.of(""));
+    var ahead =
+        producer.trySend(SendRequest.of("t", "ahead", Message.of("")).withExpectedSequence(4));
     node.nextProduce().loseAnswer();
     node.nextProduce().conflict(3);
     assertEquals("SEQUENCE_CONFLICT UNKNOWN", failure(ahead));
@@ -178,7 +178,7 @@ class ProducerTest extends WithFakeNode {
     first.store();
     node.nextProduce().store();
     closing.join();
-    assertEquals(1, last.getNow(List.of()).size());
+    assertEquals(1, last.getNow(null).receipts().size());
   }
 
   @Test
@@ -187,7 +187,7 @@ class ProducerTest extends WithFakeNode {
     var logger = Logger.getLogger("seriatim.client");
     logger.setFilter(entry -> lines.add(new SimpleFormatter().formatMessage(entry)));
     try {
-      producer.send("typo", "order-17", Message.of(""));
+      send("typo", "order-17", Message.of(""));
       var request = node.nextProduce();
       var closed = new FutureTask<Void>(producer::close, null);
       FakeNode.startUntilBlocked(closed);
@@ -211,7 +211,7 @@ class ProducerTest extends WithFakeNode {
   @Test
   void keepsARunThatTimedOutAheadOfLaterSends() throws Exception {
     producer.close();
-    producer = client.producer(Duration.ofMillis(300), 1 << 20);
+    producer = client.producerBuilder().sendTimeout(Duration.ofMillis(300)).buildConnected();
     // On a busy machine, a send can time out before it leaves.
     while (!failure(send("1")).equals("DEADLINE UNKNOWN")) {
       Thread.yield();
@@ -240,7 +240,7 @@ class ProducerTest extends WithFakeNode {
     var retry = node.nextProduce();
     assertEquals(lost.request(), retry.request());
     retry.store();
-    assertEquals(1, scheduled.get().size());
+    assertEquals(List.of(), scheduled.get().receipts());
     assertEquals(List.of(4L), node.nextProduce().request().getRunSequencesList());
   }
 
@@ -259,14 +259,9 @@ class ProducerTest extends WithFakeNode {
     assertEquals("INVALID_TIMER", refusal(() -> schedule("\ud800")));
   }
 
-  private CompletableFuture<List<Receipt>> schedule(String name) {
-    var change =
-        seriatim.proto.v1.TimerChange.newBuilder()
-            .setName(name)
-            .setAfterMs(1)
-            .setTimersOnly(true)
-            .build();
-    return producer.send("t", "g", OptionalLong.empty(), List.of(change), Message.of(""));
+  private CompletableFuture<SendResult> schedule(String name) {
+    return producer.trySend(
+        SendRequest.of("t", "g").withTimer(name, Duration.ofMillis(1), Message.of("")));
   }
 
   @Test
@@ -288,11 +283,11 @@ class ProducerTest extends WithFakeNode {
     // While all requests are in flight, the next two groups have to share one.
     var blockers = new ArrayList<FakeNode.Produce>();
     for (int i = 0; i < 4; i++) {
-      producer.send("t", "blocker-" + i, Message.of(""));
+      send("t", "blocker-" + i, Message.of(""));
       blockers.add(node.nextProduce());
     }
-    var bad = producer.send("t", "bad", Message.of("bad"));
-    var good = producer.send("t", "good", Message.of("good"));
+    var bad = send("t", "bad", Message.of("bad"));
+    var good = send("t", "good", Message.of("good"));
     blockers.get(0).store();
     var shared = node.nextProduce();
     assertEquals(List.of("bad", "good"), shared.values());
@@ -307,12 +302,12 @@ class ProducerTest extends WithFakeNode {
       }
     }
     assertEquals(code + " NOT_APPLIED", failure(bad));
-    assertEquals(1, good.get().size());
+    assertEquals(1, good.get().receipts().size());
   }
 
   @Test
   void letsACallbackWaitForALaterSendAndCloseTheProducer() throws Exception {
-    var chain = send("1").thenApply(receipts -> send("2").join()).thenRun(producer::close);
+    var chain = send("1").thenApply(result -> send("2").join()).thenRun(producer::close);
     node.nextProduce().store();
     node.nextProduce().store();
     chain.get();
@@ -325,7 +320,7 @@ class ProducerTest extends WithFakeNode {
     for (int round = 0; round < 6; round++) {
       var sends = new ArrayList<CompletableFuture<?>>();
       for (int i = 0; i < 10_000; i++) {
-        sends.add(producer.send("t", round + "-" + i, Message.of("")));
+        sends.add(send("t", round + "-" + i, Message.of("")));
       }
       // A slow answer makes the producer repeat a request, so a count of messages ends early.
       var all = CompletableFuture.allOf(sends.toArray(CompletableFuture<?>[]::new));
@@ -341,7 +336,7 @@ class ProducerTest extends WithFakeNode {
       }
       all.join();
     }
-    producer.send("t", "0-0", Message.of(""));
+    send("t", "0-0", Message.of(""));
     var again = node.nextProduce().request();
     assertNotEquals(firstId, again.getProducerId());
     assertEquals(List.of(1L), again.getRunSequencesList());
@@ -351,20 +346,22 @@ class ProducerTest extends WithFakeNode {
   void refusesBadSendsBeforeItReturns() {
     var message = Message.of("");
     assertEquals("MESSAGE_TOO_LARGE", refusal(() -> send("x".repeat(1_000))));
-    assertEquals("INVALID_GROUP", refusal(() -> producer.send("t", "", message)));
-    assertEquals("INVALID_GROUP", refusal(() -> producer.send("t", "\ud800", message)));
+    assertEquals("INVALID_GROUP", refusal(() -> send("t", "", message)));
+    assertEquals("INVALID_GROUP", refusal(() -> send("t", "\ud800", message)));
+    assertEquals("INVALID_MESSAGE", refusal(() -> send("t", "g", message.withHeader("", ""))));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> send("t", "g")));
     assertEquals(
-        "INVALID_MESSAGE", refusal(() -> producer.send("t", "g", message.withHeader("", ""))));
-    assertEquals("INVALID_ARGUMENT", refusal(() -> producer.send("t", "g")));
-    assertEquals("INVALID_ARGUMENT", refusal(() -> producer.send("t", "g", -1, message)));
+        "INVALID_ARGUMENT",
+        refusal(
+            () -> producer.trySend(SendRequest.of("t", "g", message).withExpectedSequence(-1))));
     var many = Collections.nCopies(1_001, message).toArray(Message[]::new);
-    assertEquals("BATCH_TOO_LARGE", refusal(() -> producer.send("t", "g", many)));
+    assertEquals("BATCH_TOO_LARGE", refusal(() -> send("t", "g", many)));
   }
 
   @Test
   void freesItsBufferWhenASendIsStored() throws Exception {
     producer.close();
-    producer = client.producer(Duration.ofSeconds(30), 400);
+    producer = client.producerBuilder().bufferBytesMax(400).buildConnected();
     var first = send("1");
     assertEquals("BUFFER_FULL", refusal(() -> send("2")));
     node.nextProduce().store();
@@ -373,7 +370,11 @@ class ProducerTest extends WithFakeNode {
     assertEquals(List.of("3"), node.nextProduce().values());
   }
 
-  private CompletableFuture<List<Receipt>> send(String value) {
-    return producer.send("t", "g", Message.of(value));
+  private CompletableFuture<SendResult> send(String value) {
+    return send("t", "g", Message.of(value));
+  }
+
+  private CompletableFuture<SendResult> send(String topic, String group, Message... messages) {
+    return producer.trySend(SendRequest.of(topic, group, messages));
   }
 }

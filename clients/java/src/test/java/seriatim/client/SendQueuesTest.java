@@ -94,7 +94,7 @@ class SendQueuesTest extends WithFakeNode {
 
   @Test
   void goesOnAfterAnEndpointForWhichGrpcMakesNoChannel() {
-    var credentials = new Credentials(InsecureChannelCredentials::create, () -> "");
+    var credentials = new Credentials(InsecureChannelCredentials::create, null);
     var connections = new Connections(List.of("my_node:7101", node.endpoint()), 0, credentials);
     var limits = new SendLimits(connections, 30_000);
     limits.await();

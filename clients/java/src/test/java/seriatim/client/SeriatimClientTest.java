@@ -34,11 +34,8 @@ class SeriatimClientTest {
     // Building a client opens no connection.
     assertThrows(
         SeriatimException.class, SeriatimClient.builder("127.0.0.1.test:1").token("key")::build);
-    var insecure =
-        SeriatimClient.builder("broker.test:1")
-            .token("key")
-            .tls(InsecureChannelCredentials.create());
-    assertThrows(SeriatimException.class, insecure::build);
+    var settings = SeriatimClient.builder("broker.test:1").token("key");
+    assertThrows(SeriatimException.class, () -> settings.tls(InsecureChannelCredentials.create()));
     SeriatimClient.builder("broker.test:1").token("key").allowPlaintextToken().build().close();
     SeriatimClient.builder("broker.test:1")
         .token("key")

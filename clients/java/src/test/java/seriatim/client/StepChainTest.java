@@ -38,7 +38,7 @@ class StepChainTest extends WithFakeNode {
         .start(
             task -> {
               task.setState(NUMBER, task.state(NUMBER).orElse(0) + 1);
-              if (task.receipt(0).sequence() == 3) {
+              if (task.messages().get(0).sequence() == 3) {
                 throw new RejectException("no");
               }
             });

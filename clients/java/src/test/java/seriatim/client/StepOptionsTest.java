@@ -1,6 +1,5 @@
 package seriatim.client;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.task;
@@ -12,19 +11,22 @@ class StepOptionsTest extends WithFakeNode {
   private static final Duration DELAY = Duration.ofSeconds(30);
 
   @Test
-  void postponesAWholeStepIfTheNodeCanAndOtherwiseWarnsOnce() throws Exception {
+  void postponesAWholeTaskByDefault() throws Exception {
     client
         .worker("t", "s")
         .messagesPerTask(2)
-        .start(task -> task.postpone(new PostponeException(DELAY, "busy").whole()));
+        .start(
+            task -> {
+              var later = new PostponeException(DELAY, "busy");
+              throw task.group().equals("split") ? later.whole(false) : later;
+            });
     var work = node.nextStream();
-    try (var warnings = new LoggedWarnings()) {
-      for (int id = 1; id <= 3; id++) {
-        work.give(task(id, "g", 2).setCanPark(true).setCanPostponeWhole(id == 1));
-        assertEquals(id == 1, work.next().getResults(0).getPostponesWhole());
-        assertEquals(id == 1 ? 0 : 1, warnings.with("whole").size());
-      }
-    }
+    work.give(task(1, "g", 2).setCanPark(true).setCanPostponeWhole(true));
+    assertTrue(work.next().getResults(0).getPostponesWhole());
+    work.give(task(2, "split", 2).setCanPark(true).setCanPostponeWhole(true));
+    assertFalse(work.next().getResults(0).getPostponesWhole());
+    work.give(task(3, "g", 2));
+    assertTrue(work.next().getResults(0).getPostponesWhole());
   }
 
   @Test

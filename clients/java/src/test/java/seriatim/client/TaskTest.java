@@ -13,6 +13,7 @@ import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_PARKED;
 import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_REJECTED;
 
 import com.google.protobuf.ByteString;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.Deserializer;
@@ -58,7 +60,7 @@ class TaskTest extends WithFakeNode {
               var signal =
                   task.group().equals("reject")
                       ? new RejectException("no")
-                      : new PostponeException(Duration.ofDays(Long.MAX_VALUE / 86_400), "busy");
+                      : new PostponeException(Duration.ofDays(1), "busy");
               throw new CompletionException(new IllegalStateException(signal));
             });
     var work = node.nextStream();
@@ -71,31 +73,49 @@ class TaskTest extends WithFakeNode {
   }
 
   @Test
-  void keepsFailuresIfTheNodeCanAndOtherwiseWarnsOnce() throws Exception {
+  void keepsFailuresOrFailsAtANodeThatCannot() throws Exception {
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              if (task.group().equals("forgets")) {
+                throw new PostponeException(Duration.ofSeconds(1), "busy", false);
+              }
+              task.postpone(Duration.ofSeconds(1), "busy");
+            });
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    assertTrue(work.next().getResults(0).getKeepsFailures());
+    work.give(2, "forgets", 1);
+    assertFalse(work.next().getResults(0).getKeepsFailures());
+    work.give(task(3, "g", 1).setCanKeepFailures(false));
+    var refused = work.next().getResults(0);
+    assertEquals(TASK_OUTCOME_FAILED, refused.getOutcome());
+    assertTrue(refused.getReason().contains("UNSUPPORTED"));
+  }
+
+  @Test
+  void escapesGroupsAndErrorsInItsLog() throws Exception {
     var lines = new LinkedBlockingQueue<String>();
     var logger = Logger.getLogger("seriatim.client");
     logger.setFilter(
-        entry -> entry.getMessage().contains("keep failures") && lines.add(entry.getMessage()));
+        entry ->
+            entry.getMessage().contains("evil") && lines.add(new SimpleFormatter().format(entry)));
     try {
       client
           .worker("t", "s")
           .start(
-              task -> task.postpone(Duration.ofSeconds(1), "busy", task.group().equals("keeps")));
-      var work = node.nextStream();
-      var kept = new ArrayList<Boolean>();
-      for (var task :
-          List.of(
-              task(1, "keeps", 1).setCanKeepFailures(true),
-              task(2, "plain", 1).setCanKeepFailures(true),
-              task(3, "keeps", 1),
-              task(4, "keeps", 1))) {
-        work.give(task);
-        TaskResult result = work.next().getResults(0);
-        assertEquals(1_000, result.getPostponeMs());
-        kept.add(result.getKeepsFailures());
+              task -> {
+                var error = new IllegalStateException("outer", new IOException("a\033[2J"));
+                error.addSuppressed(new IOException("b\nforged"));
+                throw error;
+              });
+      node.nextStream().give(1, "evil\033]0;", 1);
+      String line = take(lines);
+      for (String part : List.of("evil\\u001b]0;", "a\\u001b[2J", "b\\u000aforged", "TaskTest")) {
+        assertTrue(line.contains(part), line);
       }
-      assertEquals(List.of(true, false, false, false), kept);
-      assertEquals(1, lines.size());
+      assertFalse(line.contains("\033"));
     } finally {
       logger.setFilter(null);
     }
@@ -134,9 +154,9 @@ class TaskTest extends WithFakeNode {
         .messagesPerTask(2)
         .start(
             task -> {
-              seen.add(task.storedMessages().stream().map(StoredMessage::sequence).toList());
+              seen.add(task.messages().stream().map(StoredMessage::sequence).toList());
               task.markDone(1);
-              if (task.receipt(0).sequence() == 3) {
+              if (task.messages().get(0).sequence() == 3) {
                 throw new RejectException("no");
               }
             });
@@ -443,7 +463,7 @@ class TaskTest extends WithFakeNode {
 
   @Test
   void refusesCountsThatNoNodeTakes() {
-    assertEquals("INVALID_ARGUMENT", refusal(() -> client.worker("t", "s").concurrency(-1)));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> client.worker("t", "s").concurrency(0)));
     assertEquals("INVALID_ARGUMENT", refusal(() -> client.worker("t", "s").messagesPerTask(1_025)));
   }
 

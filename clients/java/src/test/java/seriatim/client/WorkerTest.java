@@ -13,12 +13,14 @@ import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_POSTPONED;
 import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_REJECTED;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
+import seriatim.client.serde.Serde;
 import seriatim.proto.v1.WorkResponse;
 
 class WorkerTest extends WithFakeNode {
@@ -76,7 +78,7 @@ class WorkerTest extends WithFakeNode {
               task.postpone(Duration.ofMillis(Long.parseLong(task.group())), "busy");
             });
     var work = node.nextStream();
-    long[] asked = {-5, 1_500, 1L << 32};
+    long[] asked = {-5, 1_500, 86_400_000};
     long[] sent = {1, 1_500, 86_400_000};
     for (int i = 0; i < asked.length; i++) {
       work.give(i + 1, Long.toString(asked[i]), 3);
@@ -86,37 +88,32 @@ class WorkerTest extends WithFakeNode {
       assertEquals("busy", result.getReason());
       assertEquals(1, result.getDoneMessages());
     }
+    work.give(4, "86400001", 3);
+    assertEquals(TASK_OUTCOME_FAILED, work.next().getResults(0).getOutcome());
   }
 
   @Test
-  @SuppressWarnings("deprecation")
   void sendsOnlyEffectsThatANodeCanRead() throws Exception {
     client
         .worker("t", "s")
         .start(
             task -> {
-              var effects = task.effects().setClearsState(true);
+              task.setTimer("a", Duration.ofMillis(1), Message.of(""));
               if (task.group().equals("large")) {
-                effects.setState(Message.of(new byte[9 << 20]).value());
+                task.setState(Serde.bytes(), new byte[9 << 20]);
               }
               if (task.group().equals("negative")) {
-                effects.addTimersBuilder().setAtMs(-1);
-              }
-              if (task.group().equals("valid")) {
-                effects.addTimersBuilder().setAfterMs(1);
-              }
-              if (task.group().equals("past")) {
-                effects.addTimersBuilder().setAfterMs(-1);
+                task.setTimer("b", Instant.ofEpochMilli(-1), Message.of(""));
               }
               if (task.group().equals("surrogate")) {
-                effects.addEmitsBuilder().getMessageBuilder().setMessageGroup("\ud800");
+                task.emit("t", "\ud800", Message.of(""));
               }
-              while (task.group().equals("many") && effects.getEmitsCount() <= 1_024) {
-                effects.addEmitsBuilder();
+              for (int i = 0; task.group().equals("many") && i < 1_024; i++) {
+                task.emit("t", "g", Message.of(""));
               }
             });
     var work = node.nextStream();
-    String[] groups = {"valid", "large", "negative", "past", "surrogate", "many"};
+    String[] groups = {"valid", "large", "negative", "surrogate", "many"};
     for (int i = 0; i < groups.length; i++) {
       work.give(i + 1, groups[i], 1);
       var result = work.next().getResults(0);

@@ -126,7 +126,10 @@ public final class Driver {
 
   private CompletableFuture<Map<String, ?>> connect(Command command) {
     closeClient();
-    var settings = SeriatimClient.builder(command.endpoints()).token(command.token());
+    var settings = SeriatimClient.builder(command.endpoints());
+    if (command.token() != null) {
+      settings.token(command.token());
+    }
     if (command.tokenFile() != null) {
       settings.tokenSupplier(() -> read(command.tokenFile()));
     }
@@ -153,8 +156,8 @@ public final class Driver {
     var settings =
         client
             .worker(command.topic(), command.subscription())
-            .concurrency(command.concurrency())
-            .messagesPerTask(command.messagesPerTask());
+            .concurrency(Math.max(1, command.concurrency()))
+            .messagesPerTask(Math.max(1, command.messagesPerTask()));
     if (command.taskTimeoutMs() != null) {
       settings.taskTimeout(Duration.ofMillis(command.taskTimeoutMs()));
     }

@@ -111,14 +111,8 @@ final class Handlers implements Worker.Handler {
     RuntimeException thrown =
         switch (command.outcome()) {
           case "reject" -> new RejectException(command.reason());
-          case "postpone" -> {
-            var postponement =
-                new PostponeException(
-                    Duration.ofMillis(command.postponeMs()),
-                    command.reason(),
-                    command.keepFailures());
-            yield command.whole() ? postponement.whole() : postponement;
-          }
+          case "postpone" ->
+              new PostponeException(Duration.ofMillis(command.postponeMs()), command.reason());
           case "fail" -> new IllegalStateException(command.reason());
           default -> null;
         };
@@ -163,7 +157,7 @@ final class Handlers implements Worker.Handler {
   private Map<String, ?> describe(Task task, long id) {
     LeaseToken token = task.leaseToken();
     List<String> values = task.values(serde);
-    List<StoredMessage> messages = task.storedMessages();
+    List<StoredMessage> messages = task.messages();
     var event =
         new HashMap<String, Object>(
             Map.of(

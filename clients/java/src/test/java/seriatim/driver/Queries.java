@@ -14,7 +14,6 @@ import seriatim.client.admin.ExplainGroupResult;
 import seriatim.client.admin.GroupResolution;
 import seriatim.client.admin.ListSubscriptionsOptions;
 import seriatim.client.admin.ParkedGroup;
-import seriatim.client.admin.ResolveGroupOptions;
 import seriatim.client.admin.SubscriptionInfo;
 import seriatim.client.admin.SubscriptionSettings;
 import seriatim.client.admin.TopicInfo;
@@ -50,9 +49,6 @@ final class Queries {
       case "listWaiting" ->
           Map.of(
               "names", admin.waitingGroups(topic, subscription).map(WaitingGroup::group).toList());
-      case "listRetrying" ->
-          Map.of(
-              "names", admin.retryingGroups(topic, subscription).map(WaitingGroup::group).toList());
       case "describeSubscription" -> {
         Duration limit = admin.describeSubscription(topic, subscription).subscription().retryFor();
         yield Map.of("retryFor", limit.equals(Admin.FOREVER) ? "forever" : limit.toMillis());
@@ -92,6 +88,9 @@ final class Queries {
           reset ->
               Lines.write(Map.of("event", "reset", "id", command.id(), "reason", reset.reason())));
     }
+    if (command.resets() && command.group() != null) {
+      settings.onRemoved(count -> {});
+    }
     try (MessageReader reader = settings.open()) {
       reader.stream()
           .limit(Objects.requireNonNullElse(command.follow(), Long.MAX_VALUE))
@@ -112,7 +111,7 @@ final class Queries {
                           "routeEpoch",
                           message.routeEpoch(),
                           "position",
-                          command.resets() ? reader.position().orElseThrow() : "",
+                          reader.position().orElseThrow(),
                           "messageId",
                           message.messageId(command.topic()))));
     }
@@ -136,18 +135,31 @@ final class Queries {
     return command.last() == null ? ReadFrom.earliest() : ReadFrom.last(command.last());
   }
 
+  private static TopicSettings topicSettings(Command command) {
+    var settings = new TopicSettings();
+    if (command.partitions() > 0) {
+      settings.partitions(command.partitions());
+    }
+    if (command.retentionMs() != null) {
+      settings.retention(Duration.ofMillis(command.retentionMs()));
+    }
+    return settings;
+  }
+
   private static SubscriptionSettings settings(Command command) {
-    String limit = Objects.requireNonNullElse(command.retryFor(), "0");
-    return new SubscriptionSettings()
-        .retryFor(
-            limit.equals("forever") ? Admin.FOREVER : Duration.ofMillis(Long.parseLong(limit)));
+    var settings = new SubscriptionSettings();
+    String limit = command.retryFor();
+    if (limit != null) {
+      settings.retryFor(
+          limit.equals("forever") ? Admin.FOREVER : Duration.ofMillis(Long.parseLong(limit)));
+    }
+    return settings;
   }
 
   private static Map<String, ?> change(Admin admin, Command command) {
     String topic = command.topic();
     switch (command.op()) {
-      case "createTopic" ->
-          admin.createTopic(topic, new TopicSettings().partitions(command.partitions()));
+      case "createTopic" -> admin.createTopic(topic, topicSettings(command));
       case "deleteTopic" -> admin.deleteTopic(topic);
       case "createSubscription" ->
           admin.createSubscription(topic, command.subscription(), settings(command));
@@ -160,8 +172,7 @@ final class Queries {
               topic,
               command.subscription(),
               command.group(),
-              GroupResolution.valueOf(command.resolution().toUpperCase(Locale.ROOT)),
-              new ResolveGroupOptions().withRetrying(command.withRetrying()));
+              GroupResolution.valueOf(command.resolution().toUpperCase(Locale.ROOT)));
       default -> throw new IllegalArgumentException("unknown command " + command.op());
     }
     return Map.of();

@@ -19,6 +19,9 @@ final class Sends {
 
   static CompletableFuture<Map<String, ?>> send(Producer producer, Command command) {
     SendRequest request = request(command, command.values());
+    if (command.independent()) {
+      request = request.independent();
+    }
     var future = command.waits() ? producer.send(request) : producer.trySend(request);
     return future.thenApply(result -> describe(command, result));
   }
@@ -67,7 +70,7 @@ final class Sends {
     for (Command.Change change : command.timers()) {
       request = withChange(request, change);
     }
-    return command.independent() ? request.independent() : request;
+    return request;
   }
 
   private static SendRequest withChange(SendRequest request, Command.Change change) {

@@ -57,6 +57,8 @@ final class EventStream {
 
   private TypedReader<Event> open(TypedReader.Builder<Event> settings) {
     settings.onReset(reset -> writeReset(reset.position(), reset.reason()));
+    // Each update is complete in itself, so the page can do without those that have expired.
+    settings.onRemoved(count -> {});
     try {
       return settings.from(ReadFrom.position(lastEventId())).open();
     } catch (SeriatimException error) {

@@ -52,13 +52,10 @@ final class Shop {
     return client.worker(CUSTOMERS, CHECKOUT).concurrency(16).start(this::handle);
   }
 
-  /**
-   * A repeat with the same key stores nothing, and gets the first answer. The call is independent,
-   * so a bad request fails no other.
-   */
+  /** A repeat with the same key stores nothing, and gets the first answer. */
   Answer request(String customer, String key, Event event) {
     return producer.call(
-        SendRequest.of(CUSTOMERS, customer, event).withId(key).independent(),
+        SendRequest.of(CUSTOMERS, customer, event).withId(key),
         CHECKOUT,
         ANSWER,
         Duration.ofSeconds(10));

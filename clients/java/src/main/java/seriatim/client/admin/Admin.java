@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
+import seriatim.client.ErrorCode;
 import seriatim.client.SeriatimException;
 import seriatim.client.internal.StateSerde;
 import seriatim.client.internal.Transport;
@@ -16,6 +18,9 @@ import seriatim.client.serde.Serializer;
 import seriatim.proto.v1.AlterSubscriptionRequest;
 import seriatim.proto.v1.AlterTopicRequest;
 import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.CreateSubscriptionRequest;
+import seriatim.proto.v1.DeclareSubscriptionRequest;
+import seriatim.proto.v1.DeclareTopicRequest;
 import seriatim.proto.v1.SubscriptionsGrpc;
 
 /**
@@ -47,11 +52,92 @@ public final class Admin extends AdminCalls {
     super(transport);
   }
 
+  /** Creates a topic with the default settings, unless it exists. */
+  public DeclareTopicResult createTopic(String name) {
+    return createTopic(name, new TopicSettings());
+  }
+
+  /**
+   * Creates a topic. One that exists stays as it is, and the report lists its differences.
+   *
+   * @throws SeriatimException with {@link ErrorCode#TOPIC_EXISTS} if a difference puts data at
+   *     risk, such as a shorter retention
+   */
+  public DeclareTopicResult createTopic(String name, TopicSettings settings) {
+    return declareTopic(name, settings, false);
+  }
+
+  /**
+   * Creates a topic, or raises its settings in the safe direction. The report says what has
+   * changed, and what has stayed.
+   */
+  public DeclareTopicResult ensureTopic(String name, TopicSettings settings) {
+    return declareTopic(name, settings, true);
+  }
+
+  private DeclareTopicResult declareTopic(String name, TopicSettings settings, boolean ensure) {
+    var request =
+        DeclareTopicRequest.newBuilder()
+            .setTopic(settings.toWire().setName(WireValues.name(name)))
+            .addAllNamed(settings.changed)
+            .setEnsure(ensure)
+            .build();
+    return new DeclareTopicResult(
+        transport.call(BrokerGrpc.getDeclareTopicMethod(), request, true));
+  }
+
+  /** Creates a subscription with the default settings, unless it exists. */
+  public DeclareSubscriptionResult createSubscription(String topic, String subscription) {
+    return createSubscription(topic, subscription, new SubscriptionSettings());
+  }
+
+  /**
+   * Creates a subscription. One that exists only gets the topics of {@code emitsTo} that it lacks,
+   * and the report lists its differences.
+   *
+   * @throws SeriatimException with {@link ErrorCode#SUBSCRIPTION_EXISTS} if a difference puts data
+   *     or results at risk, such as other {@code steps}
+   */
+  public DeclareSubscriptionResult createSubscription(
+      String topic, String subscription, SubscriptionSettings settings) {
+    return declareSubscription(topic, subscription, settings, false);
+  }
+
+  /**
+   * Creates a subscription, or raises its settings in the safe direction. The report says what has
+   * changed, and what has stayed.
+   */
+  public DeclareSubscriptionResult ensureSubscription(
+      String topic, String subscription, SubscriptionSettings settings) {
+    return declareSubscription(topic, subscription, settings, true);
+  }
+
+  private DeclareSubscriptionResult declareSubscription(
+      String topic, String subscription, SubscriptionSettings settings, boolean ensure) {
+    var request =
+        DeclareSubscriptionRequest.newBuilder()
+            .setSubscription(toWire(topic, subscription, settings))
+            .addAllNamed(settings.changed)
+            .setEnsure(ensure)
+            .build();
+    return new DeclareSubscriptionResult(
+        transport.call(SubscriptionsGrpc.getDeclareSubscriptionMethod(), request, true));
+  }
+
+  private static CreateSubscriptionRequest toWire(
+      String topic, String subscription, SubscriptionSettings settings) {
+    var values = settings.toWire();
+    Requests.check(values);
+    return values.setTopic(WireValues.name(topic)).setName(WireValues.name(subscription)).build();
+  }
+
   /** Changes the settings that are set, and adds partitions. The replicas can't be changed. */
   public AlterTopicResult alterTopic(String name, TopicSettings settings) {
     var values = settings.toWire();
     var request =
-        AlterTopicRequest.newBuilder().setName(name).setPartitions(values.getPartitions());
+        AlterTopicRequest.newBuilder()
+            .setName(WireValues.name(name))
+            .setPartitions(values.getPartitions());
     for (String setting : settings.changed) {
       if (setting.equals("partitions")) {
         continue;
@@ -76,10 +162,10 @@ public final class Admin extends AdminCalls {
       String topic, String subscription, SubscriptionSettings settings, String who, String why) {
     var request =
         AlterSubscriptionRequest.newBuilder()
-            .setSubscription(settings.toWire().setTopic(topic).setName(subscription))
+            .setSubscription(toWire(topic, subscription, settings))
             .addAllChanged(settings.changed)
-            .setWho(who)
-            .setWhy(why)
+            .setWho(WireValues.text(who))
+            .setWhy(WireValues.text(why))
             .build();
     return new AlterSubscriptionResult(
         transport.call(SubscriptionsGrpc.getAlterSubscriptionMethod(), request, false));
@@ -88,6 +174,7 @@ public final class Admin extends AdminCalls {
   /** Returns the committed state of a group, if it has one. */
   public <S> Optional<S> state(
       String topic, String subscription, String group, Deserializer<S> deserializer) {
+    Objects.requireNonNull(deserializer, "deserializer");
     byte[] state = getState(topic, subscription, group).state();
     return state.length == 0 ? Optional.empty() : Optional.of(Values.decode(deserializer, state));
   }
@@ -144,6 +231,7 @@ public final class Admin extends AdminCalls {
    */
   public <S> Stream<StateEntry<S>> states(
       String topic, String subscription, String prefix, Deserializer<S> deserializer) {
+    Objects.requireNonNull(deserializer, "deserializer");
     return Pages.stream(
             cursor ->
                 listStates(
@@ -155,7 +243,7 @@ public final class Admin extends AdminCalls {
 
   /** Returns the groups of a topic that begin with the prefix, in no order. Close the stream. */
   public Stream<Route> groups(String topic, String prefix) {
-    return listRoutes(topic, new ListRoutesOptions().anyPartition(true).prefix(prefix))
+    return listRoutes(topic, new ListRoutesOptions().prefix(prefix))
         .flatMap(page -> page.routes().stream());
   }
 
@@ -166,17 +254,17 @@ public final class Admin extends AdminCalls {
     }
   }
 
-  /** Returns the groups that are parked, paused, postponed or blocked, by name, over all pages. */
+  /**
+   * Returns the groups that are parked, paused, postponed, blocked or retrying, by name, over all
+   * pages. {@link WaitingGroup#kind} tells them apart.
+   */
   public Stream<WaitingGroup> waitingGroups(String topic, String subscription) {
     return allPages(topic, subscription, new ListWaitingGroupsOptions());
   }
 
-  /**
-   * Returns the groups whose head has failed and gets another attempt, by name, over all pages. To
-   * resolve one, set {@link ResolveGroupOptions#withRetrying}.
-   */
+  /** Returns those waiting groups whose head has failed, and gets another attempt. */
   public Stream<WaitingGroup> retryingGroups(String topic, String subscription) {
-    return allPages(topic, subscription, new ListWaitingGroupsOptions().onlyRetrying());
+    return allPages(topic, subscription, new ListWaitingGroupsOptions().kind(WaitKind.RETRYING));
   }
 
   private Stream<WaitingGroup> allPages(

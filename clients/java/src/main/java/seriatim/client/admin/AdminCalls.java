@@ -37,7 +37,7 @@ public abstract class AdminCalls {
    */
   public void createIdentity(String name, CreateIdentityOptions options) {
     var request = options.toWire();
-    request.setName(WireValues.text(name));
+    request.setName(WireValues.name(name));
     var method = AccessGrpc.getCreateIdentityMethod();
     transport.call(method, request.build(), false);
   }
@@ -55,7 +55,7 @@ public abstract class AdminCalls {
    */
   public void revokeIdentity(String name) {
     var request = seriatim.proto.v1.RevokeIdentityRequest.newBuilder();
-    request.setName(WireValues.text(name));
+    request.setName(WireValues.name(name));
     var method = AccessGrpc.getRevokeIdentityMethod();
     transport.call(method, request.build(), false);
   }
@@ -115,32 +115,6 @@ public abstract class AdminCalls {
     return new DescribeClusterResult(transport.call(method, request.build(), true));
   }
 
-  /**
-   * Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-   * as it is; {@code hint} says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-   * INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-   * number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-   * outcome unknown.
-   */
-  public CreateTopicResult createTopic(String name) {
-    var options = new TopicSettings();
-    return createTopic(name, options);
-  }
-
-  /**
-   * Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-   * as it is; {@code hint} says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-   * INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-   * number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-   * outcome unknown.
-   */
-  public CreateTopicResult createTopic(String name, TopicSettings options) {
-    var request = options.toWire();
-    request.setName(WireValues.text(name));
-    var method = BrokerGrpc.getCreateTopicMethod();
-    return new CreateTopicResult(transport.call(method, request.build(), true));
-  }
-
   /** All topics, as the answering node knows them. */
   public ListTopicsResult listTopics() {
     var request = seriatim.proto.v1.ListTopicsRequest.newBuilder();
@@ -151,7 +125,7 @@ public abstract class AdminCalls {
   /** A topic, its partitions, and how far each replica is. NOT_FOUND: UNKNOWN_TOPIC. */
   public DescribeTopicResult describeTopic(String name) {
     var request = seriatim.proto.v1.DescribeTopicRequest.newBuilder();
-    request.setName(WireValues.text(name));
+    request.setName(WireValues.name(name));
     var method = BrokerGrpc.getDescribeTopicMethod();
     return new DescribeTopicResult(transport.call(method, request.build(), true));
   }
@@ -177,7 +151,7 @@ public abstract class AdminCalls {
    */
   public DeleteTopicResult deleteTopic(String name, DeleteTopicOptions options) {
     var request = options.toWire();
-    request.setName(WireValues.text(name));
+    request.setName(WireValues.name(name));
     var method = BrokerGrpc.getDeleteTopicMethod();
     return new DeleteTopicResult(transport.call(method, request.build(), false));
   }
@@ -189,7 +163,7 @@ public abstract class AdminCalls {
    */
   public void discardEmits(String name) {
     var request = seriatim.proto.v1.DiscardEmitsRequest.newBuilder();
-    request.setName(WireValues.text(name));
+    request.setName(WireValues.name(name));
     var method = BrokerGrpc.getDiscardEmitsMethod();
     transport.call(method, request.build(), false);
   }
@@ -200,8 +174,8 @@ public abstract class AdminCalls {
    */
   public GetRouteResult getRoute(String topic, String group) {
     var request = seriatim.proto.v1.GetRouteRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setGroup(WireValues.text(group));
+    request.setTopic(WireValues.name(topic));
+    request.setGroup(WireValues.name(group));
     var method = BrokerGrpc.getGetRouteMethod();
     return new GetRouteResult(transport.call(method, request.build(), true));
   }
@@ -225,7 +199,7 @@ public abstract class AdminCalls {
    */
   public Stream<ListRoutesResult> listRoutes(String topic, ListRoutesOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
+    request.setTopic(WireValues.name(topic));
     var method = BrokerGrpc.getListRoutesMethod();
     return transport.stream(method, request.build()).map(ListRoutesResult::new);
   }
@@ -240,9 +214,9 @@ public abstract class AdminCalls {
    */
   public MoveGroupsResult moveGroups(String topic, int toPartition, List<String> groups) {
     var request = seriatim.proto.v1.MoveGroupsRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setToPartition(toPartition);
-    request.addAllGroups(WireValues.texts(groups));
+    request.setTopic(WireValues.name(topic));
+    request.setToPartition(WireValues.number(toPartition));
+    request.addAllGroups(WireValues.list(groups, WireValues::name));
     var method = BrokerGrpc.getMoveGroupsMethod();
     return new MoveGroupsResult(transport.call(method, request.build(), false));
   }
@@ -266,9 +240,9 @@ public abstract class AdminCalls {
    */
   public void pinGroup(String topic, String group, int partition, PinGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setGroup(WireValues.text(group));
-    request.setPartition(partition);
+    request.setTopic(WireValues.name(topic));
+    request.setGroup(WireValues.name(group));
+    request.setPartition(WireValues.number(partition));
     var method = BrokerGrpc.getPinGroupMethod();
     transport.call(method, request.build(), false);
   }
@@ -290,7 +264,7 @@ public abstract class AdminCalls {
    */
   public DescribeTrafficResult describeTraffic(String topic, DescribeTrafficOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
+    request.setTopic(WireValues.name(topic));
     var method = BrokerGrpc.getDescribeTrafficMethod();
     return new DescribeTrafficResult(transport.call(method, request.build(), true));
   }
@@ -324,7 +298,7 @@ public abstract class AdminCalls {
    */
   public ListTimersResult listTimers(String topic, ListTimersOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
+    request.setTopic(WireValues.name(topic));
     var method = BrokerGrpc.getListTimersMethod();
     return new ListTimersResult(transport.call(method, request.build(), true));
   }
@@ -335,8 +309,8 @@ public abstract class AdminCalls {
    */
   public GetTimerMessagesResult getTimerMessages(String topic, String group) {
     var request = seriatim.proto.v1.GetTimerMessagesRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setGroup(WireValues.text(group));
+    request.setTopic(WireValues.name(topic));
+    request.setGroup(WireValues.name(group));
     var method = BrokerGrpc.getGetTimerMessagesMethod();
     return new GetTimerMessagesResult(transport.call(method, request.build(), true));
   }
@@ -359,9 +333,10 @@ public abstract class AdminCalls {
   public CancelTimerResult cancelTimer(
       String topic, String group, String name, CancelTimerOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setGroup(WireValues.text(group));
-    request.setName(WireValues.text(name));
+    request.setTopic(WireValues.name(topic));
+    request.setGroup(WireValues.name(group));
+    request.setName(WireValues.name(name));
+    Requests.check(request);
     var method = BrokerGrpc.getCancelTimerMethod();
     return new CancelTimerResult(transport.call(method, request.build(), false));
   }
@@ -389,8 +364,8 @@ public abstract class AdminCalls {
    */
   public DeleteGroupResult deleteGroup(String topic, String group, DeleteGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setGroup(WireValues.text(group));
+    request.setTopic(WireValues.name(topic));
+    request.setGroup(WireValues.name(group));
     var method = BrokerGrpc.getDeleteGroupMethod();
     return new DeleteGroupResult(transport.call(method, request.build(), false));
   }
@@ -405,9 +380,9 @@ public abstract class AdminCalls {
    */
   public DiscardDamagedGroupsResult discardDamagedGroups(String topic, int partition, long entry) {
     var request = seriatim.proto.v1.DiscardDamagedGroupsRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setPartition(partition);
-    request.setEntry(entry);
+    request.setTopic(WireValues.name(topic));
+    request.setPartition(WireValues.number(partition));
+    request.setEntry(WireValues.number(entry));
     var method = BrokerGrpc.getDiscardDamagedGroupsMethod();
     return new DiscardDamagedGroupsResult(transport.call(method, request.build(), false));
   }
@@ -427,6 +402,7 @@ public abstract class AdminCalls {
    */
   public GetOverviewResult getOverview(GetOverviewOptions options) {
     var request = options.toWire();
+    Requests.check(request);
     var method = DeskGrpc.getGetOverviewMethod();
     return new GetOverviewResult(transport.call(method, request.build(), true));
   }
@@ -470,10 +446,11 @@ public abstract class AdminCalls {
       GroupResolution resolution,
       StartRepairOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
-    request.setCause(WireValues.text(cause));
-    request.setResolutionValue(resolution.number);
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
+    request.setCause(WireValues.name(cause));
+    request.setResolutionValue(resolution.toWire());
+    Requests.check(request);
     var method = DeskGrpc.getStartRepairMethod();
     return new StartRepairResult(transport.call(method, request.build(), false));
   }
@@ -493,9 +470,9 @@ public abstract class AdminCalls {
    */
   public void controlRepair(String topic, long id, String state, ControlRepairOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setId(id);
-    request.setState(WireValues.text(state));
+    request.setTopic(WireValues.name(topic));
+    request.setId(WireValues.number(id));
+    request.setState(WireValues.name(state));
     var method = DeskGrpc.getControlRepairMethod();
     transport.call(method, request.build(), false);
   }
@@ -515,8 +492,8 @@ public abstract class AdminCalls {
    */
   public FindOffsetResult findOffset(String topic, int partition, Instant time) {
     var request = seriatim.proto.v1.FindOffsetRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setPartition(partition);
+    request.setTopic(WireValues.name(topic));
+    request.setPartition(WireValues.number(partition));
     request.setTimeMs(WireValues.millis(time));
     var method = DeskGrpc.getFindOffsetMethod();
     return new FindOffsetResult(transport.call(method, request.build(), true));
@@ -539,39 +516,9 @@ public abstract class AdminCalls {
    */
   public PreviewRetentionResult previewRetention(String topic, PreviewRetentionOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
+    request.setTopic(WireValues.name(topic));
     var method = DeskGrpc.getPreviewRetentionMethod();
     return new PreviewRetentionResult(transport.call(method, request.build(), true));
-  }
-
-  /**
-   * Creates a subscription; answers when every partition has stored its start. A subscription that
-   * exists stays as it is; {@code hint} says how to change it. But from feature level 9 on, it gets
-   * the topics of {@code emitsTo} that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a
-   * setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes
-   * that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY
-   * (a node of the cluster does not support subscriptions yet).
-   */
-  public CreateSubscriptionResult createSubscription(String topic, String subscription) {
-    var options = new SubscriptionSettings();
-    return createSubscription(topic, subscription, options);
-  }
-
-  /**
-   * Creates a subscription; answers when every partition has stored its start. A subscription that
-   * exists stays as it is; {@code hint} says how to change it. But from feature level 9 on, it gets
-   * the topics of {@code emitsTo} that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a
-   * setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes
-   * that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY
-   * (a node of the cluster does not support subscriptions yet).
-   */
-  public CreateSubscriptionResult createSubscription(
-      String topic, String subscription, SubscriptionSettings options) {
-    var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
-    var method = SubscriptionsGrpc.getCreateSubscriptionMethod();
-    return new CreateSubscriptionResult(transport.call(method, request.build(), true));
   }
 
   /**
@@ -603,8 +550,8 @@ public abstract class AdminCalls {
   public DescribeSubscriptionResult describeSubscription(
       String topic, String subscription, DescribeSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getDescribeSubscriptionMethod();
     return new DescribeSubscriptionResult(transport.call(method, request.build(), true));
   }
@@ -615,8 +562,8 @@ public abstract class AdminCalls {
    */
   public void deleteSubscription(String topic, String subscription) {
     var request = seriatim.proto.v1.DeleteSubscriptionRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getDeleteSubscriptionMethod();
     transport.call(method, request.build(), false);
   }
@@ -645,9 +592,10 @@ public abstract class AdminCalls {
       SubscriptionStart start,
       ResetSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
-    request.setStartValue(start.number);
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
+    request.setStartValue(start.toWire());
+    Requests.check(request);
     var method = SubscriptionsGrpc.getResetSubscriptionMethod();
     return new ResetSubscriptionResult(transport.call(method, request.build(), false));
   }
@@ -672,8 +620,8 @@ public abstract class AdminCalls {
   public PauseSubscriptionResult pauseSubscription(
       String topic, String subscription, PauseSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getPauseSubscriptionMethod();
     return new PauseSubscriptionResult(transport.call(method, request.build(), false));
   }
@@ -694,8 +642,8 @@ public abstract class AdminCalls {
   public void resumeSubscription(
       String topic, String subscription, ResumeSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getResumeSubscriptionMethod();
     transport.call(method, request.build(), false);
   }
@@ -719,10 +667,10 @@ public abstract class AdminCalls {
   public RewindGroupResult rewindGroup(
       String topic, String subscription, String group, long sequence, RewindGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     request.setGroup(WireValues.text(group));
-    request.setSequence(sequence);
+    request.setSequence(WireValues.number(sequence));
     var method = SubscriptionsGrpc.getRewindGroupMethod();
     return new RewindGroupResult(transport.call(method, request.build(), false));
   }
@@ -734,8 +682,8 @@ public abstract class AdminCalls {
    */
   public ExplainGroupResult explainGroup(String topic, String subscription, String group) {
     var request = seriatim.proto.v1.ExplainGroupRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     request.setGroup(WireValues.text(group));
     var method = SubscriptionsGrpc.getExplainGroupMethod();
     return new ExplainGroupResult(transport.call(method, request.build(), true));
@@ -761,8 +709,8 @@ public abstract class AdminCalls {
   public Stream<ListParkedGroupsResult> listParkedGroups(
       String topic, String subscription, ListParkedGroupsOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getListParkedGroupsMethod();
     return transport.stream(method, request.build()).map(ListParkedGroupsResult::new);
   }
@@ -783,8 +731,8 @@ public abstract class AdminCalls {
   public ListWaitingGroupsResult listWaitingGroups(
       String topic, String subscription, ListWaitingGroupsOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getListWaitingGroupsMethod();
     return new ListWaitingGroupsResult(transport.call(method, request.build(), true));
   }
@@ -816,10 +764,11 @@ public abstract class AdminCalls {
       GroupResolution resolution,
       ResolveGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     request.setGroup(WireValues.text(group));
-    request.setResolutionValue(resolution.number);
+    request.setResolutionValue(resolution.toWire());
+    Requests.check(request);
     var method = SubscriptionsGrpc.getResolveGroupMethod();
     return new ResolveGroupResult(transport.call(method, request.build(), false));
   }
@@ -842,8 +791,8 @@ public abstract class AdminCalls {
   public DiscardSendsResult discardSends(
       String topic, String subscription, String group, DiscardSendsOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     request.setGroup(WireValues.text(group));
     var method = SubscriptionsGrpc.getDiscardSendsMethod();
     return new DiscardSendsResult(transport.call(method, request.build(), false));
@@ -865,8 +814,8 @@ public abstract class AdminCalls {
   public ListSubscriptionActionsResult listSubscriptionActions(
       String topic, String subscription, ListSubscriptionActionsOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getListSubscriptionActionsMethod();
     return new ListSubscriptionActionsResult(transport.call(method, request.build(), true));
   }
@@ -878,8 +827,8 @@ public abstract class AdminCalls {
    */
   public GetStateResult getState(String topic, String subscription, String group) {
     var request = seriatim.proto.v1.GetStateRequest.newBuilder();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     request.setGroup(WireValues.text(group));
     var method = SubscriptionsGrpc.getGetStateMethod();
     return new GetStateResult(transport.call(method, request.build(), true));
@@ -908,8 +857,8 @@ public abstract class AdminCalls {
    */
   public ListStatesResult listStates(String topic, String subscription, ListStatesOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     var method = SubscriptionsGrpc.getListStatesMethod();
     return new ListStatesResult(transport.call(method, request.build(), true));
   }
@@ -932,8 +881,8 @@ public abstract class AdminCalls {
   public void setState(
       String topic, String subscription, String group, byte[] state, SetStateOptions options) {
     var request = options.toWire();
-    request.setTopic(WireValues.text(topic));
-    request.setName(WireValues.text(subscription));
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
     request.setGroup(WireValues.text(group));
     request.setState(ByteString.copyFrom(state));
     var method = SubscriptionsGrpc.getSetStateMethod();
@@ -950,8 +899,8 @@ public abstract class AdminCalls {
   /** Lets a node join. It gets replicas once it runs. INVALID_ARGUMENT: INVALID_REQUEST. */
   public void addNode(int id, String peerAddress) {
     var request = seriatim.proto.v1.AddNodeRequest.newBuilder();
-    request.setId(id);
-    request.setPeerAddress(WireValues.text(peerAddress));
+    request.setId(WireValues.number(id));
+    request.setPeerAddress(WireValues.name(peerAddress));
     var method = NodesGrpc.getAddNodeMethod();
     transport.call(method, request.build(), false);
   }
@@ -965,7 +914,7 @@ public abstract class AdminCalls {
   /** Begins to relocate all replicas of a node. NOT_FOUND: UNKNOWN_NODE. */
   public void drainNode(int id, DrainNodeOptions options) {
     var request = options.toWire();
-    request.setId(id);
+    request.setId(WireValues.number(id));
     var method = NodesGrpc.getDrainNodeMethod();
     transport.call(method, request.build(), false);
   }
@@ -976,7 +925,7 @@ public abstract class AdminCalls {
    */
   public void removeNode(int id) {
     var request = seriatim.proto.v1.RemoveNodeRequest.newBuilder();
-    request.setId(id);
+    request.setId(WireValues.number(id));
     var method = NodesGrpc.getRemoveNodeMethod();
     transport.call(method, request.build(), false);
   }
@@ -1004,7 +953,7 @@ public abstract class AdminCalls {
   public RecoverClusterResult recoverCluster(
       List<Integer> lostNodes, RecoverClusterOptions options) {
     var request = options.toWire();
-    request.addAllLostNodes(lostNodes);
+    request.addAllLostNodes(WireValues.list(lostNodes, WireValues::number));
     var method = NodesGrpc.getRecoverClusterMethod();
     return new RecoverClusterResult(transport.call(method, request.build(), false));
   }

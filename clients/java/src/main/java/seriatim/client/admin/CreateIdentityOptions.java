@@ -19,7 +19,7 @@ public final class CreateIdentityOptions {
    */
   public CreateIdentityOptions grants(List<String> value) {
     wire.clearGrants();
-    wire.addAllGrants(WireValues.texts(value));
+    wire.addAllGrants(WireValues.list(value, WireValues::name));
     return this;
   }
 
@@ -31,11 +31,11 @@ public final class CreateIdentityOptions {
 
   /**
    * SHA-256 of the token, as 64 lower-case hexadecimal digits. The caller draws the token from at
-   * least 32 random bytes. Empty: the identity uses a certificate whose common name is {@code
+   * least 32 random bytes. Unset: the identity uses a certificate whose common name is {@code
    * name}.
    */
   public CreateIdentityOptions tokenHash(String value) {
-    wire.setTokenHash(WireValues.text(value));
+    wire.setTokenHash(WireValues.name(value));
     return this;
   }
 

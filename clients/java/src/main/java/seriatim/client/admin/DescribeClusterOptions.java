@@ -27,7 +27,7 @@ public final class DescribeClusterOptions {
    */
   public DescribeClusterOptions leadersOf(List<String> value) {
     wire.clearLeadersOf();
-    wire.addAllLeadersOf(WireValues.texts(value));
+    wire.addAllLeadersOf(WireValues.list(value, WireValues::name));
     return this;
   }
 

@@ -12,7 +12,7 @@ public final class DescribeSubscriptionOptions {
 
   /** How many of the groups that lag most to return, 0 to 1,000. */
   public DescribeSubscriptionOptions topGroups(int value) {
-    wire.setTopGroups(value);
+    wire.setTopGroups(WireValues.number(value));
     return this;
   }
 

@@ -12,7 +12,7 @@ public final class DescribeTrafficOptions {
 
   /** How many groups to answer, at most 1,000. */
   public DescribeTrafficOptions topGroups(int value) {
-    wire.setTopGroups(value);
+    wire.setTopGroups(WireValues.number(value));
     return this;
   }
 

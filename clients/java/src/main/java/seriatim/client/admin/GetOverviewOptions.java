@@ -10,15 +10,15 @@ public final class GetOverviewOptions {
     wire = seriatim.proto.v1.GetOverviewRequest.newBuilder();
   }
 
-  /** Both empty: all subscriptions. Otherwise only this one, with its causes. */
+  /** Both unset: all subscriptions. Otherwise only this one, with its causes. */
   public GetOverviewOptions topic(String value) {
-    wire.setTopic(WireValues.text(value));
+    wire.setTopic(WireValues.name(value));
     return this;
   }
 
   /** The name. */
   public GetOverviewOptions name(String value) {
-    wire.setName(WireValues.text(value));
+    wire.setName(WireValues.name(value));
     return this;
   }
 

@@ -16,10 +16,15 @@ public enum GroupResolution {
   /** A value of a later release. */
   UNRECOGNIZED(-1);
 
-  final int number;
+  private final int number;
 
   GroupResolution(int number) {
     this.number = number;
+  }
+
+  int toWire() {
+    WireValues.require(this != UNRECOGNIZED, "UNRECOGNIZED is no value to send");
+    return number;
   }
 
   static GroupResolution of(int number) {

@@ -30,10 +30,15 @@ public enum GroupState {
   /** A value of a later release. */
   UNRECOGNIZED(-1);
 
-  final int number;
+  private final int number;
 
   GroupState(int number) {
     this.number = number;
+  }
+
+  int toWire() {
+    WireValues.require(this != UNRECOGNIZED, "UNRECOGNIZED is no value to send");
+    return number;
   }
 
   static GroupState of(int number) {

@@ -12,37 +12,37 @@ public final class IdentityLimitsOptions {
 
   /** The connections. */
   public IdentityLimitsOptions connections(long value) {
-    wire.setConnections(value);
+    wire.setConnections(WireValues.number(value));
     return this;
   }
 
   /** Open streaming calls. */
   public IdentityLimitsOptions streams(long value) {
-    wire.setStreams(value);
+    wire.setStreams(WireValues.number(value));
     return this;
   }
 
   /** Requests without an answer yet. */
   public IdentityLimitsOptions requestsInFlight(long value) {
-    wire.setRequestsInFlight(value);
+    wire.setRequestsInFlight(WireValues.number(value));
     return this;
   }
 
   /** The requests per second. */
   public IdentityLimitsOptions requestsPerSecond(long value) {
-    wire.setRequestsPerSecond(value);
+    wire.setRequestsPerSecond(WireValues.number(value));
     return this;
   }
 
   /** Messages produced. */
   public IdentityLimitsOptions messagesPerSecond(long value) {
-    wire.setMessagesPerSecond(value);
+    wire.setMessagesPerSecond(WireValues.number(value));
     return this;
   }
 
   /** Bytes produced. Fetch is slowed down to the same rate, which is counted separately. */
   public IdentityLimitsOptions bytesPerSecond(long value) {
-    wire.setBytesPerSecond(value);
+    wire.setBytesPerSecond(WireValues.number(value));
     return this;
   }
 

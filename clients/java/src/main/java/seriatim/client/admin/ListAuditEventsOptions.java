@@ -12,13 +12,13 @@ public final class ListAuditEventsOptions {
 
   /** 0: 100. */
   public ListAuditEventsOptions limit(int value) {
-    wire.setLimit(value);
+    wire.setLimit(WireValues.number(value));
     return this;
   }
 
-  /** Only events of this identity; empty: all. */
+  /** Only events of this identity; unset: all. */
   public ListAuditEventsOptions who(String value) {
-    wire.setWho(WireValues.text(value));
+    wire.setWho(WireValues.name(value));
     return this;
   }
 

@@ -10,9 +10,9 @@ public final class ListParkedGroupsOptions {
     wire = seriatim.proto.v1.ListParkedGroupsRequest.newBuilder();
   }
 
-  /** Only groups with this cause: the id of a Cause. Empty or {@code all}: any cause. */
+  /** Only groups with this cause: the id of a Cause. Unset or {@code all}: any cause. */
   public ListParkedGroupsOptions cause(String value) {
-    wire.setCause(WireValues.text(value));
+    wire.setCause(WireValues.name(value));
     return this;
   }
 
@@ -37,7 +37,7 @@ public final class ListParkedGroupsOptions {
    * name come first, and do not count.
    */
   public ListParkedGroupsOptions limit(int value) {
-    wire.setLimit(value);
+    wire.setLimit(WireValues.number(value));
     return this;
   }
 

@@ -8,17 +8,13 @@ public final class ListRoutesOptions {
   /** Begins with the defaults. */
   public ListRoutesOptions() {
     wire = seriatim.proto.v1.ListRoutesRequest.newBuilder();
+    wire.setAnyPartition(true);
   }
 
-  /** Only routes to this partition; ignored with {@code anyPartition}. */
+  /** Only routes to this partition. The default is all partitions. */
   public ListRoutesOptions partition(int value) {
-    wire.setPartition(value);
-    return this;
-  }
-
-  /** The any partition. */
-  public ListRoutesOptions anyPartition(boolean value) {
-    wire.setAnyPartition(value);
+    wire.setPartition(WireValues.number(value));
+    wire.setAnyPartition(false);
     return this;
   }
 

@@ -24,7 +24,7 @@ public final class ListStatesOptions {
 
   /** Most states in the page, up to 1,000; 0: 1,000. A page takes no further state at 1 MiB. */
   public ListStatesOptions limit(int value) {
-    wire.setLimit(value);
+    wire.setLimit(WireValues.number(value));
     return this;
   }
 

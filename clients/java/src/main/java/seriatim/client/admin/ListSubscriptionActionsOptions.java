@@ -10,15 +10,15 @@ public final class ListSubscriptionActionsOptions {
     wire = seriatim.proto.v1.ListSubscriptionActionsRequest.newBuilder();
   }
 
-  /** Only of this group; empty: all. */
+  /** Only of this group; unset: all. */
   public ListSubscriptionActionsOptions group(String value) {
-    wire.setGroup(WireValues.text(value));
+    wire.setGroup(WireValues.name(value));
     return this;
   }
 
   /** 1 to 1,000; 0: 100. */
   public ListSubscriptionActionsOptions limit(int value) {
-    wire.setLimit(value);
+    wire.setLimit(WireValues.number(value));
     return this;
   }
 

@@ -10,9 +10,9 @@ public final class ListSubscriptionsOptions {
     wire = seriatim.proto.v1.ListSubscriptionsRequest.newBuilder();
   }
 
-  /** Empty: of all topics. */
+  /** Unset: of all topics. */
   public ListSubscriptionsOptions topic(String value) {
-    wire.setTopic(WireValues.text(value));
+    wire.setTopic(WireValues.name(value));
     return this;
   }
 

@@ -10,15 +10,15 @@ public final class ListTimersOptions {
     wire = seriatim.proto.v1.ListTimersRequest.newBuilder();
   }
 
-  /** Empty: all groups. */
+  /** Unset: all groups. */
   public ListTimersOptions group(String value) {
-    wire.setGroup(WireValues.text(value));
+    wire.setGroup(WireValues.name(value));
     return this;
   }
 
   /** Maximum number of timers in the answer, up to 1,000; 0: 256, the limit of a group. */
   public ListTimersOptions limit(int value) {
-    wire.setLimit(value);
+    wire.setLimit(WireValues.number(value));
     return this;
   }
 

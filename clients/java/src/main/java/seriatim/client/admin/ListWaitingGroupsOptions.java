@@ -8,11 +8,12 @@ public final class ListWaitingGroupsOptions {
   /** Begins with the defaults. */
   public ListWaitingGroupsOptions() {
     wire = seriatim.proto.v1.ListWaitingGroupsRequest.newBuilder();
+    wire.setWithRetrying(true);
   }
 
   /** Only groups to which this kind applies, even if another one counts first; UNSPECIFIED: all. */
   public ListWaitingGroupsOptions kind(WaitKind value) {
-    wire.setKindValue(value.number);
+    wire.setKindValue(value.toWire());
     return this;
   }
 
@@ -30,16 +31,7 @@ public final class ListWaitingGroupsOptions {
 
   /** As in ListParkedGroupsRequest, but 0 means 1,000. */
   public ListWaitingGroupsOptions limit(int value) {
-    wire.setLimit(value);
-    return this;
-  }
-
-  /**
-   * Without a {@code kind}: also list the retrying groups. Below feature level 10, some or all of
-   * them can be missing.
-   */
-  public ListWaitingGroupsOptions withRetrying(boolean value) {
-    wire.setWithRetrying(value);
+    wire.setLimit(WireValues.number(value));
     return this;
   }
 
@@ -48,13 +40,7 @@ public final class ListWaitingGroupsOptions {
    * level 10.
    */
   public ListWaitingGroupsOptions cause(String value) {
-    wire.setCause(WireValues.text(value));
-    return this;
-  }
-
-  /** Sets the kind to retrying, for which {@link WaitKind} has no constant. */
-  public ListWaitingGroupsOptions onlyRetrying() {
-    wire.setKind(seriatim.proto.v1.WaitKind.WAIT_KIND_RETRYING);
+    wire.setCause(WireValues.name(value));
     return this;
   }
 

@@ -10,9 +10,9 @@ public final class PauseSubscriptionOptions {
     wire = seriatim.proto.v1.PauseSubscriptionRequest.newBuilder();
   }
 
-  /** One group, up to 256 bytes; empty: all. */
+  /** One group, up to 256 bytes; unset: all. */
   public PauseSubscriptionOptions group(String value) {
-    wire.setGroup(WireValues.text(value));
+    wire.setGroup(WireValues.name(value));
     return this;
   }
 

@@ -13,10 +13,15 @@ public enum PoisonPolicy {
   /** A value of a later release. */
   UNRECOGNIZED(-1);
 
-  final int number;
+  private final int number;
 
   PoisonPolicy(int number) {
     this.number = number;
+  }
+
+  int toWire() {
+    WireValues.require(this != UNRECOGNIZED, "UNRECOGNIZED is no value to send");
+    return number;
   }
 
   static PoisonPolicy of(int number) {

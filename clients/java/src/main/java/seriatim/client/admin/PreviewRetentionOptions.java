@@ -20,13 +20,13 @@ public final class PreviewRetentionOptions {
 
   /** The retention bytes. */
   public PreviewRetentionOptions retentionBytes(long value) {
-    wire.setRetentionBytes(value);
+    wire.setRetentionBytes(WireValues.number(value));
     return this;
   }
 
-  /** A subscription that gives up {@code retainUnread} with the change. Empty: none. */
+  /** A subscription that gives up {@code retainUnread} with the change. Unset: none. */
   public PreviewRetentionOptions subscription(String value) {
-    wire.setSubscription(WireValues.text(value));
+    wire.setSubscription(WireValues.name(value));
     return this;
   }
 

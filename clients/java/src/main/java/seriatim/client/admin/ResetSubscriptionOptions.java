@@ -14,7 +14,7 @@ public final class ResetSubscriptionOptions {
 
   /** The start offset. */
   public ResetSubscriptionOptions startOffset(long value) {
-    wire.setStartOffset(value);
+    wire.setStartOffset(WireValues.number(value));
     return this;
   }
 
@@ -44,7 +44,7 @@ public final class ResetSubscriptionOptions {
 
   /** Messages that are handled again also emit again. */
   public ResetSubscriptionOptions state(StateChoice value) {
-    wire.setStateValue(value.number);
+    wire.setStateValue(value.toWire());
     return this;
   }
 

@@ -10,6 +10,7 @@ public final class ResolveGroupOptions {
   /** Begins with the defaults. */
   public ResolveGroupOptions() {
     wire = seriatim.proto.v1.ResolveGroupRequest.newBuilder();
+    wire.setWithRetrying(true);
   }
 
   /**
@@ -19,7 +20,7 @@ public final class ResolveGroupOptions {
    * if it has moved to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
    */
   public ResolveGroupOptions headSequence(long value) {
-    wire.setHeadSequence(value);
+    wire.setHeadSequence(WireValues.number(value));
     return this;
   }
 
@@ -46,8 +47,8 @@ public final class ResolveGroupOptions {
   }
 
   /**
-   * The group may also be retrying. All but RETRY then need {@code headSequence}. Below feature
-   * level 10 it has no effect.
+   * The group may also be retrying, which is the default. All but RETRY then need {@code
+   * headSequence}.
    */
   public ResolveGroupOptions withRetrying(boolean value) {
     wire.setWithRetrying(value);

@@ -10,9 +10,9 @@ public final class ResumeSubscriptionOptions {
     wire = seriatim.proto.v1.ResumeSubscriptionRequest.newBuilder();
   }
 
-  /** One group, up to 256 bytes; empty: the subscription (groups paused by name stay paused). */
+  /** One group, up to 256 bytes; unset: the subscription (groups paused by name stay paused). */
   public ResumeSubscriptionOptions group(String value) {
-    wire.setGroup(WireValues.text(value));
+    wire.setGroup(WireValues.name(value));
     return this;
   }
 

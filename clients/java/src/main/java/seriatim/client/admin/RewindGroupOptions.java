@@ -24,7 +24,7 @@ public final class RewindGroupOptions {
 
   /** Messages that are handled again also emit again. */
   public RewindGroupOptions state(StateChoice value) {
-    wire.setStateValue(value.number);
+    wire.setStateValue(value.toWire());
     return this;
   }
 

@@ -15,7 +15,7 @@ public final class SetStateOptions {
    * overwrites no later step.
    */
   public SetStateOptions headSequence(long value) {
-    wire.setHeadSequence(value);
+    wire.setHeadSequence(WireValues.number(value));
     return this;
   }
 

@@ -14,19 +14,19 @@ public final class StartRepairOptions {
 
   /** Groups that must succeed before the others are resolved, up to 100; 0: no trial. */
   public StartRepairOptions trial(int value) {
-    wire.setTrial(value);
+    wire.setTrial(WireValues.number(value));
     return this;
   }
 
   /** Up to 1,000; 0: 50. */
   public StartRepairOptions groupsPerSecond(int value) {
-    wire.setGroupsPerSecond(value);
+    wire.setGroupsPerSecond(WireValues.number(value));
     return this;
   }
 
   /** Most groups of this repair. 0, or more than 10,000: 10,000. */
   public StartRepairOptions groupsMax(int value) {
-    wire.setGroupsMax(value);
+    wire.setGroupsMax(WireValues.number(value));
     return this;
   }
 

@@ -7,7 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The optional values of {@link Admin#createSubscription}. Each has a default. */
+/** The settings of a subscription, as for {@link Admin#createSubscription}. Each has a default. */
 public final class SubscriptionSettings {
   final Set<String> changed = new LinkedHashSet<>();
   private final seriatim.proto.v1.CreateSubscriptionRequest.Builder wire;
@@ -19,14 +19,14 @@ public final class SubscriptionSettings {
 
   /** The start. */
   public SubscriptionSettings start(SubscriptionStart value) {
-    wire.setStartValue(value.number);
+    wire.setStartValue(value.toWire());
     changed.add("start");
     return this;
   }
 
   /** Only with SUBSCRIPTION_START_OFFSET. */
   public SubscriptionSettings startOffset(long value) {
-    wire.setStartOffset(value);
+    wire.setStartOffset(WireValues.number(value));
     changed.add("start_offset");
     return this;
   }
@@ -40,14 +40,14 @@ public final class SubscriptionSettings {
 
   /** Failures of a message after which the policy applies, 1 to 1,000; 0: 5. */
   public SubscriptionSettings maxDeliveries(int value) {
-    wire.setMaxDeliveries(value);
+    wire.setMaxDeliveries(WireValues.number(value));
     changed.add("max_deliveries");
     return this;
   }
 
   /** The poison policy. */
   public SubscriptionSettings poisonPolicy(PoisonPolicy value) {
-    wire.setPoisonPolicyValue(value.number);
+    wire.setPoisonPolicyValue(value.toWire());
     changed.add("poison_policy");
     return this;
   }
@@ -110,7 +110,7 @@ public final class SubscriptionSettings {
    */
   public SubscriptionSettings emitsTo(List<String> value) {
     wire.clearEmitsTo();
-    wire.addAllEmitsTo(WireValues.texts(value));
+    wire.addAllEmitsTo(WireValues.list(value, WireValues::name));
     changed.add("emits_to");
     return this;
   }

@@ -14,10 +14,15 @@ public enum SubscriptionStart {
   /** A value of a later release. */
   UNRECOGNIZED(-1);
 
-  final int number;
+  private final int number;
 
   SubscriptionStart(int number) {
     this.number = number;
+  }
+
+  int toWire() {
+    WireValues.require(this != UNRECOGNIZED, "UNRECOGNIZED is no value to send");
+    return number;
   }
 
   static SubscriptionStart of(int number) {

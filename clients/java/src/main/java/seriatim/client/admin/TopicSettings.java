@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** The optional values of {@link Admin#createTopic}. Each has a default. */
+/** The settings of a topic, as for {@link Admin#createTopic}. Each has a default. */
 public final class TopicSettings {
   final Set<String> changed = new LinkedHashSet<>();
   private final seriatim.proto.v1.CreateTopicRequest.Builder wire;
@@ -17,7 +17,7 @@ public final class TopicSettings {
 
   /** 1 to 1,024: INVALID_PARTITION_COUNT. 0: 8. */
   public TopicSettings partitions(int value) {
-    wire.setPartitions(value);
+    wire.setPartitions(WireValues.number(value));
     changed.add("partitions");
     return this;
   }
@@ -27,7 +27,7 @@ public final class TopicSettings {
    * the cluster has fewer nodes. A message is acknowledged when a majority of them has it.
    */
   public TopicSettings replicas(int value) {
-    wire.setReplicas(value);
+    wire.setReplicas(WireValues.number(value));
     changed.add("replicas");
     return this;
   }
@@ -41,7 +41,7 @@ public final class TopicSettings {
 
   /** Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit. */
   public TopicSettings retentionBytes(long value) {
-    wire.setRetentionBytes(value);
+    wire.setRetentionBytes(WireValues.number(value));
     changed.add("retention_bytes");
     return this;
   }
@@ -53,7 +53,7 @@ public final class TopicSettings {
    * wait at least 10 minutes, or {@code groupTtl} if that is shorter.
    */
   public TopicSettings groupsMax(long value) {
-    wire.setGroupsMax(value);
+    wire.setGroupsMax(WireValues.number(value));
     changed.add("groups_max");
     return this;
   }

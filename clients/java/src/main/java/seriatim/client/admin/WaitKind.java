@@ -13,13 +13,20 @@ public enum WaitKind {
   POSTPONED(3),
   /** One of its steps has committed a send that the target does not store. */
   BLOCKED(4),
+  /** Its head has failed, and gets another attempt without an operator. Listed only on request. */
+  RETRYING(5),
   /** A value of a later release. */
   UNRECOGNIZED(-1);
 
-  final int number;
+  private final int number;
 
   WaitKind(int number) {
     this.number = number;
+  }
+
+  int toWire() {
+    WireValues.require(this != UNRECOGNIZED, "UNRECOGNIZED is no value to send");
+    return number;
   }
 
   static WaitKind of(int number) {

@@ -65,11 +65,6 @@ public final class WaitingGroup {
     return WireValues.optional(wire.hasStuckSend(), wire.getStuckSend(), UnsentMessages::new);
   }
 
-  /** Tells whether it is retrying. Its kind is then {@link WaitKind#UNRECOGNIZED}. */
-  public boolean isRetrying() {
-    return wire.getKind() == seriatim.proto.v1.WaitKind.WAIT_KIND_RETRYING;
-  }
-
   @Override
   public boolean equals(Object other) {
     return other instanceof WaitingGroup that && wire.equals(that.wire);

@@ -20,7 +20,7 @@ final class WireValues {
 
   /** Rounds up, because 0 often means "for ever". */
   static long millis(Duration time) {
-    require(!time.isNegative() && time.compareTo(Duration.ofMillis(MILLIS_MAX)) <= 0, time);
+    requireInRange(!time.isNegative() && time.compareTo(Duration.ofMillis(MILLIS_MAX)) <= 0, time);
     requireZeroOrAtLeast(time, 1);
     return time.plusNanos(999_999).toMillis();
   }
@@ -36,26 +36,38 @@ final class WireValues {
   }
 
   static long millis(Instant time) {
-    require(!time.isBefore(Instant.EPOCH) && time.isBefore(Instant.ofEpochMilli(MILLIS_MAX)), time);
+    requireInRange(
+        !time.isBefore(Instant.EPOCH) && time.isBefore(Instant.ofEpochMilli(MILLIS_MAX)), time);
     return time.toEpochMilli();
   }
 
   static int intMillis(Duration time) {
     long millis = millis(time);
-    require(millis <= Integer.MAX_VALUE, time);
+    requireInRange(millis <= Integer.MAX_VALUE, time);
     return (int) millis;
+  }
+
+  static int number(int number) {
+    requireInRange(number >= 0, number);
+    return number;
+  }
+
+  static long number(long number) {
+    requireInRange(number >= 0 && number <= MILLIS_MAX, number);
+    return number;
   }
 
   /** A lone surrogate would become "?", and so name another group. */
   static String text(String text) {
-    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-      throw new SeriatimException(ErrorCode.INVALID_ARGUMENT, "a text has a lone surrogate");
-    }
+    require(text != null, "a text is null");
+    require(StandardCharsets.UTF_8.newEncoder().canEncode(text), "a text has a lone surrogate");
     return text;
   }
 
-  static List<String> texts(List<String> texts) {
-    return list(texts, WireValues::text);
+  /** A node would take an empty name for "all". */
+  static String name(String name) {
+    require(!text(name).isEmpty(), "a name is empty");
+    return name;
   }
 
   static Optional<Instant> instant(long millis) {
@@ -82,16 +94,19 @@ final class WireValues {
     return name + "[" + TextFormat.shortDebugString(wire) + "]";
   }
 
-  private static void requireZeroOrAtLeast(Duration time, long leastMs) {
-    if (!time.isZero() && time.toMillis() < leastMs) {
-      throw new SeriatimException(
-          ErrorCode.INVALID_ARGUMENT, time + " is below " + leastMs + " ms: check its unit");
+  static void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new SeriatimException(ErrorCode.INVALID_ARGUMENT, problem);
     }
   }
 
-  private static void require(boolean inRange, Object value) {
-    if (!inRange) {
-      throw new SeriatimException(ErrorCode.INVALID_ARGUMENT, value + " is out of range");
-    }
+  private static void requireZeroOrAtLeast(Duration time, long leastMs) {
+    require(
+        time.isZero() || time.toMillis() >= leastMs,
+        time + " is below " + leastMs + " ms: check its unit");
+  }
+
+  private static void requireInRange(boolean inRange, Object value) {
+    require(inRange, value + " is out of range");
   }
 }

@@ -28,6 +28,8 @@ public final class Values {
 
   /** Never returns null. It throws INVALID_MESSAGE only if the bytes are to blame. */
   public static <T> T decode(Deserializer<T> deserializer, byte[] bytes) {
+    // A missing deserializer must not look like a bad message.
+    Objects.requireNonNull(deserializer, "deserializer");
     try {
       return Objects.requireNonNull(deserializer.deserialize(bytes), "the value is null");
     } catch (PostponeException | IllegalStateException error) {

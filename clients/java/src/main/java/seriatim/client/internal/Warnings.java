@@ -16,7 +16,7 @@ public final class Warnings {
       return;
     }
     try {
-      System.getLogger("seriatim.client").log(System.Logger.Level.WARNING, text);
+      LogLines.write(System.Logger.Level.WARNING, text);
     } catch (RuntimeException ignored) {
       // A broken logger must not fail valid work.
     }

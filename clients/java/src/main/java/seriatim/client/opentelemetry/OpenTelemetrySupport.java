@@ -22,6 +22,7 @@ import seriatim.client.Message;
 import seriatim.client.PostponeException;
 import seriatim.client.Receipt;
 import seriatim.client.SendRequest;
+import seriatim.client.StoredMessage;
 import seriatim.client.Task;
 import seriatim.client.Telemetry;
 import seriatim.client.Worker;
@@ -153,7 +154,8 @@ public final class OpenTelemetrySupport implements Telemetry {
 
   /** Several messages belong to different traces. So their span has links, and no parent. */
   private TimedSpan startProcess(Task task) {
-    List<Message> messages = task.messages();
+    List<StoredMessage> stored = task.messages();
+    List<Message> messages = stored.stream().map(StoredMessage::message).toList();
     boolean isSingle = messages.size() == 1;
     SpanBuilder builder =
         tracer.spanBuilder("process " + task.topic()).setSpanKind(SpanKind.CONSUMER);
@@ -168,7 +170,9 @@ public final class OpenTelemetrySupport implements Telemetry {
     var timed =
         new TimedSpan(
             builder, Conventions.ofOperation("process", task.topic(), task.subscription()), parent);
-    addPlace(timed.span, task.receipt(0), isSingle, !task.group().isEmpty());
+    StoredMessage first = stored.get(0);
+    var place = new Receipt(first.partition(), first.offset(), first.sequence());
+    addPlace(timed.span, place, isSingle, !task.group().isEmpty());
     return timed;
   }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 
 /**
  * A serializer together with its deserializer. {@link JsonSerde} has those for JSON.
@@ -13,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 public interface Serde<T> extends Serializer<T>, Deserializer<T> {
   /** Joins two functions, such as {@code Order::toByteArray} and {@code Order::parseFrom}. */
   static <T> Serde<T> of(Serializer<T> serializer, Deserializer<T> deserializer) {
+    Objects.requireNonNull(serializer, "serializer");
+    Objects.requireNonNull(deserializer, "deserializer");
     return new Serde<>() {
       @Override
       public byte[] serialize(T value) throws IOException {

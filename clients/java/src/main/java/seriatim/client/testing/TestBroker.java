@@ -111,7 +111,7 @@ public final class TestBroker implements AutoCloseable {
         .forEach(worker -> worker.awaitConnected(TIMEOUT));
   }
 
-  /** Returns the messages that a topic has now. Only those of one partition are in order. */
+  /** Returns the messages that a topic has now. Those of each group are in order. */
   public List<StoredMessage> messages(String topic) {
     try (MessageReader reader = client.reader(topic).untilEnd().open()) {
       return reader.stream().toList();
