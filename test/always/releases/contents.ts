@@ -3,34 +3,44 @@
  * the same ones. So this names its fields, and uses no call that the recorded release lacks.
  */
 import { createHash } from 'node:crypto';
-import type { Cluster, ClusterAdmin } from '@seriatim/client';
+import type { Cluster } from '@seriatim/client';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { ledgerContents } from './ledger-scenario.ts';
 import {
   GROUPS,
   LEVEL_WITH_EXTRAS,
   LEVEL_WITH_IDS,
+  LEVEL_WITH_RETRY_FOR,
   LEVEL_WITH_STEPS,
   messagesOf,
-  TOPICS,
 } from './scenario.ts';
 import { sleepContents } from './sleep-scenario.ts';
 import { walletContents } from './wallet-scenario.ts';
+import { webhookContents } from './webhook-scenario.ts';
 
 /** One line of text for each subject. */
 export type Contents = Record<string, string>;
 
-/** The contents of a cluster whose data comes from a release with feature level `level`. */
-export async function contentsOf(cluster: Cluster, level: number): Promise<Contents> {
+/** The scenarios of this feature level have run once for each of these topics. */
+export interface Scope {
+  readonly level: number;
+  readonly topics: readonly string[];
+}
+
+/** The contents of a cluster with recorded data. */
+export async function contentsOf(cluster: Cluster, { level, topics }: Scope): Promise<Contents> {
   const { admin } = cluster;
   const contents: Contents = {};
   if (level >= LEVEL_WITH_STEPS) {
     // This comes first, so that the checksums below show an emit that a new leader stored twice.
-    for (const topic of TOPICS)
+    for (const topic of topics)
       Object.assign(contents, await ledgerContents(cluster, topic), await sleepContents(cluster, topic));
   }
   if (level >= LEVEL_WITH_IDS) {
-    for (const topic of TOPICS) Object.assign(contents, await walletContents(cluster, topic));
+    for (const topic of topics) Object.assign(contents, await walletContents(cluster, topic));
+  }
+  if (level >= LEVEL_WITH_RETRY_FOR) {
+    for (const topic of topics) Object.assign(contents, await webhookContents(cluster, topic));
   }
   for (const topic of await admin.topics.list()) {
     const { name } = topic;
@@ -54,10 +64,10 @@ export async function contentsOf(cluster: Cluster, level: number): Promise<Conte
     const identities = await cluster.admin.identities.list();
     contents['identities'] = lines(identities, 'name', 'grants', 'certificate', 'createdMs');
   }
-  return { ...contents, ...(await subscriptionContents(cluster.admin)) };
+  return { ...contents, ...(await subscriptionContents(admin, topics)) };
 }
 
-async function subscriptionContents(admin: ClusterAdmin): Promise<Contents> {
+async function subscriptionContents(admin: Cluster['admin'], topics: readonly string[]): Promise<Contents> {
   const contents: Contents = {};
   for (const subscription of await admin.subscriptions.list()) {
     const { topic, name } = subscription;
@@ -72,7 +82,7 @@ async function subscriptionContents(admin: ClusterAdmin): Promise<Contents> {
     contents[`${about} times`] = line(subscription, ...times);
     contents[`${about} progress`] = lines(partitions, 'unsettled', 'groupsParked', 'lost');
     // Other topics have other groups, and an explanation would wake those that sleep.
-    if (!TOPICS.includes(topic)) continue;
+    if (!topics.includes(topic)) continue;
     const groups = await Promise.all(GROUPS.map((group) => admin.groups.get(topic, name, group)));
     contents[`${about} settled`] = groups.map(({ settledSequence }) => settledSequence).join(' ');
     contents[`${about} failures`] = groups.map(({ failures }) => failures).join(' ');

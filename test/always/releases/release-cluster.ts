@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from '@seriatim/client';
@@ -10,9 +10,17 @@ import {
   takenPorts,
 } from '../../../scripts/lib/local-cluster.mjs';
 import { type NodeProcess, until } from '../../../scripts/lib/node-process.mjs';
+import { pack, unpack } from './archive.ts';
 
 /** The data contains the addresses of its nodes, so these never change. */
 const PORTS = documentedPorts(3, 7501);
+
+/** The path of a file of the recordings. */
+export const dataFile = (name: string): string => join(import.meta.dirname, 'data', name);
+
+/** Writes the directories of a recording into `directory`. */
+export const loadRecording = (name: string, directory: string): void =>
+  unpack(readFileSync(dataFile(`${name}.br`)), directory);
 
 /** Three nodes in a temporary directory, not started yet. */
 export class ReleaseCluster {
@@ -38,6 +46,26 @@ export class ReleaseCluster {
       const replicas = partitions.flatMap(({ replicaStates }) => replicaStates);
       return ready.every(({ ok }) => ok) && replicas.every(({ behind, reason }) => behind === 0 && !reason);
     });
+  }
+
+  /** Waits until no move, deletion or other operation runs. */
+  operationsEnd(): Promise<void> {
+    return until('the end of all operations', 60_000, async () =>
+      (await this.cluster.admin.operations.list()).every(({ endedMs }) => endedMs > 0),
+    );
+  }
+
+  /** The locations at which the first node expects backups, and when each last had one. */
+  async watchedBackups(): Promise<string[]> {
+    const metrics = await (await fetch(`http://127.0.0.1:${PORTS[0]?.http}/metrics`)).text();
+    const watched = /^seriatim_backup_(?:last_success.*|overdue_seconds\{.*\})/gm;
+    return [...(metrics.match(watched) ?? [])].sort();
+  }
+
+  /** Writes the directories of the stopped nodes, and the backups, as a recording. */
+  save(name: string): void {
+    const without = /(^|\/)(node\.(json|log|pid)|cluster-secret|LOG(\.old)?)$/;
+    writeFileSync(dataFile(`${name}.br`), pack(this.directory, without));
   }
 
   /** Gives a node an empty disk, and waits until it is filled again. */

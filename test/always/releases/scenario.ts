@@ -12,12 +12,16 @@ import { watchRepeats } from '../../support/repeats.ts';
 
 /** The state of one topic is in images. That of the other one is only in the logs. */
 export const TOPICS: readonly string[] = ['imaged', 'logged'];
+/** In an upgrade that was never finished, the later release has added this topic. */
+export const UNFINISHED = 'unfinished';
 /** From this feature level on, the data has moves, changed settings, identities and a backup. */
 export const LEVEL_WITH_EXTRAS = 7;
 /** From this feature level on, the data has states, timers, unsent emits and sleeping groups. */
 export const LEVEL_WITH_STEPS = 8;
 /** From this feature level on, the data has ids, replies, sleeping states and a deleted group. */
 export const LEVEL_WITH_IDS = 9;
+/** From this feature level on, the data has retrying groups, shared timers and a backup history. */
+export const LEVEL_WITH_RETRY_FOR = 10;
 
 const FAILING = ['parked', 'replaced', 'skipped', 'discarded'];
 /** Each group is named after what happens to it in the subscription `billing`. */
