@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
+import { describe, expect, expectTypeOf, it } from 'vitest';
 import {
   abortSignal,
   type Check,
@@ -21,7 +21,7 @@ interface Job {
   readonly name: string;
   readonly tags?: readonly string[] | undefined;
   readonly retainUnread?: boolean | undefined;
-  readonly timeoutMilliseconds?: number | undefined;
+  readonly timeout?: number | undefined;
   readonly limits?: { readonly rate: number } | undefined;
 }
 
@@ -39,12 +39,6 @@ const jobCheck = (): Check<Job> =>
 
 const refusal = (field: string, message: unknown = expect.any(String)): unknown =>
   expect.objectContaining({ code: 'INVALID_ARGUMENT', outcome: 'not-applied', details: { field }, message });
-
-function watchWarnings(): unknown[][] {
-  return vi.spyOn(process, 'emitWarning').mockImplementation(() => {}).mock.calls;
-}
-
-afterEach(() => vi.restoreAllMocks());
 
 describe('checks of single values', () => {
   it.each<[Check<unknown>, unknown, string]>([
@@ -122,25 +116,19 @@ describe('unknown options', () => {
     ['timeoutMillis', 'timeout'],
     ['timeoutMs', 'timeout'],
     ['tag', 'tags'],
-  ])('warns once about %s, and names %s', (wrong, right) => {
-    const warnings = watchWarnings();
-    const check = jobCheck();
-    for (const name of ['a', 'b']) expect(check({ name, [wrong]: true }, 'job')).toEqual({ name });
-    expect(warnings).toEqual([
-      [`the unknown option "${wrong}" is ignored; the nearest known one is "${right}"`, 'SeriatimWarning'],
-    ]);
+  ])('refuses %s, and names %s', (wrong, right) => {
+    expect(() => jobCheck()({ name: 'a', [wrong]: true }, 'job')).toThrow(
+      refusal(wrong, `${wrong}: no such option; the nearest known one is "${right}"`),
+    );
   });
 
-  it('says nothing about ignored and undefined fields', () => {
-    const warnings = watchWarnings();
-    jobCheck()({ name: 'a', id: 1, other: undefined }, 'job');
-    expect(warnings).toEqual([]);
+  it('refuses one that is undefined, inherited or nested', () => {
+    expect(() => jobCheck()({ name: 'a', other: undefined }, 'job')).toThrow(refusal('other'));
+    expect(() => jobCheck()(Object.create({ name: 'a', other: 1 }), 'job')).toThrow(refusal('other'));
+    expect(() => jobCheck()({ name: 'a', limits: { rate: 1, b: 1 } }, 'job')).toThrow(refusal('limits.b'));
   });
 
-  it('stops warning after 32 names', () => {
-    const warnings = watchWarnings();
-    const check = jobCheck();
-    for (let index = 0; index < 100; index++) check({ name: 'a', [`field${index}`]: 1 }, 'job');
-    expect(warnings).toHaveLength(32);
+  it('leaves out a field that the check lists as ignored', () => {
+    expect(jobCheck()({ name: 'a', id: 1 }, 'job')).toEqual({ name: 'a' });
   });
 });

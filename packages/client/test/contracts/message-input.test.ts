@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { runInNewContext } from 'node:vm';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import type { OrderedMessage } from '../../src/contracts/message.ts';
 import { PartitionProducer } from '../../src/producer/partition-producer.ts';
@@ -25,12 +25,14 @@ function setUpWays() {
     array: (list: OrderedMessage[]) => producer.send('t', list),
     settled: (list: OrderedMessage[]) => producer.sendSettled('t', list),
     group: (list: OrderedMessage[]) => producer.sendMessageGroupBatch('t', 'g', list),
-    partition: (list: OrderedMessage[]) => plain.send('t', 0, list),
+    partition: (list: OrderedMessage[]) => plain.send('t', 0, list.map(withoutGroup)),
     typed: (list: OrderedMessage[]) => typed.send(list),
   };
   const stored = () => broker.partition('t', 0).records.map(({ message }) => message);
   return { ...parts, ways, typed, plain, stored };
 }
+
+const withoutGroup = (message: OrderedMessage) => Object.assign(message, { group: undefined });
 
 function detached(): Uint8Array {
   const bytes = new Uint8Array(4);
@@ -166,12 +168,12 @@ it('refuses the other wrong arguments by their names', async () => {
     ['topic', () => producer.send(5 as never, message)],
     ['messages', () => producer.sendSettled('t', null as never)],
     ['options', () => producer.send('t', message, 5 as never)],
-    ['timeoutMilliseconds', () => producer.send('t', message, { timeout: Number.NaN })],
+    ['timeout', () => producer.send('t', message, { timeout: Number.NaN })],
     ['signal', () => typed.send(message, { signal: new AbortController() as never })],
     ['expectedSequence', () => producer.send('t', message, { expectedSequence: null as never })],
     ['groups', () => producer.positions('t', 'g' as never)],
     ['groups[0]', () => typed.positions([5 as never])],
-    ['timeoutMilliseconds', () => producer.close({ timeout: '5s' as never })],
+    ['timeout', () => producer.close({ timeout: '5s' as never })],
     ['partition', () => plain.send('t', -1, [message])],
     ['partition', () => plain.send('t', 0.5, [message])],
   ];
@@ -186,12 +188,24 @@ it('refuses the other wrong arguments by their names', async () => {
   await clock.until(producer.send('t', message, { timeout: Number.POSITIVE_INFINITY }));
 });
 
-it('checks the options of a producer, and warns about unknown ones', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  for (const options of [{ timeout: '5s' }, { idempotent: 'no' }, { producerName: 5 }, { cluster: {} }]) {
-    expect(() => setUp(options as never)).toThrow(`${Object.keys(options)}: `);
-  }
-  setUp({ lingerMs: 5 } as never);
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/"lingerMs".*"linger/), 'SeriatimWarning']]);
+it('checks the options of a producer, and refuses unknown ones', () => {
+  const wrong = [
+    { timeout: '5' },
+    { idempotent: 'no' },
+    { producerName: 5 },
+    { cluster: {} },
+    { lingerMs: 5 },
+  ];
+  for (const options of wrong) expect(() => setUp(options as never)).toThrow(`${Object.keys(options)}: `);
+});
+
+it('refuses a group in a message that the call would store in another group, or in none', async () => {
+  const { clock, producer, plain, stored } = setUpWays();
+  const message = { group: 'a', value: 'v' };
+  for (const send of [
+    () => plain.send('t', 0, [message]),
+    () => producer.sendMessageGroupBatch('t', 'b', [message]),
+  ])
+    expect(await clock.until(failure(send()))).toMatchObject({ details: { field: 'group' } });
+  expect(stored()).toEqual([]);
 });

@@ -111,17 +111,27 @@ it('fails sent, lingering and new messages at once when its cluster closes', asy
   expect(clock.now()).toBe(closedAt);
 });
 
-it('warns once about an option inside a message, but not about a forwarded message', async () => {
+it.each([
+  ['delay', 'use schedule()'],
+  ['after', 'use schedule()'],
+  ['timer', 'use schedule()'],
+  ['expectedSequence', 'send(topic, message, { expectedSequence })'],
+  ['independent', 'send(topic, message, { independent })'],
+  ['header', 'the nearest known one is "headers"'],
+  ['timestamp', 'no such option'],
+])('refuses the field %s in a message, and says what to write', async (field, advice) => {
   const { clock, producer } = setUp();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const misplaced = [{ delay: 5 }, { delay: 6 }, { expectedSequence: 0 }];
-  const messages = misplaced.map((fields) => ({ group: 'g', value: 'v', ...fields }));
-  await clock.until(producer.send('t', [fakeMessage({ group: 'g', value: 'v' }), ...messages]));
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringContaining('"delay"'),
-    expect.stringContaining('"expectedSequence"'),
-  ]);
+  const error = await clock.until(failure(producer.send('t', { group: 'g', value: 'v', [field]: 1 })));
+  expect(error).toMatchObject({ details: { field }, message: expect.stringContaining(advice) });
+});
+
+it('forwards a received message and a copy of one, but no unknown field beside them', async () => {
+  const { clock, producer } = setUp();
+  const received = fakeMessage({ group: 'g', value: 'v', timer: { name: 'a', due: 1 } });
+  const copy = { group: 'g', value: 'v', routeEpoch: 1, sequence: 2, timestamp: 3, messageId: 'a' };
+  expect(await clock.until(producer.send('t', [received, copy]))).toHaveLength(2);
+  const error = await clock.until(failure(producer.send('t', { ...copy, id: 1 } as never)));
+  expect(error).toMatchObject({ details: { field: 'id' } });
 });
 
 it('stores half a surrogate pair as U+FFFD, but refuses it in a group', async () => {
@@ -137,10 +147,10 @@ it('stores half a surrogate pair as U+FFFD, but refuses it in a group', async ()
   expect(await clock.until(refused)).toMatchObject({ code: 'INVALID_GROUP' });
 });
 
-it('takes digits as limits and timeouts', async () => {
-  const options = { pendingMessagesMax: '1', whenFull: 'refuse', linger: '0' };
+it('takes digits as limits', async () => {
+  const options = { pendingMessagesMax: '1', whenFull: 'refuse' };
   const { clock, producer } = setUp(options as never);
-  const limit = { timeout: '1000' as never };
+  const limit = { timeout: '1s' };
   const sent = producer.send('t', { group: 'a', value: 'v' }, limit);
   const refused = failure(producer.send('t', { group: 'b', value: 'v' }, limit));
   expect(await clock.until(refused)).toMatchObject({ code: 'BUFFER_FULL' });

@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { SeriatimError } from '../../src/contracts/error.ts';
 import type { GroupSendOptions } from '../../src/producer/producer.ts';
 import type { Fate } from '../support/fake-transport.ts';
@@ -68,7 +68,7 @@ it('does not shield an ordered send from the failure of an earlier one', async (
   expect(results).toEqual(['INVALID_ARGUMENT', 'ok', 'EARLIER_FAILED']);
 });
 
-it.each([{ independent: false }, Object.create(ALONE)])('keeps the order with %j', async (options) => {
+it.each([{ independent: false }, {}])('keeps the order with %j', async (options) => {
   const { send, all } = setUpGroup();
   expect(await all(send('x'.repeat(2_000), options), send('1'))).toEqual([
     'MESSAGE_TOO_LARGE',
@@ -185,15 +185,6 @@ it.each([1, 2, 3, 4, 5])('stores each valid send once while attempts are lost, s
   expect(halts).toEqual([]);
 });
 
-it('says once where the option belongs, if a producer or a message has it', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  for (const value of ['a', 'b']) {
-    const { producer, clock } = setUpGroup(ALONE);
-    await clock.until(producer.send('t', { group: 'g', value, ...ALONE }));
-  }
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringMatching(/of a producer; pass it to each send/),
-    expect.stringMatching(/of a message is ignored; pass it to each send/),
-  ]);
+it('refuses the option for a whole producer', () => {
+  expect(() => setUpGroup(ALONE)).toThrow('independent: no such option');
 });

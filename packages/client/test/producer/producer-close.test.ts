@@ -8,7 +8,7 @@ it.each([
   const { clock, transport, producer } = setUp({ timeout: 1_000 });
   transport.fate = () => fate;
   const sends = messagesOf(5, 5).map((message) => failure(producer.send('t', message)));
-  const error = await clock.until(failure(producer.close({ throwIfLost: true })));
+  const error = await clock.until(failure(producer.close()));
   const [first] = await Promise.all(sends);
   expect(error).toMatchObject({ code: first?.code, outcome, details: { lost: 5 }, cause: first });
 });
@@ -17,7 +17,7 @@ it('reports the messages that the time limit of a close has ended', async () => 
   const { clock, transport, producer } = setUp();
   transport.fate = () => 'refused';
   const sending = failure(producer.send('t', messagesOf(3, 1)));
-  const error = await clock.until(failure(producer.close({ throwIfLost: true, timeout: 100 })));
+  const error = await clock.until(failure(producer.close({ timeout: 100 })));
   expect(error).toMatchObject({ code: 'CLOSED', details: { lost: 3 } });
   await sending;
 });
@@ -26,14 +26,14 @@ it('does not count a send that has failed before the close', async () => {
   const { clock, producer } = setUp();
   await clock.until(failure(producer.send('typo', { group: 'a', value: '' })));
   const sending = producer.send('t', messagesOf(4, 2));
-  await clock.until(producer.close({ throwIfLost: true }));
+  await clock.until(producer.close());
   expect(await sending).toHaveLength(4);
 });
 
-it('resolves without the option, although messages fail', async () => {
+it('resolves with throwIfLost: false, although messages fail', async () => {
   const { clock, transport, producer } = setUp({ timeout: 1_000 });
   transport.fate = () => 'refused';
   const sending = failure(producer.send('t', messagesOf(3, 1)));
-  await expect(clock.until(producer.close())).resolves.toBeUndefined();
+  await expect(clock.until(producer.close({ throwIfLost: false }))).resolves.toBeUndefined();
   expect(await sending).toMatchObject({ outcome: 'not-applied' });
 });

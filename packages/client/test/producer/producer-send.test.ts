@@ -6,6 +6,8 @@ import { OrderedProducer, type ProducerOptions } from '../../src/producer/produc
 import type { Fate } from '../support/fake-transport.ts';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
+const FOUR = messagesOf(4, 1).map(({ value }) => ({ value }));
+
 describe('OrderedProducer.send', () => {
   it('puts the single messages of one turn into one request, in the order of the calls', async () => {
     const { broker, clock, producer } = setUp();
@@ -111,7 +113,7 @@ describe('OrderedProducer: what it holds', () => {
     transport.down.add('n:1').add('n:2').add('n:3');
     const sent: Promise<unknown>[] = [];
     for (let call = 0; call < 5; call++) {
-      sent.push(producer.sendMessageGroupBatch('t', 'a', messagesOf(4, 1)).catch((error: unknown) => error));
+      sent.push(producer.sendMessageGroupBatch('t', 'a', FOUR).catch((error: unknown) => error));
     }
     await clock.pass(1000);
     expect(producer.pendingMessages).toBe(8);
@@ -130,7 +132,7 @@ describe('OrderedProducer: what it holds', () => {
     const { clock, transport, producer } = setUp({ ...full, waitingMessagesMax: 20 });
     transport.down.add('n:1').add('n:2').add('n:3');
     const outcomes = Array.from({ length: 12 }, () =>
-      producer.sendMessageGroupBatch('t', 'a', messagesOf(4, 1)).then(
+      producer.sendMessageGroupBatch('t', 'a', FOUR).then(
         () => 'stored',
         ({ code }: { code: string }) => code,
       ),
@@ -254,7 +256,7 @@ describe('OrderedProducer: its end, and watching it', () => {
     transport.down.add('n:1').add('n:2').add('n:3');
     const lost = failure(other.send('t', { group: 'a', value: 'z' }));
     const started = clock.now();
-    await clock.until(other.close({ timeout: 700 }));
+    await expect(clock.until(other.close({ timeout: 700 }))).rejects.toThrow('1 of its messages failed');
     expect(clock.now() - started).toBe(700);
     expect(await clock.until(lost)).toMatchObject({ code: 'CLOSED', outcome: 'not-applied' });
   });

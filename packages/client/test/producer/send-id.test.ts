@@ -1,15 +1,9 @@
 /** What a producer checks and sends for an id. `packages/testing` tests the answers of a node. */
 import { encodeOrderedProduceResponse, MESSAGE_STATUS_REPEAT, RefusalError } from '@seriatim/protocol';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 const message = { group: 'g', value: 'v' };
-
-function watchWarnings(): () => string[] {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  return () => warn.mock.calls.map(([text]) => `${text}`);
-}
 
 it.each([
   [9, [2, 1, 1, 2, 1, 3, 1]],
@@ -117,15 +111,11 @@ it('gives no route epoch if the node tells none', async () => {
 });
 
 it.each(['id', 'idempotencyKey', 'messageId', 'deduplicationId', 'MessageDeduplicationId', 'jobId'])(
-  'warns once about the field %s of a message, unless the send has an id',
+  'refuses the field %s in a message, and names the option',
   async (field) => {
-    const warnings = watchWarnings();
     const { clock, producer } = setUp();
-    const mistaken = { ...message, [field]: 'a' };
-    await clock.until(producer.send('t', mistaken, { id: 'a' }));
-    expect(warnings()).toEqual([]);
-    await clock.until(producer.send('t', [message, mistaken, mistaken]));
-    expect(warnings()).toEqual([expect.stringMatching(`"${field}" of a message .* the option "id"`)]);
+    const sending = producer.send('t', [message, { ...message, [field]: 'a' }]);
+    await expect(clock.until(sending)).rejects.toThrow(/^message 1: .*send\(topic, message, \{ id \}\)/);
   },
 );
 
@@ -138,11 +128,10 @@ it.each(['idempotencyKey', 'Idempotency-Key', 'messageId', 'msgID', 'MessageDedu
   },
 );
 
-it('ignores an inherited id with a warning, as earlier releases accept such options', async () => {
-  const warnings = watchWarnings();
+it('reads an inherited id as an own one', async () => {
   const { clock, producer } = setUp();
-  await clock.until(producer.send('t', messagesOf(2, 2), Object.create({ id: {} })));
-  expect(warnings()).toEqual([expect.stringContaining('the option "id" is ignored')]);
+  const sending = producer.send('t', message, Object.create({ id: '' }));
+  await expect(clock.until(sending)).rejects.toThrow('id: it is empty');
 });
 
 it('obeys an inherited timeout beside an id', async () => {

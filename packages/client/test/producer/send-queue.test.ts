@@ -191,7 +191,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
 it('names the nodes if a send times out without an attempt, because all of them are down', async () => {
   const { clock, broker, transport } = setUp();
   const cluster = new Cluster({ endpoints: broker.addresses, clock, transport });
-  const producer = cluster.producer({ quiet: true });
+  const producer = cluster.producer();
   await clock.until(producer.send('t', { group: 'a', value: '1' }));
   for (const address of broker.addresses) transport.down.add(address);
   // Another request finds the outage first.

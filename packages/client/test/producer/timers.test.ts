@@ -1,7 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { RefusalError } from '@seriatim/protocol';
-import { expect, it, onTestFinished, vi } from 'vitest';
-import { fakeMessage } from '../../src/index.ts';
+import { expect, it } from 'vitest';
 import { failure, setUp } from './producer-setup.ts';
 
 const timer = { after: '1m', value: 'v' };
@@ -9,12 +8,6 @@ const plain = { group: 'g', value: 'v' };
 const many = <T>(count: number, one: T) =>
   Object.fromEntries(Array.from({ length: count }, (_, at) => [`n${at}`, one]));
 const WRONG = 'INVALID_ARGUMENT';
-
-/** Loads the client again, so that it has shown no warning yet. */
-async function setUpUnwarned(): Promise<ReturnType<typeof setUp>> {
-  vi.resetModules();
-  return (await import('./producer-setup.ts')).setUp();
-}
 
 it.each<[string, unknown, string, string]>([
   ['both times', { a: { ...timer, at: new Date() } }, WRONG, 'exactly one'],
@@ -71,22 +64,12 @@ it.each([
   ]);
 });
 
-it("ignores an application's own field timers, with one warning", async () => {
-  const { clock, producer, transport } = setUp();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+it('takes an empty field timers, and refuses one that has no timers', async () => {
+  const { clock, producer } = setUp();
   const send = (timers: unknown) => clock.until(producer.send('t', { ...plain, timers: timers as never }));
-  const requests: string[] = [];
-  transport.beforeProduce = (_address, bytes) => void requests.push(`${bytes}`);
-  for (const timers of [null, {}]) await send(timers);
-  expect(warn).not.toHaveBeenCalled();
-  for (const own of [3, false, 'text', [], [null], new Date(), Buffer.of(1), { ms: 1 }, undefined])
-    for (const timers of [own, [own], new Map([['own', own]]), { own }, { own, unset: null }])
-      await send(timers);
-  for (const own of [{ value: 3 }, { at: '08:00' }, { after: 1 }])
-    for (const timers of [own, [own], { own }]) await send(timers);
-  expect(requests.join()).not.toMatch(/own|unset/);
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('"timers"'), 'SeriatimWarning']]);
+  for (const timers of [null, {}]) expect(await send(timers)).toMatchObject({ duplicate: false });
+  for (const own of [3, false, 'text', [], new Date(), Buffer.of(1), { ms: 1 }, { own: { value: 'v' } }])
+    await expect(send(own)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
 });
 
 it.each<[string, unknown, string]>([
@@ -96,39 +79,9 @@ it.each<[string, unknown, string]>([
   ['a Map', new Map([['own', timer]]), 'plain object'],
   ['an array', [timer], 'plain object'],
   ['no name', timer, 'timers.after'],
-])('ignores a field timers with %s, and says once why', async (_name, timers, text) => {
-  const { clock, producer, transport } = await setUpUnwarned();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const requests: string[] = [];
-  transport.beforeProduce = (_address, bytes) => void requests.push(`${bytes}`);
-  const message = { ...plain, timers: timers as never };
-  expect(await clock.until(producer.send('t', [message, message]))).toHaveLength(2);
-  expect(requests.join()).not.toContain('own');
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(text), 'SeriatimWarning']]);
-});
-
-it('warns once for each reason, however many names the ignored timers have', async () => {
-  const { clock, producer } = await setUpUnwarned();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  const send = (fields: object) => clock.until(producer.send('t', { ...plain, ...fields }));
-  for (let at = 0; at < 40; at++) await send({ timers: { [`n${at}`]: { ...timer, [`f${at}`]: 1 } } });
-  await send({ timers: { late: { after: 1, value: 1 } } });
-  await send({ delay: 1 });
-  expect(warn.mock.calls.map(([text]) => text)).toEqual(
-    ['timers.n0: f0', 'timers.late: value', '"delay"'].map((text) => expect.stringContaining(text)),
-  );
-});
-
-it('warns about a time on the message itself, but not about a forwarded message', async () => {
+])('refuses a field timers with %s, and says why', async (_name, timers, text) => {
   const { clock, producer } = setUp();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  await clock.until(producer.send('t', fakeMessage({ ...plain, timer: { name: 'a', due: 1 } })));
-  expect(warn).not.toHaveBeenCalled();
-  await clock.until(producer.send('t', { ...plain, ...{ after: 1, at: 1, timer } }));
-  expect(warn).toHaveBeenCalledTimes(3);
+  await expect(clock.until(producer.send('t', { ...plain, timers: timers as never }))).rejects.toThrow(text);
 });
 
 it.each([

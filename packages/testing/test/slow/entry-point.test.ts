@@ -44,11 +44,9 @@ describe('a cluster', () => {
     expect(read.sort()).toEqual(['bad', 'good', 'plain']);
   });
 
-  it('warns about an option of a producer that belongs to the cluster', async () => {
+  it('refuses an option of a producer that belongs to the cluster', async () => {
     await using broker = await start();
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    broker.cluster.producer({ endpoints: ['other:1'] } as object);
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('"endpoints" is ignored'), 'SeriatimWarning']]);
+    expect(() => broker.cluster.producer({ endpoints: ['other:1'] } as object)).toThrow('endpoints: no such');
   });
 });
 

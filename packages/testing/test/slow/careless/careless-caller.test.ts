@@ -9,13 +9,16 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { LEGACY_EXPORTS, LEGACY_SUBJECTS } from './legacy-calls.ts';
 import { type Arguments, EXPORTS, type PublicCall, SUBJECTS, type Subject } from './public-calls.ts';
 import { content, Scene } from './scene.ts';
-import { DOUBTFUL, type Path, pathsIn, replaced, spoil, wrongAt } from './wrong-values.ts';
+import { DOUBTFUL, kindOf, type Path, pathsIn, replaced, spoil, valueAt, wrongAt } from './wrong-values.ts';
 
 /** In each round, every place in the arguments gets one wrong value. */
 const ROUNDS = 20;
 /** How many doubtful values a method gets for each place. */
 const DOUBTS = 2;
 const REFUSALS = ['INVALID_ARGUMENT', 'INVALID_MESSAGE', 'INVALID_GROUP'];
+/** Arguments whose fields the application chooses. */
+const USERS_OWN = ['value'];
+const NAMES = ['topic', 'subscription', 'name', 'group', 'groups', 'producerName', 'id'];
 /** Protected methods, and those that only the library itself calls. */
 const INTERNAL = [
   'call',
@@ -126,9 +129,38 @@ describe('a value of a wrong type fails its call alone, and the error names the 
   });
 });
 
+describe('an unknown option fails its call, and the error names it', () => {
+  it.for(WITH_ARGUMENTS)('$title', async (one) => {
+    await using scene = await Scene.start();
+    const receiver = await one.make(scene);
+    const faults: string[] = [];
+    for (const place of pathsIn(one.given(scene))) {
+      const value = valueAt(one.given(scene), place);
+      if (kindOf(value) !== 'object' || place.some((key) => USERS_OWN.includes(key))) continue;
+      const path = [...place, 'bogus'];
+      faults.push(...faultOf(path, 1, await outcomeOf(one, receiver, replaced(one.given(scene), path, 1))));
+    }
+    expect(faults).toEqual([]);
+    expect(await scene.broker.messages('t')).toHaveLength(1);
+  });
+});
+
+describe('an empty name fails its call', () => {
+  it.for(WITH_ARGUMENTS)('$title', async (one) => {
+    await using scene = await Scene.start();
+    const accepted: string[] = [];
+    for (const path of pathsIn(one.given(scene))) {
+      if (!NAMES.includes(path.findLast((key) => !/^\d+$/.test(key)) as string)) continue;
+      if (typeof valueAt(one.given(scene), path) !== 'string') continue;
+      const error = await outcomeOf(one, await one.make(scene), replaced(one.given(scene), path, ''));
+      if (!(error instanceof client.SeriatimError)) accepted.push(path.join('.'));
+    }
+    expect(accepted).toEqual([]);
+  });
+});
+
 describe('a call takes its arguments at once', () => {
   it.for(CASES)('$title', async (one) => {
-    const warnings = watchWarnings();
     await using scene = await Scene.start();
     const given = one.given(scene);
     const lateReads: string[] = [];
@@ -140,7 +172,6 @@ describe('a call takes its arguments at once', () => {
     expect({ code: codeOf(error), lateReads }).toEqual({ code: one.refusal, lateReads: [] });
     // `spoil` fills buffers with the byte 0x23.
     expect(inspect(scene.requests, { depth: null })).not.toMatch(/Buffer 23 23/);
-    expect(warnings.filter(([text]) => `${text}`.includes('unknown option'))).toEqual([]);
     if (one.method === 'deleteTopic' || one.title === 'admin.topics: delete') return;
     const { key, value, headers, producerTimestamp } = content();
     const stored = await scene.broker.messages('t');

@@ -50,12 +50,12 @@ const TYPED_CALLING = {
 };
 const topicSettings = () => ({
   partitions: 2,
-  retentionMs: 1e9,
+  retention: '12d',
   retentionBytes: 1e9,
   groupsMax: 100,
-  groupTtlMs: 1e9,
-  cleanupIntervalMs: 1e6,
-  idWindowMs: 1e6,
+  groupTtl: '12d',
+  cleanupInterval: '20m',
+  idWindow: '20m',
   autoBalance: 0,
   holdTimers: 0,
   compress: 0,
@@ -289,7 +289,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       },
       traffic: () => ({ topic, topGroups: 5, options: call() }),
       previewRetention: () => ({
-        change: { topic, retentionMs: 1, retentionBytes: 1, subscription: 's', deleted: false },
+        change: { topic, retention: '1ms', retentionBytes: 1, subscription: 's', deleted: false },
         options: call(),
       }),
     },

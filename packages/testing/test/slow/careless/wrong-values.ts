@@ -28,6 +28,10 @@ type Kind = keyof typeof VALUES | 'instance';
 /** The kinds that may be right in a place, beside that of its correct value. */
 const ALSO_RIGHT: Partial<Record<Kind, readonly Kind[]>> = { bytes: ['string'], object: ['bytes'] };
 
+const DURATIONS =
+  /^(after|timeout|attemptTimeout|groupTtl|linger|takeWithin|poll|close|lease|backoff|backoffMax|first|max)$/;
+const TOPIC_DURATIONS = /^(retention|groupTtl|cleanupInterval|idWindow)$/;
+
 /** Values that a call may take or refuse. */
 export const DOUBTFUL: readonly unknown[] = [
   undefined,
@@ -43,7 +47,7 @@ export const DOUBTFUL: readonly unknown[] = [
   '1',
 ];
 
-function kindOf(value: unknown): Kind {
+export function kindOf(value: unknown): Kind {
   if (typeof value !== 'object') return typeof value as Kind;
   if (Array.isArray(value)) return 'array';
   if (value instanceof Uint8Array) return 'bytes';
@@ -58,7 +62,7 @@ export function pathsIn(value: unknown): Path[] {
   return entriesOf(value).flatMap(([key, inner]) => [[key], ...pathsIn(inner).map((path) => [key, ...path])]);
 }
 
-const valueAt = (given: unknown, path: Path): unknown =>
+export const valueAt = (given: unknown, path: Path): unknown =>
   path.reduce((outer, key) => Reflect.get(outer as object, key), given);
 
 /** Values whose type is wrong at this place. */
@@ -78,9 +82,11 @@ export function wrongAt(
     kind === 'boolean'
       ? value === 0 || value === 1
       : kind === 'string' && (takesIds || path.at(-1) === 'id') && Number.isSafeInteger(value);
-  // A timer's `after` takes a text with a unit too.
+  // A duration is a number or a text with a unit. Those of a topic take only 0 and -1 as numbers.
   const isDuration = (value: unknown): boolean =>
-    path.at(-1) === 'after' && typeof value === 'string' && /^\s*[\d.]+\s*[a-z]+\s*$/.test(value);
+    kind === 'string'
+      ? TOPIC_DURATIONS.test(path.at(-1) as string) && (value === 0 || value === -1)
+      : DURATIONS.test(path.at(-1) as string) && typeof value === 'string' && /^\d+(ms|[smhd])$/.test(value);
   return fc
     .oneof(...wrong.map(([, values]): fc.Arbitrary<unknown> => values))
     .filter((value) => !isRight(value) && !isDuration(value));
