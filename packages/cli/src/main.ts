@@ -1,5 +1,5 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
-import { askWithCountdown, isBackgroundJob } from './output/countdown.ts';
+import { askLine } from './output/confirmation.ts';
 import { run } from './program.ts';
 
 /**
@@ -20,12 +20,12 @@ export async function main(): Promise<void> {
   process.stderr.on('error', () => {});
   if (process.argv[2] === 'produce') keepHeapSmall();
   // A script that runs in a terminal often redirects only one of the three.
-  const canAsk = process.stdout.isTTY && process.stderr.isTTY && process.stdin.isTTY && !isBackgroundJob();
+  const canAsk = process.stdout.isTTY && process.stderr.isTTY && process.stdin.isTTY;
   process.exitCode = await run(process.argv.slice(2), {
     stdout: process.stdout,
     stderr: process.stderr,
     env: process.env,
-    ask: canAsk ? (question) => askWithCountdown(question, process.stdin, process.stderr) : undefined,
+    ask: canAsk ? (question) => askLine(question, process.stdin, process.stderr) : undefined,
     onInterrupt,
   });
 }

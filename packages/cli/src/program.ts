@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { noticeSilence } from './commands/silence-notice.ts';
-import { addLegacyOptions } from './legacy.ts';
 import { type CommonOptions, ExitError, UsageError } from './options/usage.ts';
 import { errorText } from './output/error-text.ts';
 import { BrokenPipe, note, type Terminal } from './output/terminal.ts';
+import { safe } from './output/text.ts';
 import { addAccessCommands } from './syntax/access-syntax.ts';
 import { addBackupCommands } from './syntax/backup-syntax.ts';
 import { addClusterCommands } from './syntax/cluster-syntax.ts';
@@ -79,6 +79,8 @@ export function program(terminal: Terminal, onFailure: () => void): Command {
   root.exitOverride().configureOutput({
     writeOut: (text) => terminal.stdout.write(text),
     writeErr: (text) => terminal.stderr.write(text),
+    // Such an error repeats what the user has typed.
+    outputError: (text, write) => write(text.split('\n').map(safe).join('\n')),
   });
   configureHelp(root);
   const line = commandLine(root, terminal, onFailure);
@@ -93,7 +95,6 @@ export function program(terminal: Terminal, onFailure: () => void): Command {
   addAccessCommands(line);
   addSqsCommand(line);
   addClusterCommands(line);
-  addLegacyOptions(root);
   addCompletion(line);
   return root;
 }

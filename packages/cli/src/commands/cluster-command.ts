@@ -12,7 +12,7 @@ import type { CommonOptions } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
-import { commandText } from '../output/text.ts';
+import { commandText, safe } from '../output/text.ts';
 import { isSilent, noneText, noteOutage, type Outage, unknownField } from './outage.ts';
 import { totalsOf } from './subscription-command.ts';
 import { health, lagOf, messagesCell, sleepingCell } from './topic-command.ts';
@@ -52,20 +52,21 @@ interface Status extends DescribeClusterResponse {
 }
 
 /**
- * `cluster status`. Returns whether the cluster is healthy. With `--json` it checks that only if
- * `--wait` is given too. In the JSON, leaders are node ids; 0 means that no leader is known.
+ * `cluster status`. Returns whether the cluster is healthy. Monitors use `--json`, so there a
+ * finding is a failure too. `--wait` ignores findings: a parked group must not stop an upgrade.
+ * In the JSON, leaders are node ids; 0 means that no leader is known.
  */
 export function clusterStatus(terminal: Terminal, options: StatusOptions): Promise<boolean> {
   return withAdmin(options, async (admin, call) => {
-    const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
-    if (options.json) {
-      const cluster = awaited ?? (await admin.cluster.get(call));
-      const nodes = await withVersions(admin, cluster.nodes, options);
-      await writeJson(terminal, forScripts({ ...cluster, nodes }, noteOutage(terminal, cluster)));
-      return awaited?.isHealthy ?? true;
-    }
-    const status = awaited ?? (await statusOf(admin, options));
+    const status = await (options.wait === true ? whenHealthy : statusOf)(admin, options);
     const nodes = await withVersions(admin, status.nodes, options);
+    if (options.json) {
+      await writeJson(terminal, forScripts({ ...status, nodes }, noteOutage(terminal, status)));
+      if (options.wait === true || !status.isHealthy) return status.isHealthy;
+      const { findings } = await admin.cluster.overview(undefined, call);
+      for (const { problem } of findings) note(terminal, safe(problem));
+      return findings.length === 0;
+    }
     await writeStatus(terminal, { ...status, nodes }, noteOutage(terminal, status));
     if (!status.isHealthy)
       note(
@@ -199,7 +200,7 @@ function versionCell({ version, commit }: NodeInfo): string {
   return commit ? `${version} (${commit.replace(/^([\da-f]{8})[\da-f]+/, '$1')})` : version;
 }
 
-function forScripts({ nodes, meta, partitions }: DescribeClusterResponse, outage: Outage): object {
+function forScripts({ nodes, meta, partitions }: Status, outage: Outage): object {
   return {
     nodes: nodes.map(({ id, address, alive, pid, version = '', commit = '' }) => ({
       id,

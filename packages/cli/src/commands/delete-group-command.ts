@@ -1,6 +1,7 @@
 /** The command that deletes a group. */
 import { actorOf, say, withAdmin } from '../options/clients.ts';
-import { type ConfirmOptions, confirm, type Terminal } from '../output/terminal.ts';
+import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
+import type { Terminal } from '../output/terminal.ts';
 import type { GroupsOptions } from './group-command.ts';
 
 /** `group delete`. It fails for an unknown group, so that a script notices a wrong name. */

@@ -9,6 +9,7 @@ import type { GroupSteps, ParkedGroup } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
+import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
 import { type Cell, type Columns, groupCell, prose, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
@@ -18,7 +19,7 @@ import { type ReplacementOptions, readReplacement } from './replacement.ts';
 import { totalsOf } from './subscription-command.ts';
 
 /** What a command on the groups of a subscription gets. */
-export interface GroupsOptions extends TopicOptions, ActorCommandOptions {
+export interface GroupsOptions extends TopicOptions, ActorCommandOptions, ConfirmOptions {
   readonly subscription: string;
 }
 
@@ -137,12 +138,16 @@ export async function setState(
   const { topic, subscription, group, file, clear } = options;
   if ((file === undefined) === (clear === undefined)) throw new UsageError('give either --file or --clear');
   const state = file === undefined ? null : await readReplacement(terminal, file, options, '--file');
+  if (clear) await confirm(terminal, options, () => clearingText(options));
   const how = { ...actorOf(terminal, options), headSequence: options.head };
   await withAdmin(options, (admin) => admin.subscriptions.setState(topic, subscription, group, state, how));
   const retry = commandText('group resolve', [topic, subscription, group], { retry: true });
   const text = `the state is ${clear ? 'removed' : 'set'}. A parked group stays parked until: ${retry}`;
   await say(terminal, options, { group, stateBytes: state?.length ?? 0 }, text);
 }
+
+const clearingText = ({ topic, subscription, group }: GroupOptions): string =>
+  `This removes the state of group ${quoted(group)} in subscription ${subscription} of ${topic}.`;
 
 /** The broker counts lost messages for each subscription, but not for each group. */
 async function lossText(options: GroupOptions): Promise<string> {
@@ -308,6 +313,7 @@ export async function rewindGroup(
   options: GroupOptions & Pick<RewindOptions, 'state'> & { readonly sequence: number },
 ): Promise<void> {
   const { topic, subscription, group, sequence, state } = options;
+  if (state === 'clear') await confirm(terminal, options, () => clearingText(options));
   const repeated = await withAdmin(options, (admin) =>
     admin.groups.rewind(topic, subscription, group, sequence, { ...actorOf(terminal, options), state }),
   );
@@ -326,6 +332,10 @@ export async function resolveGroup(
 ): Promise<void> {
   const { topic, subscription, group } = options;
   const resolution = await resolutionOf(terminal, options);
+  if (resolution.type === 'discard') {
+    const text = `This leaves out all waiting messages of group ${quoted(group)} in subscription ${subscription} of ${topic}.`;
+    await confirm(terminal, options, () => text);
+  }
   const result = await withAdmin(options, (admin) =>
     admin.groups.resolve(topic, subscription, group, resolution, {
       ...actorOf(terminal, options),

@@ -8,7 +8,7 @@ import { flagOf, TABLE_OPTIONS } from '../input/records.ts';
 import { clusterOf, say } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import type { Terminal } from '../output/terminal.ts';
-import { commandText, quoted } from '../output/text.ts';
+import { commandText, quoted, safe } from '../output/text.ts';
 
 /** Options of `produce`: a file and the field of its records that has the group, or one message. */
 export interface ProduceOptions extends TopicOptions, Partial<Omit<ImportOptions, keyof TopicOptions>> {
@@ -32,7 +32,6 @@ export async function produce(terminal: Terminal, options: ProduceOptions): Prom
   if (isLater && file !== undefined) throw new UsageError('--after and --at work only without --file');
   if (options.id !== undefined && file !== undefined)
     throw new UsageError('--id works only without --file; to repeat an import, use --resume');
-  if (options.id === '') throw new UsageError('--id is empty; leave it out for a message without an id');
   if (file !== undefined && groupField !== undefined && (group ?? value) === undefined) {
     return produceFile(terminal, { ...options, file, groupField });
   }
@@ -67,7 +66,7 @@ async function produceOne(
       { id },
     );
     const done = duplicate && id !== undefined ? 'already stored' : 'stored';
-    const text = `${done} as message ${sequence} of ${group}, in partition ${partition}`;
+    const text = `${done} as message ${sequence} of ${safe(group)}, in partition ${partition}`;
     await say(terminal, options, { partition, offset, sequence, ...(id && { duplicate }) }, text);
   } finally {
     await producer.close();

@@ -4,6 +4,7 @@ import type { Cause, Finding, RepairInfo } from '@seriatim/protocol';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { confirm } from '../output/confirmation.ts';
 import { sumCell } from '../output/figures.ts';
 import { type Columns, prose, writeFields, writeLines, writeTable } from '../output/table.ts';
 import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
@@ -17,6 +18,13 @@ const RETRYING_LEVEL = 10;
 const LOOK_MILLISECONDS = 250;
 /** Columns that the progress bar and its figures need at most. */
 const BAR_COLUMNS = 49;
+
+/** What a repair does to each of its groups, unless it retries them. */
+const LOSSES = {
+  skip: 'leaves out the failed message',
+  replace: 'replaces the failed message',
+  discard: 'leaves out all waiting messages',
+};
 
 /** Options of `group resolve --cause`. */
 interface RepairOptions extends ResolveCommandOptions {
@@ -148,6 +156,11 @@ export async function repairCause(terminal: Terminal, options: RepairOptions): P
   if (options.head !== undefined) throw new UsageError('--head works only with one group');
   const { topic, subscription, cause, retrying, trial, rate: groupsPerSecond, detach = false } = options;
   const resolution = await resolutionOf(terminal, options);
+  if (resolution.type !== 'retry') {
+    const which = `${retrying ? 'retrying' : 'parked'} group${cause === 'all' ? '' : ` with the cause ${cause}`}`;
+    const text = `This ${LOSSES[resolution.type]} of each ${which} in subscription ${subscription} of ${topic}.`;
+    await confirm(terminal, options, () => text);
+  }
   const order = { topic, subscription, cause, retrying, trial, groupsPerSecond, resolution };
   return withAdmin(options, async (admin, call) => {
     let repair = await admin.repairs.create(order, actorOf(terminal, options));

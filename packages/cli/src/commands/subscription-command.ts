@@ -4,12 +4,14 @@ import type {
   Subscription,
   SubscriptionChanges,
   SubscriptionDescription,
+  SubscriptionReset,
   SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
 import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
+import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
 import { sumCell, sumText, UNKNOWN } from '../output/figures.ts';
 import {
   type Cell,
@@ -20,10 +22,10 @@ import {
   writeSummary,
   writeTable,
 } from '../output/table.ts';
-import { type ConfirmOptions, note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { commandText, withoutStack } from '../output/text.ts';
 import { noneText, noteRefused, type Outage, reading, unknownField } from './outage.ts';
-import { confirmRemoval } from './removal-notice.ts';
+import { releaseText, subscriptionDeletionText } from './removal-notice.ts';
 
 /** What a command on one subscription gets. */
 interface SubscriptionOptions extends TopicOptions, ActorCommandOptions, ConfirmOptions {
@@ -143,7 +145,7 @@ export async function alterSubscription(
 ): Promise<void> {
   const { topic, name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
-  if (changes.retainUnread === false) await confirmRemoval(terminal, { topic, subscription: name }, options);
+  if (changes.retainUnread === false) await confirm(terminal, options, () => releaseText(options, name));
   const earlierTargets = changes.emitsTo === undefined ? [] : await targetsOf(options);
   const altered = await withAdmin(options, (admin) =>
     admin.subscriptions.alter(topic, name, changes, actorOf(terminal, options)),
@@ -294,7 +296,7 @@ export async function listConsumers(terminal: Terminal, options: SubscriptionOpt
 /** `subscription delete` */
 export async function deleteSubscription(terminal: Terminal, options: SubscriptionOptions): Promise<void> {
   const { topic, name } = options;
-  await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options);
+  await confirm(terminal, options, () => subscriptionDeletionText(options, name));
   await withAdmin(options, (admin, call) => admin.subscriptions.delete(topic, name, call));
   await say(terminal, options, { deleted: name }, `subscription ${name} of ${topic} deleted`);
 }
@@ -308,22 +310,34 @@ export async function resetSubscription(
     Pick<RewindOptions, 'state'> & { readonly from: SubscriptionStart; readonly dryRun: boolean },
 ): Promise<void> {
   const { topic, name, from, dryRun, state } = options;
-  const reset = await withAdmin(options, (admin) =>
-    admin.subscriptions.reset(topic, name, from, { ...actorOf(terminal, options), dryRun, state }),
-  );
+  const send = (how: { readonly dryRun: boolean }): Promise<SubscriptionReset> =>
+    withAdmin(options, (admin) =>
+      admin.subscriptions.reset(topic, name, from, { ...actorOf(terminal, options), ...how, state }),
+    );
+  if (!dryRun) {
+    await confirm(terminal, options, async () => {
+      const skipped = resetSum(await send({ dryRun: true }), 'skippedMessages');
+      const losses = [
+        ...(skipped > 0 ? [`skips ${count(skipped, 'message')}`] : []),
+        ...(state === 'clear' ? ['removes the states of all groups'] : []),
+      ];
+      return losses.length === 0 ? null : `This reset of ${name} of ${topic} ${losses.join(' and ')}.`;
+    });
+  }
+  const reset = await send({ dryRun });
   if (options.json) return writeJson(terminal, { ...reset, dryRun });
   await writeTable(terminal, reset.partitions, RESET);
-  const sum = (of: (partition: PartitionReset) => number): number =>
-    reset.partitions.reduce((total, partition) => total + of(partition), 0);
-  const again = count(
-    sum(({ repeatedMessages }) => repeatedMessages),
-    'message',
-  );
-  const leftOut = sum(({ skippedMessages }) => skippedMessages);
+  const again = count(resetSum(reset, 'repeatedMessages'), 'message');
+  const leftOut = resetSum(reset, 'skippedMessages');
   const would = dryRun ? 'would be' : 'are';
   note(terminal, `\n${again} ${would} delivered again, ${leftOut.toLocaleString('en')} ${would} left out`);
   if (dryRun) note(terminal, 'Nothing was changed. Without --dry-run the command does it.');
 }
+
+const resetSum = (
+  { partitions }: SubscriptionReset,
+  figure: 'repeatedMessages' | 'skippedMessages',
+): number => partitions.reduce((total, partition) => total + partition[figure], 0);
 
 /** `subscription pause` and `subscription resume`. */
 export async function pauseSubscription(

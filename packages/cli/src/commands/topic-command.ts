@@ -9,11 +9,12 @@ import {
 import { count, size, span } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
+import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
 import { sumCell, UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeLines, writeSummary, writeTable } from '../output/table.ts';
-import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { isSilent, noneText, noteSilent, reading, unknownField } from './outage.ts';
-import { confirmRemoval, storedText } from './removal-notice.ts';
+import { lowerLimitsText, storedText } from './removal-notice.ts';
 import { heldText } from './timer-command.ts';
 
 /** From this feature level on, the unsent emits of a deleted topic are still sent. */
@@ -65,9 +66,7 @@ export async function alterTopic(
 ): Promise<void> {
   const { topic: name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
-  const { retentionMs, retentionBytes } = changes;
-  if (retentionMs || retentionBytes)
-    await confirmRemoval(terminal, { topic: name, retentionMs, retentionBytes }, options);
+  await confirm(terminal, options, () => lowerLimitsText(options, changes));
   const altered = await withAdmin(options, (admin, call) =>
     admin.topics.alter(name, asOptions(changes), call),
   );

@@ -2,10 +2,11 @@
 import type { RetryingGroupsOptions, WaitingOrRetryingGroup } from '@seriatim/client';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { actorOf, say, withAdmin } from '../options/clients.ts';
+import { confirm } from '../output/confirmation.ts';
 import { UNKNOWN } from '../output/figures.ts';
 import { type Columns, groupCell, prose, writeTable } from '../output/table.ts';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
-import { commandText, withoutStack } from '../output/text.ts';
+import { commandText, quoted, withoutStack } from '../output/text.ts';
 import type { GroupsOptions } from './group-command.ts';
 import { reading } from './outage.ts';
 
@@ -52,6 +53,8 @@ export async function discardSends(
   options: GroupsOptions & { readonly group: string },
 ): Promise<void> {
   const { topic, subscription, group } = options;
+  const effect = `This drops the stuck emits and timer changes of group ${quoted(group)}. Their targets never get them.`;
+  await confirm(terminal, options, () => effect);
   const discarded = await withAdmin(options, (admin) =>
     admin.groups.discardSends(topic, subscription, group, actorOf(terminal, options)),
   );

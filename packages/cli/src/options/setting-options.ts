@@ -1,10 +1,6 @@
 import type { Setting } from '@seriatim/protocol/settings';
 import { type Command, Option } from 'commander';
-import { note, type Terminal } from '../output/terminal.ts';
-import { age, byteCount, wholeNumber } from './usage.ts';
-
-/** A shorter time without a unit draws a warning. */
-const BARE_MILLISECONDS_MIN = 60_000;
+import { ageWithUnit, byteCount, wholeNumber } from './usage.ts';
 
 /**
  * Adds an option for each setting of a topic or a subscription. The function that it returns gives
@@ -13,10 +9,9 @@ const BARE_MILLISECONDS_MIN = 60_000;
 export function addSettings<Name extends string>(
   command: Command,
   settings: Readonly<Record<Name, Setting>>,
-  terminal: Terminal,
 ): () => Partial<Record<Name, unknown>> {
   const attributes = (Object.keys(settings) as Name[]).map((name) => {
-    const option = optionOf(settings[name], terminal);
+    const option = optionOf(settings[name]);
     command.addOption(option);
     return { name, attribute: option.attributeName() };
   });
@@ -28,27 +23,20 @@ export function addSettings<Name extends string>(
     );
 }
 
-function optionOf({ option, help, description, words, min = 0, max }: Setting, terminal: Terminal): Option {
+function optionOf({ option, help, description, words, min = 0, max }: Setting): Option {
   const made = new Option(option, description ?? help);
   if (words !== undefined) return made.choices(words);
-  if (option.endsWith('<time>')) return made.argParser((text) => timeOf(made, text, terminal));
+  if (option.endsWith('<time>')) return made.argParser((text) => timeOf(made, text));
   if (option.endsWith('<topics>'))
     return made.argParser((text, earlier: string[] = []) => [...earlier, ...(text.match(/[^,\s]+/g) ?? [])]);
   if (option.endsWith('<size>')) return made.argParser(byteCount);
   return option.endsWith('<n>') ? made.argParser(wholeNumber(min, max)) : made;
 }
 
-/** Parses an {@link age}, and warns if its unit may be forgotten. */
-function timeOf({ long }: Option, text: string, terminal: Terminal): number {
+/** 0 switches a setting off or to its default, so it needs no unit. */
+function timeOf({ long }: Option, text: string): number {
   if (long === '--retry-for' && text === 'forever') return Number.MAX_SAFE_INTEGER;
-  const milliseconds = age(text);
-  if (/^\d+$/.test(text) && milliseconds > 0 && milliseconds < BARE_MILLISECONDS_MIN) {
-    note(
-      terminal,
-      `Warning: ${long} ${text} means ${text} ms. Add a unit: ${text}ms, ${text}s, ${text}m, ${text}h or ${text}d.`,
-    );
-  }
-  return milliseconds;
+  return text === '0' ? 0 : ageWithUnit(text);
 }
 
 /** `--state` of a rewind or a reset. */

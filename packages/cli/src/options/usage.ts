@@ -81,6 +81,12 @@ export function age(text: string): number {
   throw new InvalidArgumentError(`${text} is not a time such as 500ms, 2s, 1m, 24h or 7d.`);
 }
 
+/** Parses an {@link age} for which a forgotten unit could lose data. It refuses a bare number. */
+export function ageWithUnit(text: string): number {
+  if (!/^\d+$/.test(text)) return age(text);
+  throw new InvalidArgumentError(`Add a unit: ${text}ms, ${text}s, ${text}m, ${text}h or ${text}d.`);
+}
+
 /** Parses an {@link age} that a command waits for. */
 export function duration(text: string): number {
   const milliseconds = age(text);

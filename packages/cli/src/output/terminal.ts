@@ -15,37 +15,6 @@ export interface Terminal {
   readonly ask?: ((question: string) => Promise<string>) | undefined;
 }
 
-/** The option of commands that {@link confirm}. */
-export const YES = ['-y, --yes', "don't ask first; or set SERIATIM_YES=1"] as const;
-
-/** What {@link YES} adds to a command's options. */
-export interface ConfirmOptions {
-  readonly yes?: boolean;
-}
-
-type AskOptions = ConfirmOptions & { readonly json?: boolean | undefined };
-
-/** False if nobody can answer, if a program reads the result, or if the user agreed in advance. */
-export function mayAsk({ ask, env }: Terminal, { yes, json }: AskOptions): boolean {
-  const agreed = yes === true || /^(1|true|yes)$/i.test(env['SERIATIM_YES'] ?? '');
-  return ask !== undefined && json !== true && !agreed;
-}
-
-/**
- * Asks before a command removes messages, and throws unless the user agrees. `effect` says what
- * would happen. It is called only if the command {@link mayAsk}.
- */
-export async function confirm(
-  terminal: Terminal,
-  options: AskOptions,
-  effect: () => string | Promise<string>,
-): Promise<void> {
-  if (terminal.ask === undefined || !mayAsk(terminal, options)) return;
-  note(terminal, await effect());
-  if (!/^y(es)?$/i.test((await terminal.ask('Continue? [y/n] ')).trim()))
-    throw new Error('nothing was changed');
-}
-
 /**
  * Writes, and waits if the reader is slower. Throws or rejects with {@link BrokenPipe} if the
  * reader has gone.
@@ -78,12 +47,15 @@ export function writeJson(terminal: Terminal, value: unknown): Promise<void> | u
   return write(terminal.stdout, `${JSON.stringify(value)}\n`);
 }
 
-/** Writes a line to stderr. On a terminal it shows invisible characters, and breaks long lines. */
+/**
+ * Writes lines to stderr, and escapes their control characters. On a terminal it also shows
+ * invisible characters, and breaks long lines.
+ */
 export function note(terminal: Terminal, text: string): void {
   const { columns = 0, isTTY } = terminal.stderr;
   const lines = text
     .split('\n')
-    .map((line) => (isTTY === true ? safe(visible(line)) : line))
+    .map((line) => safe(isTTY === true ? visible(line) : line))
     .map((line) => (columns > 0 ? fitted(line, columns) : line));
   terminal.stderr.write(`${lines.join('\n')}\n`);
 }
@@ -126,7 +98,8 @@ export class Progress {
     this.#shownAt = now;
     this.#shown = true;
     const tty = this.#terminal.stderr.isTTY === true;
-    this.#terminal.stderr.write(tty ? `\r${text()}\u001b[K` : `${text()}\n`);
+    const line = safe(text());
+    this.#terminal.stderr.write(tty ? `\r${line}\u001b[K` : `${line}\n`);
   }
 
   /** Shows how many of `total` things are done, on a terminal with a bar. */

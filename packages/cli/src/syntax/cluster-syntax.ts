@@ -28,7 +28,7 @@ export function addClusterCommands(line: CommandLine): void {
     leaf(
       parent,
       'status',
-      'Show the nodes and topics, and whether they are healthy. The exit code is 1 if the cluster is not healthy. But with --json and without --wait, the exit code is 0 even for an unhealthy cluster.',
+      'Show the nodes and topics, and whether they are healthy. The exit code is 1 if the cluster is not healthy. With --json and without --wait, it is also 1 if `doctor` finds a problem.',
     )
       .option('--wait', 'wait until the cluster is healthy, at most for --timeout')
       .action(run(() => import('../commands/cluster-command.ts'), 'clusterStatus'));

@@ -4,7 +4,7 @@
  * gRPC takes longer than everything else at the start.
  */
 import type { Command, OptionValues } from 'commander';
-import { withCommonOptions } from '../options/usage.ts';
+import { UsageError, withCommonOptions } from '../options/usage.ts';
 import type { Terminal } from '../output/terminal.ts';
 
 /** What a file needs to declare its commands. */
@@ -43,6 +43,7 @@ export function commandLine(root: Command, terminal: Terminal, onFailure: () => 
     },
     run: (load, name, derive) =>
       async function () {
+        refuseEmptyValues(this);
         const named = this.registeredArguments.map((one, at) => [one.name(), this.processedArgs[at]]);
         const given = { ...this.opts(), ...Object.fromEntries(named) };
         const options = { ...given, ...derive?.(given) };
@@ -50,4 +51,23 @@ export function commandLine(root: Command, terminal: Terminal, onFailure: () => 
         if ((await task(terminal, options)) === false) onFailure();
       },
   };
+}
+
+/** Options that take content or remove a setting, so an empty value is a value like any other. */
+const EMPTY_OPTIONS: readonly string[] = ['--value', '--key', '--why', '--dead-letter-topic'];
+/** In these commands, the empty group means the messages without a group. */
+const EMPTY_GROUP_COMMANDS: readonly string[] = ['resolve', 'discard-sends'];
+
+/** A shell variable that is not set gives an empty value, which must never mean "all" or "none". */
+function refuseEmptyValues(command: Command): void {
+  const isEmpty = (value: unknown): boolean => [value].flat().includes('');
+  for (const option of command.options) {
+    if (isEmpty(command.getOptionValue(option.attributeName())) && !EMPTY_OPTIONS.includes(option.long ?? ''))
+      throw new UsageError(`${option.long} is empty; give it a value, or leave the option out`);
+  }
+  for (const [at, argument] of command.registeredArguments.entries()) {
+    const mayBeEmpty = argument.name() === 'group' && EMPTY_GROUP_COMMANDS.includes(command.name());
+    if (isEmpty(command.processedArgs[at]) && !mayBeEmpty)
+      throw new UsageError(`the argument <${argument.name()}> is empty`);
+  }
 }

@@ -2,7 +2,7 @@
 import { Option } from 'commander';
 import { stateOption } from '../options/setting-options.ts';
 import { UsageError, WHY, wholeNumber } from '../options/usage.ts';
-import { YES } from '../output/terminal.ts';
+import { YES } from '../output/confirmation.ts';
 import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/group-command.ts');
@@ -73,6 +73,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   )
     .addOption(stateOption())
     .option(...WHY)
+    .option(...YES)
     .action(run(commands, 'rewindGroup', ({ sequence }) => ({ sequence: wholeNumber(1)(sequence) })));
   leaf(parent, 'state <topic> <subscription> <group>', 'Print the state that steps keep for a group.').action(
     run(commands, 'showState'),
@@ -91,6 +92,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     .addOption(new Option('--raw', "pass the file's bytes as they are").conflicts('encoding'))
     .option(...HEAD)
     .option(...WHY)
+    .option(...YES)
     .action(run(commands, 'setState'));
   leaf(
     parent,
@@ -98,6 +100,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     'Drop the emits and timer changes that block a group. Their targets never get them, and the group continues.',
   )
     .option(...WHY)
+    .option(...YES)
     .action(run(waiting, 'discardSends'));
   leaf(
     parent,
@@ -133,6 +136,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
       "for messages without a group (give '' and --head): also act if they are postponed, blocked or retrying",
     )
     .option(...WHY)
+    .option(...YES)
     .optionsGroup('For many groups:')
     .option('--all', 'with --retry: retry all parked groups')
     .option(
@@ -178,7 +182,7 @@ export function addRepairCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     root,
     'doctor',
-    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. A note, such as one about an earlier stall of a node, counts as a problem only with --strict.',
+    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. What has no alert, such as a short stall of a node, is only a note.',
   )
     .option('--strict', 'also exit with 1 if there is a note')
     .action(run(repairs, 'doctor'));

@@ -3,7 +3,7 @@ import type { MessagePosition } from '@seriatim/client';
 import { InvalidArgumentError, Option, type OptionValues } from 'commander';
 import { GUESSES, type Guess, HEADER_LINES_MAX } from '../input/parser.ts';
 import { dateOf, PLACES, placeOf } from '../options/place.ts';
-import { age, duration, UsageError, wholeNumber } from '../options/usage.ts';
+import { ageWithUnit, duration, UsageError, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
 
 /** With the longest topic name, the name of the import's producer stays within its 256 bytes. */
@@ -53,7 +53,7 @@ export function addMessageCommands(line: CommandLine): void {
       'makes the command safe to repeat: the topic stores this id only once within its --id-window',
     )
     .optionsGroup('To send the message later, with a timer:')
-    .option('--after <time>', 'send it after this time, such as 15m or 7d', delay)
+    .option('--after <time>', 'send it after this time, such as 15m or 7d', ageWithUnit)
     .addOption(
       new Option('--at <date>', `send it at ${DATE}`)
         .argParser((text) => dateOf(text, DATE))
@@ -144,11 +144,6 @@ function position(text: string): number | string | MessagePosition {
     );
   if (routeEpoch === undefined) return Number(sequence);
   return { routeEpoch: Number(routeEpoch), sequence: Number(sequence) };
-}
-
-function delay(text: string): number {
-  if (!/^\d+$/.test(text)) return age(text);
-  throw new InvalidArgumentError(`Add a unit: ${text}ms, ${text}s, ${text}m, ${text}h or ${text}d.`);
 }
 
 function importName(text: string): string {

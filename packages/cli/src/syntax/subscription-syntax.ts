@@ -1,10 +1,10 @@
 /** The commands `subscription …`, with their arguments and options. */
 import { asOptions, SUBSCRIPTION_SETTINGS } from '@seriatim/protocol/settings';
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
 import { PLACES, placeOf } from '../options/place.ts';
 import { addSettings, stateOption } from '../options/setting-options.ts';
 import { WHY, wholeNumber } from '../options/usage.ts';
-import { YES } from '../output/terminal.ts';
+import { YES } from '../output/confirmation.ts';
 import type { CommandLine } from './command-line.ts';
 
 const LAG = `Show the lag of each partition, and the groups that lag most.
@@ -47,21 +47,21 @@ export function addSubscriptionCommands(line: CommandLine): void {
   addPositions(line, subscription);
 }
 
-function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Command): void {
+function addDefinitions({ leaf, run }: CommandLine, subscription: Command): void {
   const create = leaf(
     subscription,
     'create <topic> <name>',
     'Create a subscription. If the subscription exists, it keeps its settings, and the command only adds the topics of --emits-to.',
   ).option('--from <place>', `where to begin: ${PLACES}`, placeOf, 'earliest');
   create.option('--steps', 'let handlers keep a state for each group, emit messages, set timers and reply');
-  const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
+  const settings = addSettings(create, SUBSCRIPTION_SETTINGS);
   create.action(run(commands, 'createSubscription', () => ({ settings: asOptions(settings()) })));
   const alter = leaf(
     subscription,
     'alter <topic> <name>',
     'Change the settings of a subscription. Settings that you leave out stay as they are. Consumers keep running.',
   );
-  const changes = addSettings(alter, ALTERED_SETTINGS, terminal);
+  const changes = addSettings(alter, ALTERED_SETTINGS);
   alter
     .option('--no-retain-unread', 'let retention remove messages that are not settled')
     .option(...YES)
@@ -75,7 +75,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
   leaf(subscription, 'describe <topic> <name>', 'Show the settings, the lag, and the groups that lag most.')
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)
     .action(run(commands, 'describeSubscription'));
-  leaf(subscription, 'delete <topic> <name>', 'Delete a subscription with its progress.')
+  leaf(subscription, 'delete <topic> <name>', 'Delete a subscription with its progress and its states.')
     .option(...YES)
     .action(run(commands, 'deleteSubscription'));
   leaf(
@@ -83,7 +83,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
     'actions <topic> <name>',
     'List who did what to a subscription and its groups. The newest action comes first.',
   )
-    .option('--group <group>', 'only actions on this group', groupName)
+    .option('--group <group>', 'only actions on this group')
     .option('--limit <n>', 'number of actions to show', wholeNumber(1, 1000), 100)
     .action(run(commands, 'subscriptionActions'));
 }
@@ -104,23 +104,15 @@ function addPositions({ leaf, run }: CommandLine, subscription: Command): void {
     .addOption(stateOption())
     .option('--dry-run', 'only show what would be delivered again or skipped', false)
     .option(...WHY)
+    .option(...YES)
     .action(run(commands, 'resetSubscription'));
   for (const [command, paused, text] of [
     ['pause', true, PAUSE],
     ['resume', false, RESUME],
   ] as const) {
     leaf(subscription, `${command} <topic> <name>`, text)
-      .option('--group <group>', 'only this group', groupName)
+      .option('--group <group>', 'only this group')
       .option(...WHY)
       .action(run(commands, 'pauseSubscription', () => ({ paused })));
   }
-}
-
-/**
- * Refuses an empty group name, for example from a shell variable that is not set. It would
- * otherwise mean all groups.
- */
-export function groupName(text: string): string {
-  if (text !== '') return text;
-  throw new InvalidArgumentError('the group is empty; leave --group out to mean all.');
 }

@@ -2,13 +2,13 @@
 import { asOptions, TOPIC_SETTINGS } from '@seriatim/protocol/settings';
 import { addSettings } from '../options/setting-options.ts';
 import { wholeNumber } from '../options/usage.ts';
-import { YES } from '../output/terminal.ts';
+import { YES } from '../output/confirmation.ts';
 import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/topic-command.ts');
 
 /** Adds the commands `topic …` to the program. */
-export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): void {
+export function addTopicCommands({ root, leaf, run }: CommandLine): void {
   const topic = root.command('topic').description('Create, change, describe and delete topics.');
   const create = leaf(
     topic,
@@ -21,7 +21,7 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
       'copies of each partition; it takes 3 to survive the loss of a node (default: 3, or fewer in a smaller cluster)',
       wholeNumber(0),
     );
-  const settings = addSettings(create, TOPIC_SETTINGS, terminal);
+  const settings = addSettings(create, TOPIC_SETTINGS);
   create.action(
     run(commands, 'createTopic', ({ topic: name, partitions, replicas }) => ({
       wanted: { name, partitions, replicas, ...asOptions(settings()) },
@@ -32,7 +32,7 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
     'alter <topic>',
     'Change the settings of a topic, or add partitions. Settings that you leave out stay as they are.',
   ).option('--partitions <n>', 'new number of partitions, up to 1024; it can only grow', wholeNumber(1));
-  const changes = addSettings(alter, TOPIC_SETTINGS, terminal);
+  const changes = addSettings(alter, TOPIC_SETTINGS);
   alter.option(...YES).action(
     run(commands, 'alterTopic', ({ partitions }) => ({
       changes: { ...changes(), ...(partitions && { partitions }) },

@@ -42,11 +42,28 @@ it.each([
   const described = broker.describe();
   const nodes = described.nodes.map((node) => ({ ...node, version, commit }));
   vi.spyOn(broker, 'describe').mockReturnValue({ ...described, nodes });
-  giveView('GetOverview', { overview: { nodes: [{ id: 1, version: '0.1.0' }] } });
+  giveView('GetOverview', { overview: { findings: [], nodes: [{ id: 1, version: '0.1.0' }] } });
   const env = { SERIATIM_ENDPOINTS: broker.addresses[0] };
   const [table, json] = [new Sink(), new Sink()];
   await run(['status'], { stdout: table, stderr: new Sink(), env });
   await run(['status', '--json'], { stdout: json, stderr: new Sink(), env });
   expect(table.text).toContain(`\t${cell}\n`);
   expect(JSON.parse(json.text).nodes).toMatchObject([{ version: version || cell, commit }]);
+});
+
+it.each([
+  [['--json'], [], 0],
+  [['--json'], [{ problem: 'A group is parked.' }], 1],
+  [['--json', '--wait'], [{ problem: 'A group is parked.' }], 0],
+])('status %j with the findings %j exits with %i', async (flags, findings, code) => {
+  const broker = new FakeBroker(['unbound']);
+  const { server, port } = await serveFake(broker, 0);
+  onTestFinished(() => server.forceShutdown());
+  broker.addresses[0] = `127.0.0.1:${port}`;
+  giveView('GetOverview', { overview: { findings, nodes: [] } });
+  const [stdout, stderr] = [new Sink(), new Sink()];
+  const env = { SERIATIM_ENDPOINTS: broker.addresses[0] };
+  expect(await run(['status', ...flags], { stdout, stderr, env })).toBe(code);
+  expect(JSON.parse(stdout.text).nodes).toHaveLength(1);
+  expect(stderr.text).toBe(code === 1 ? 'A group is parked.\n' : '');
 });

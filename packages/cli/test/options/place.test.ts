@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { placeOf } from '../../src/options/place.ts';
-import { groupName } from '../../src/syntax/subscription-syntax.ts';
 
 test.each([
   ['earliest', 'earliest'],
@@ -30,9 +29,4 @@ test.each([
   '2026-01-31T25:00:00Z',
 ])('%j is not a place', (text) => {
   expect(() => placeOf(text)).toThrow(/earliest, latest, an offset, /);
-});
-
-test('an empty group, as of a variable that is not set, does not stand for all', () => {
-  expect(groupName('a')).toBe('a');
-  expect(() => groupName('')).toThrow(/leave --group out to mean all/);
 });

@@ -10,6 +10,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, 
 import { FakeBroker } from '../../../client/test/support/fake-broker.ts';
 import { FakeBalance, serveFake } from '../../../client/test/support/fake-server.ts';
 import { run } from '../../src/program.ts';
+import { giveView } from '../commands/given-view.ts';
 import { Sink } from '../sink.ts';
 
 let broker: FakeBroker;
@@ -85,7 +86,7 @@ describe('seriatim topic', () => {
     const shown = (await seriatim('topic', 'describe', 't')).out;
     expect(shown).toContain('node 1');
     expect(shown).toMatch(/0 of 2,000,000 groups awake; asleep: 0\..* It stays for ever/);
-    expect((await seriatim('topic', 'delete', 't')).code).toBe(0);
+    expect((await seriatim('topic', 'delete', 't', '--yes')).code).toBe(0);
     const gone = await seriatim('topic', 'describe', 't', '--json');
     expect(gone).toMatchObject({ code: 1, out: '' });
     expect(gone.err).toMatch(/UNKNOWN_TOPIC: /);
@@ -373,6 +374,7 @@ describe('seriatim route and cluster', () => {
 
   it('shows the cluster', async () => {
     broker.createTopic('t', 1);
+    giveView('GetOverview', { overview: { findings: [], nodes: [] } });
     const [status] = (await seriatim('cluster', 'status', '--json')).lines();
     expect(status).toEqual({
       nodes: [{ id: 1, address: endpoint, alive: true, pid: process.pid, version: '', commit: '' }],

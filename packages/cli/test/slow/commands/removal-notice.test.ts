@@ -19,11 +19,12 @@ const REMOVES: PreviewRetentionResponse = {
   unsettled: [{ subscription: 's', messages: 1_000 }],
 };
 const REMOVAL =
-  'Warning: this change removes 1,200 messages of topic t at once.\nSubscription s has not settled 1,000 of them.\n';
+  'Retention removes about 1,200 messages at once.\nSubscription s has not settled 1,000 of them.\n';
+const LOWERS = 'This lowers the retention of topic t, which has 1,500 messages.\n';
 
 /**
  * Runs a command against a topic with 1,500 messages and a day of retention. With an `answer` it
- * runs on a terminal. Without a `preview` the node is too old to know that call.
+ * runs on a terminal. Without a `preview` that call fails. The topic `empty` has no messages.
  */
 async function seriatim(
   line: string,
@@ -44,7 +45,10 @@ async function seriatim(
   server.addService(brokerService, {
     GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
-    DescribeTopic: unaryHandler(async () => ({ topic, partitions: [{ leader: 1, highWatermark: 1_500 }] })),
+    DescribeTopic: unaryHandler(async ({ name }: { name: string }) => ({
+      topic,
+      partitions: [{ leader: 1, highWatermark: name === 'empty' ? 0 : 1_500 }],
+    })),
     AlterTopic: change('alter', { topic }),
     DeleteTopic: change('delete'),
     DiscardEmits: change('discard'),
@@ -57,26 +61,36 @@ async function seriatim(
       return { existed: group !== 'typo' };
     }),
   });
-  const subscription = { topic: 't', name: 's' };
+  const subscription = { topic: 't', name: 's', retainUnread: true };
   server.addService(subscriptionsService, {
-    DescribeSubscription: unaryHandler(async () => ({ subscription })),
+    DescribeSubscription: unaryHandler(async (request: { topic: string }) => ({
+      subscription: { ...subscription, steps: request.topic === 'ledger' },
+    })),
     ListSubscriptions: unaryHandler(async (request: { topic: string }) => ({
-      subscriptions:
-        request.topic === 'unread' ? [] : [{ ...subscription, steps: request.topic === 'ledger' }],
+      subscriptions: [
+        { ...subscription, steps: request.topic === 'ledger' },
+        { topic: 't', name: 'loose' },
+      ],
     })),
     AlterSubscription: change('alter', { subscription }),
     DeleteSubscription: change('delete'),
-    ResetSubscription: change('reset', { partitions: [{ skippedMessages: 3 }] }),
+    ResetSubscription: unaryHandler(async ({ dryRun, start }: { dryRun: boolean; start: number }) => {
+      if (!dryRun) changes.push('reset');
+      return { partitions: [{ skippedMessages: start === 0 ? 0 : 3 }] };
+    }),
     ResolveGroup: change('resolve'),
+    RewindGroup: change('rewind'),
+    SetState: change('set'),
+    DiscardSends: change('discard'),
   });
-  if (preview !== null) {
-    const PreviewRetention = unaryHandler(async (request: PreviewRetentionRequest) => {
+  server.addService(deskService, {
+    StartRepair: change('repair', { repair: { id: 1 } }),
+    PreviewRetention: unaryHandler(async (request: PreviewRetentionRequest) => {
       previews.push(request);
-      if (request.topic === 'crowded' && !request.deleted) throw new RefusalError('INTERNAL', 'no count');
-      return request.topic === 'kept' && !request.deleted ? { messages: 2, unsettled: [] } : preview;
-    });
-    server.addService(deskService, { PreviewRetention });
-  }
+      if (preview === null) throw new RefusalError('INTERNAL', 'no count');
+      return preview;
+    }),
+  });
   const port = await new Promise<number>((resolve) =>
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, bound) => resolve(bound)),
   );
@@ -95,38 +109,11 @@ async function seriatim(
   return { code, err: stderr.text, changes, previews };
 }
 
-describe('in a script', () => {
-  it('a forgotten unit draws a warning and the count, and the change is made', async () => {
-    expect(await seriatim('topic alter t --retention 7')).toMatchObject({
-      code: 0,
-      err: `Warning: --retention 7 means 7 ms. Add a unit: 7ms, 7s, 7m, 7h or 7d.\n${REMOVAL}`,
-      changes: ['alter'],
-      previews: [{ topic: 't', retentionMs: 7, retentionBytes: 0 }],
-    });
-  });
-
-  it.each(['7ms', '60000', '0'])('the time %s draws no warning', async (time) => {
-    const none = { messages: 0, unsettled: [] };
-    expect(await seriatim(`topic alter t --retention ${time}`, none)).toMatchObject({ code: 0, err: '' });
-  });
-
-  it('an old node makes the change too, and the command says what is at stake', async () => {
-    const { code, err, changes } = await seriatim('topic alter t --retention-bytes 1MB', null);
-    expect([code, changes]).toEqual([0, ['alter']]);
-    expect(err).toMatch(/may remove messages of topic t at once.*It has 1,500 messages.*before its upgrade/);
-  });
-
-  it('the end of --retain-unread is counted with the limits that the topic has', async () => {
-    expect(await seriatim('subscription alter t s --no-retain-unread')).toMatchObject({
-      err: REMOVAL,
-      previews: [{ retentionMs: DAY, subscription: 's', deleted: false }],
-    });
-  });
-});
-
-describe('on a terminal', () => {
+describe('a command that destroys data', () => {
   it.each([
-    ['topic alter t --retention 1h', REMOVAL],
+    ['topic alter t --retention 1h', LOWERS + REMOVAL],
+    ['topic alter t --retention-bytes 1MB', LOWERS + REMOVAL],
+    ['topic alter t --id-window 1m', 'Topic t forgets the ids and replies that are older than 1 min.\n'],
     ['topic delete t', 'This deletes topic t with 1,500 messages and all its subscriptions.\n'],
     [
       'topic delete ledger',
@@ -141,75 +128,100 @@ describe('on a terminal', () => {
       'topic discard-damaged t 2 40',
       'This gives up the unreadable sleeping groups in partition 2 of topic t, with their states and timers. When retention has removed entry 40, they begin again at sequence 1 without a state.\n',
     ],
-    ['subscription alter t s --no-retain-unread', REMOVAL],
-    ['subscription delete t s', REMOVAL],
+    [
+      'subscription alter t s --no-retain-unread',
+      `This lets retention remove messages that subscription s has not settled.\n${REMOVAL}`,
+    ],
+    ['subscription delete t s', `This deletes subscription s of t with its progress.\n${REMOVAL}`],
+    [
+      'subscription delete ledger s',
+      `This deletes subscription s of ledger with its progress and the states of all its groups.\n${REMOVAL}`,
+    ],
+    ['subscription reset t s --from latest', 'This reset of s of t skips 3 messages.\n'],
+    [
+      'subscription reset t s --from earliest --state clear',
+      'This reset of s of t removes the states of all groups.\n',
+    ],
+    ['group rewind t s g 1 --state clear', 'This removes the state of group g in subscription s of t.\n'],
+    ['group set-state t s g --clear', 'This removes the state of group g in subscription s of t.\n'],
+    [
+      'group discard-sends t s g',
+      'This drops the stuck emits and timer changes of group g. Their targets never get them.\n',
+    ],
+    [
+      'group resolve t s g --discard',
+      'This leaves out all waiting messages of group g in subscription s of t.\n',
+    ],
+    [
+      'group resolve t s --cause all --discard --detach',
+      'This leaves out all waiting messages of each parked group in subscription s of t.\n',
+    ],
+    [
+      'group resolve t s --cause 47 --skip --detach',
+      'This leaves out the failed message of each parked group with the cause 47 in subscription s of t.\n',
+    ],
     [
       'group delete t g',
       'This deletes the messages, states and timers of group "g" in topic t, for all subscriptions.\n',
     ],
-  ])('%s asks first, unless --yes or --json is given', async (line, effect) => {
-    expect(await seriatim(line, REMOVES, '')).toMatchObject({
+  ])('%s waits for a yes', async (line, effect) => {
+    const declined = { code: 1, err: `${effect}Continue? [y/n] error: nothing was changed\n`, changes: [] };
+    expect(await seriatim(line, REMOVES, '')).toMatchObject(declined);
+    expect(await seriatim(line, REMOVES, 'n', { SERIATIM_YES: 'no' })).toMatchObject(declined);
+    const err = `${effect}error: nothing was changed. To agree, give --yes, or set SERIATIM_YES=1.\n`;
+    expect(await seriatim(line)).toMatchObject({ code: 1, err, changes: [] });
+    expect(await seriatim(`${line} --json`, REMOVES, 'y')).toMatchObject({ code: 1, err, changes: [] });
+    for (const done of [
+      await seriatim(line, REMOVES, 'Yes'),
+      await seriatim(`${line} --yes --json`),
+      await seriatim(line, REMOVES, 'n', { SERIATIM_YES: '1' }),
+    ])
+      expect([done.code, done.changes.length], done.err).toEqual([0, 1]);
+  });
+
+  it.each([
+    [{ messages: 0, unsettled: [] }, 'removes about 0 messages at once'],
+    [null, "can't count the messages"],
+  ])('asks before a lower retention, also if the count is %j', async (preview, text) => {
+    expect(await seriatim('topic alter t --retention 1h', preview)).toMatchObject({
       code: 1,
-      err: `${effect}Continue? [y/n] error: nothing was changed\n`,
+      err: expect.stringContaining(text),
       changes: [],
     });
-    for (const done of [
-      await seriatim(line, REMOVES, 'y'),
-      await seriatim(line, REMOVES, 'Yes'),
-      await seriatim(`${line} --yes`, REMOVES, 'n'),
-      await seriatim(`${line} --json`, REMOVES, 'n'),
-    ])
-      expect([done.code, done.changes.length]).toEqual([0, 1]);
   });
 
-  it.each([
-    ['topic delete t', { SERIATIM_YES: '1' }, 'topic t deleted\n'],
-    ['topic alter t --retention 1h', { SERIATIM_YES: '1' }, REMOVAL],
-  ])('%s with %o does not ask', async (line, variables, err) => {
-    expect(await seriatim(line, REMOVES, 'n', variables)).toMatchObject({ code: 0, err });
+  it('counts the end of --retain-unread with the limits that the topic has', async () => {
+    const { previews } = await seriatim('subscription alter t s --no-retain-unread');
+    expect(previews).toMatchObject([{ retentionMs: DAY, subscription: 's', deleted: false }]);
   });
+});
 
-  it.each([
-    ['topic alter t --retention 1h', 'removes 5 messages of topic t'],
-    ['subscription reset t s --from latest', '3 are left out'],
-  ])('%s removes nothing unsettled, so it only says what it does', async (line, notice) => {
-    const { code, err } = await seriatim(line, { messages: 5, unsettled: [] }, 'n');
-    expect([code, err]).toEqual([0, expect.stringContaining(notice)]);
-  });
+it.each([
+  'topic alter t --retention 7d',
+  'topic alter t --retention 0',
+  'topic alter t --id-window 1h',
+  'topic alter empty --retention 1h',
+  'subscription alter t loose --no-retain-unread',
+  'subscription reset t s --from earliest --state keep',
+  'group rewind t s g 1 --state keep',
+  'group resolve t s g --skip',
+  'group resolve t s --cause all --retry --detach',
+])('%s needs no yes', async (line) => {
+  const { code, changes, err } = await seriatim(line);
+  expect([code, changes.length], err).toEqual([0, 1]);
+});
 
-  it('SERIATIM_YES=no does not agree', async () => {
-    const done = await seriatim('topic delete t', REMOVES, 'n', { SERIATIM_YES: 'no' });
-    expect(done).toMatchObject({ code: 1, changes: [] });
-  });
-
-  it('the deletion of the subscription that alone kept messages asks first', async () => {
-    const due = { messages: 5, unsettled: [] };
-    expect(await seriatim('subscription delete kept s', due, 'n')).toMatchObject({ code: 1, changes: [] });
-    expect((await seriatim('subscription delete crowded s', due, 'n')).changes).toEqual([]);
-    expect((await seriatim('subscription delete t s', due, 'n')).code).toBe(0);
-  });
-
-  it('the messages of a topic without subscriptions are not settled', async () => {
-    const done = await seriatim('topic alter unread --retention 1h', { messages: 5, unsettled: [] }, 'n');
-    expect(done).toMatchObject({ code: 1, changes: [] });
-  });
-
-  it('the deletion of a subscription warns if the count fails, and goes on', async () => {
-    const { code, err } = await seriatim('subscription delete t s', null, 'n');
-    expect([code, err]).toEqual([0, expect.stringContaining('It has 1,500 messages')]);
-  });
-
-  it('a longer retention asks nothing', async () => {
-    expect(await seriatim('topic alter t --retention 7d', REMOVES, 'n')).toMatchObject({
-      code: 0,
-      err: '',
-      previews: [],
-    });
-  });
+it.each([
+  'topic create t --retention 7',
+  'topic alter t --retention 86400 --yes',
+  'subscription alter t s --retry-for 60',
+])('%s fails, because the time has no unit', async (line) => {
+  const err = expect.stringContaining('Add a unit');
+  expect(await seriatim(line)).toMatchObject({ code: 2, err, changes: [] });
 });
 
 it('fails to delete a group that does not exist, unless --if-exists is given', async () => {
   const err = expect.stringContaining('topic t has no group "typo", so nothing was deleted');
-  expect(await seriatim('group delete t typo')).toMatchObject({ code: 1, err });
-  expect(await seriatim('group delete t typo --if-exists')).toMatchObject({ code: 0 });
+  expect(await seriatim('group delete t typo --yes')).toMatchObject({ code: 1, err });
+  expect(await seriatim('group delete t typo --if-exists --yes')).toMatchObject({ code: 0 });
 });

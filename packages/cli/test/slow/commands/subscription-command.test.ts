@@ -34,7 +34,7 @@ async function seriatimAs(env: Readonly<Record<string, string>>, argv: readonly 
     : [];
   return { code, out: stdout.text, err: stderr.text, json };
 }
-const seriatim = (...argv: string[]) => seriatimAs({ USER: 'me' }, argv);
+const seriatim = (...argv: string[]) => seriatimAs({ USER: 'me', SERIATIM_YES: '1' }, argv);
 
 beforeEach(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-subscription-'));
@@ -572,9 +572,10 @@ describe('without a quorum', () => {
 
   it('`status` marks the partitions whose figures are unknown', async () => {
     expect(await seriatim('status')).toMatchObject({ code: 1, err: expect.stringMatching(BANNER) });
-    expect((await seriatim('status', '--json')).json).toMatchObject([
-      { partitions: [{ silent: true }], unknown: { ...OUTAGE, silentPartitions: 1 } },
-    ]);
+    expect(await seriatim('status', '--json')).toMatchObject({
+      code: 1,
+      json: [{ partitions: [{ silent: true }], unknown: { ...OUTAGE, silentPartitions: 1 } }],
+    });
   });
 
   it('`topic describe` does not claim that no group sleeps', async () => {

@@ -1,0 +1,44 @@
+/** A command destroys data only after a yes: typed at a terminal, or given in advance. */
+import type { Readable, Writable } from 'node:stream';
+import { note, type Terminal } from './terminal.ts';
+
+/** The option of commands that {@link confirm}. */
+export const YES = ['-y, --yes', 'agree to the loss of data in advance; or set SERIATIM_YES=1'] as const;
+
+/** What {@link YES} adds to a command's options. */
+export interface ConfirmOptions {
+  readonly yes?: boolean;
+}
+
+/**
+ * Throws unless the user agrees. `effect` says what the command would destroy, or gives null if it
+ * would destroy nothing. It is not called if the user has agreed in advance.
+ */
+export async function confirm(
+  terminal: Terminal,
+  { yes, json }: ConfirmOptions & { readonly json?: boolean | undefined },
+  effect: () => string | null | Promise<string | null>,
+): Promise<void> {
+  if (yes === true || /^(1|true|yes)$/i.test(terminal.env['SERIATIM_YES'] ?? '')) return;
+  const text = await effect();
+  if (text === null) return;
+  note(terminal, text);
+  if (terminal.ask === undefined || json === true)
+    throw new Error('nothing was changed. To agree, give --yes, or set SERIATIM_YES=1.');
+  if (!/^y(es)?$/i.test((await terminal.ask('Continue? [y/n] ')).trim()))
+    throw new Error('nothing was changed');
+}
+
+/** Reads one line at a terminal, however long that takes. Ctrl-C and Ctrl-D give an empty one. */
+export async function askLine(question: string, input: Readable, output: Writable): Promise<string> {
+  const { createInterface } = await import('node:readline');
+  const lines = createInterface({ input, output, terminal: true, prompt: question });
+  lines.prompt();
+  try {
+    for await (const line of lines) return line;
+  } finally {
+    lines.close();
+  }
+  output.write('\n');
+  return '';
+}
