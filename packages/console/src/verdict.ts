@@ -11,7 +11,7 @@ export type Verdict = 'unknown' | 'critical' | 'trouble' | 'retrying' | 'well';
 /** A stall has ended when a node reports it. Every other note is about the present. */
 export const isOver = ({ runbook }: Finding): boolean => runbook === STALL_RUNBOOK;
 
-/** What is wrong now. Some of it comes as notes, so that `doctor` keeps its exit code. */
+/** What is wrong now. What has no alert comes as a note. */
 export const problemsOf = ({ findings, notes = [] }: Overview): Finding[] => [
   ...findings,
   ...notes.filter((note) => !isOver(note)),

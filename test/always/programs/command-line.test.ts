@@ -325,8 +325,8 @@ describe('seriatim subscription', () => {
     ] as const) {
       expect((await run('subscription', ...command)).stdout).toContain(text);
     }
-    expect(await json('subscription', 'delete', 'changes', 'audit')).toEqual({ deleted: 'audit' });
-    expect((await run('subscription', 'delete', 'changes', 'audit')).stderr).toContain(
+    expect(await json('subscription', 'delete', 'changes', 'audit', '--yes')).toEqual({ deleted: 'audit' });
+    expect((await run('subscription', 'delete', 'changes', 'audit', '--yes')).stderr).toContain(
       'UNKNOWN_SUBSCRIPTION',
     );
   });

@@ -93,7 +93,7 @@ it('brings a deleted topic back with the order of its groups, and with its setti
 
   expect((await admin.topics.get('orders')).topic?.retentionBytes).toBe(0);
   const advice = /npx seriatim (topic alter .*)/.exec(stderr)?.[1] ?? '';
-  expect(await seriatim(three.endpoints, ...advice.split(' '))).toMatchObject({ code: 0 });
+  expect(await seriatim(three.endpoints, ...advice.split(' '), '--yes')).toMatchObject({ code: 0 });
   expect((await admin.topics.get('orders')).topic).toEqual({ ...topic, id: expect.any(Number) });
 });
 

@@ -94,7 +94,7 @@ describe('a group whose head fails for good', () => {
     ['retry', ['--retry'], ['bad', 'after', 'later', 'newest'], true],
     ['skip', ['--skip'], ['after', 'later', 'newest'], false],
     ['replace', ['--replace'], ['fixed', 'after', 'later', 'newest'], false],
-    ['discard', ['--discard'], ['newest'], false],
+    ['discard', ['--discard', '--yes'], ['newest'], false],
   ])('is parked, survives its leader, and %s takes it up in order', async (name, flags, expected, heals) => {
     const subscription = `by-${name}`;
     await admin.subscriptions.create({

@@ -103,8 +103,11 @@ test("the manual's steps replace every credential under load, and then each node
   ];
   for (const cluster of clients) onTestFinished(() => cluster.close());
   const loads = clients.map((cluster) => new SteadyLoad(new OrderedProducer({ cluster }), 'orders', 1_000));
-  const notes = async () => (await own.admin.cluster.overview()).notes?.map(({ problem }) => problem).join();
-  await expect.poll(notes, patience).toContain('The certificate of client shipping expires in');
+  const problems = async (): Promise<string> => {
+    const { findings, notes = [] } = await own.admin.cluster.overview();
+    return [...findings, ...notes].map(({ problem }) => problem).join();
+  };
+  await expect.poll(problems, patience).toContain('The certificate of client shipping expires in');
   const metrics = await Promise.all([1, 2, 3].map((id) => get(id, adminToken, '/metrics')));
   expect(metrics.map(({ text }) => text).join()).toMatch(/remaining_seconds\{identity="shipping"\} \d\d?\n/);
 
@@ -148,7 +151,7 @@ test("the manual's steps replace every credential under load, and then each node
     await Promise.all([copyTo(2), copyTo(3)]);
   }
 
-  await expect.poll(notes, patience).not.toMatch(/certificate|secret|token|refuses/);
+  await expect.poll(problems, patience).not.toMatch(/certificate|secret|token|refuses/);
   for (const [name, text] of old) expect(security.read(name)).not.toContain(text);
   for (const [at, { peer }] of nodes.ports.entries()) {
     // The last step restarts a node. Until it has caught up, it can't say that a token is unknown.

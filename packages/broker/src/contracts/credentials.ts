@@ -11,6 +11,8 @@ export interface CredentialReport {
   /** Fingerprints of the cluster secret, and then of the next one. They go only to other nodes. */
   readonly secrets: readonly string[];
   readonly hasNextAdminToken: boolean;
+  /** When the node read its next secret or admin token, milliseconds since 1970, if it has one. */
+  readonly renewingSince?: number | undefined;
   /** Those that expire first. */
   readonly clients: readonly ClientExpiry[];
 }

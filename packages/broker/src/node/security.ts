@@ -29,7 +29,9 @@ export async function openSecurity(
   { config, clock, log }: { readonly config: NodeConfig; readonly clock: Clock; readonly log: Logger },
   stops: StopList,
 ): Promise<Security> {
+  let nextFileReadAt = clock.wallTime();
   const watched = new WatchedFiles(clock, (paths, reason) => {
+    if (paths.some((path) => path.endsWith('.next'))) nextFileReadAt = clock.wallTime();
     if (reason === null) log.info({ paths }, 'new credentials are in use');
     else log.warn({ paths, reason }, 'the new credentials are not valid; the old ones stay in use');
   });
@@ -72,6 +74,8 @@ export async function openSecurity(
       refused: watched.refused,
       secrets: secrets.fingerprints,
       hasNextAdminToken: secrets.adminHashes().length > 1,
+      renewingSince:
+        secrets.fingerprints.length > 1 || secrets.adminHashes().length > 1 ? nextFileReadAt : undefined,
       clients: guard.clientCertificates.soonest(),
     }),
     tls:

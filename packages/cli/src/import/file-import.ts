@@ -60,8 +60,11 @@ export class FileImport {
       settled: (failures) => this.#settled(failures),
       stopped: (error) => this.#stop(error, true),
     });
+    const allowsUncompared = options.allow?.includes('uncompared') === true;
     this.#resumption =
-      name === undefined ? null : new Resumption(this.#cluster, this.#producer, { topic, name, timeout });
+      name === undefined
+        ? null
+        : new Resumption(this.#cluster, this.#producer, { topic, name, timeout, allowsUncompared });
   }
 
   /** Never rejects: the result has the errors. */

@@ -8,7 +8,7 @@ import type { TopicOptions } from '../options/usage.ts';
 import { errorText } from '../output/error-text.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { safe } from '../output/text.ts';
-import { OtherInputError, type Resumption } from './resumption.ts';
+import { OtherInputError, type Resumption, UncomparedError } from './resumption.ts';
 
 const RANGES_SHOWN_MAX = 20;
 
@@ -18,6 +18,9 @@ const RESUME_ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   WRITER_UNKNOWN:
     'This name cannot go on in that group. See what the group has with `npx seriatim read TOPIC --group GROUP`, remove its lines from the input, and import its missing lines under a new name.',
 };
+
+const UNSEEN_GROUPS =
+  'warning: you have no right to read the topic, so the command could not look for other groups of earlier runs. If an earlier run had another --group-field or --encoding, its lines are now stored twice.';
 
 /** Options of `produce --file`. */
 export interface ImportOptions extends TopicOptions, InputOptions {
@@ -37,10 +40,7 @@ export interface ImportResult {
     Record<'sent' | 'acknowledged' | 'failed' | 'duplicates' | 'groups' | 'seconds', number>
   >;
   /** Null without `--resume`. */
-  readonly resumed: Pick<
-    Resumption,
-    'skipped' | 'uncompared' | 'isDenied' | 'lostGroup' | 'mayHaveLostGroup'
-  > | null;
+  readonly resumed: Pick<Resumption, 'skipped' | 'uncompared' | 'mayHaveLostGroup'> | null;
   readonly isRepeatable: boolean;
   /** Number of the input's records; null unless all were checked first. */
   readonly total: number | null;
@@ -72,7 +72,7 @@ export async function report(
   const isAllSent = tally.sent + (resumed?.skipped ?? 0) === total;
   const isComplete =
     tally.failed === 0 && errors.every((error) => isAllSent && error instanceof Interruption);
-  const notes = [uncomparedText(result), lostGroupText(result)];
+  const notes = [resumed?.mayHaveLostGroup ? UNSEEN_GROUPS : ''];
   const json = {
     ...tally,
     ...(resumed === null ? {} : { skipped: resumed.skipped, uncompared: resumed.uncompared }),
@@ -104,20 +104,6 @@ function tallyText({ tally, resumed }: ImportResult): string {
   const again = duplicates === 0 ? '' : `, ${duplicates} were stored already`;
   const earlier = resumed?.skipped ? `; skipped ${count(resumed.skipped, 'line')} of earlier runs` : '';
   return `${stored}${again}${earlier}${failed === 0 ? '' : `; ${failed} FAILED`}`;
-}
-
-function uncomparedText({ resumed }: ImportResult): string {
-  if (resumed === null || resumed.uncompared === 0) return '';
-  const reason = resumed.isDenied ? 'you have no right to read the topic' : 'retention has removed them';
-  return `warning: ${count(resumed.uncompared, 'skipped line')} could not be compared with the stored messages, because ${reason}. If the input has changed in these lines, the changes are not stored.`;
-}
-
-function lostGroupText({ resumed }: ImportResult): string {
-  if (resumed?.lostGroup === undefined) {
-    if (!resumed?.mayHaveLostGroup) return '';
-    return 'warning: you have no right to read the topic, so the command could not look for other groups of earlier runs. If an earlier run had another --group-field or --encoding, its lines are now stored twice.';
-  }
-  return `warning: an earlier run has stored lines of group ${safe(resumed.lostGroup)}, which this input lacks, and the input has new groups. If --group-field or --encoding has changed, their lines are stored twice.`;
 }
 
 function safeErrorText(error: unknown): string {
@@ -154,6 +140,9 @@ function howToGoOn(options: ImportOptions, result: ImportResult): string[] {
 function resumeText(error: unknown): string {
   if (error instanceof OtherInputError) {
     return 'To go on, use the input of the earlier runs; you can append lines to it. For another input, give --resume another name.';
+  }
+  if (error instanceof UncomparedError) {
+    return 'If this is the input of the earlier runs, give --allow uncompared. For another input, give --resume another name.';
   }
   if (error instanceof InputError) {
     return 'To go on, correct the input or the options, and keep the name of --resume. The next run stores only the lines that are missing.';

@@ -19,6 +19,8 @@ export interface ResumptionOptions {
   readonly name: string;
   /** Milliseconds. */
   readonly timeout: number;
+  /** The user vouches that the input begins with the stored lines. */
+  readonly allowsUncompared: boolean;
 }
 
 interface GroupState {
@@ -36,6 +38,9 @@ interface GroupState {
 /** The input does not have the lines that earlier runs have stored under the same name. */
 export class OtherInputError extends Error {}
 
+/** Nothing shows whether the input has the lines that earlier runs have stored. */
+export class UncomparedError extends Error {}
+
 /**
  * Finds the lines that earlier runs of an import have not stored. The named producer says how many
  * lines of each group are stored, and fences the earlier runs. The tallies of the stored messages
@@ -46,12 +51,10 @@ export class Resumption {
   skipped = 0;
   /** Those of them that could not be compared, because no tally was found. */
   uncompared = 0;
-  /** True if the caller has no right to read the tallies. */
-  isDenied = false;
-  /** A stored group that the input lacks, if the input also has a new group. */
-  lostGroup: string | undefined;
   /** True if the input has a new group, and the caller has no right to look for lost groups. */
   mayHaveLostGroup = false;
+  /** True if the caller has no right to read the tallies. */
+  #isDenied = false;
   readonly #cluster: Cluster;
   /** Groups in which the newest messages show a tally of this import. Null until they are read. */
   #sample: Set<string> | null = null;
@@ -109,7 +112,10 @@ export class Resumption {
     return missing;
   }
 
-  /** Call it at the end of the input. Throws if a group has fewer lines than are stored. */
+  /**
+   * Call it at the end of the input. Throws if a group has fewer lines than are stored, or if a
+   * stored group seems to have got another name.
+   */
   finish(): void {
     for (const { group, lines, stored } of this.#groups.values()) {
       if (lines >= stored) continue;
@@ -119,9 +125,13 @@ export class Resumption {
     }
     const states = [...this.#groups.values()];
     if (!states.some(({ stored }) => stored === 0)) return;
-    this.mayHaveLostGroup = this.isDenied;
+    this.mayHaveLostGroup = this.#isDenied;
     const known = [...(this.#sample ?? []), ...this.#groups.keys()];
-    this.lostGroup = known.find((group) => !this.#groups.get(group)?.lines);
+    const lost = known.find((group) => !this.#groups.get(group)?.lines);
+    if (lost === undefined) return;
+    throw new OtherInputError(
+      `"${this.#options.name}" has stored lines of group ${lost}, which this input lacks, and the input has new groups. Give the same --group-field and --encoding as in the earlier runs.`,
+    );
   }
 
   /** Prepares another pass over the input. */
@@ -146,7 +156,7 @@ export class Resumption {
     } catch (error) {
       // The import can do without: a right to produce is enough, and other partitions may be down.
       if (!(error instanceof SeriatimError)) throw error;
-      if (error.code === 'PERMISSION_DENIED') this.isDenied = true;
+      if (error.code === 'PERMISSION_DENIED') this.#isDenied = true;
     }
     return groups;
   }
@@ -193,15 +203,21 @@ export class Resumption {
       }
     } catch (error) {
       if (!(error instanceof SeriatimError) || error.code !== 'PERMISSION_DENIED') throw error;
-      this.isDenied = true;
+      this.#isDenied = true;
     }
   }
 
   /** `line` is the last line of the group that counts as stored. */
   #compare({ group, stored, checksum, tallyLines, tallyChecksum }: GroupState, line: number): void {
-    const { name } = this.#options;
-    if (tallyLines < stored) this.uncompared += stored;
-    else if (tallyLines > stored) {
+    const { name, allowsUncompared } = this.#options;
+    if (tallyLines < stored) {
+      this.uncompared += stored;
+      if (allowsUncompared) return;
+      const reason = this.#isDenied ? 'you have no right to read the topic' : 'retention has removed them';
+      throw new UncomparedError(
+        `line ${line}: the lines of group ${group} can't be compared with the ${count(stored, 'line')} that "${name}" has stored, because ${reason}`,
+      );
+    } else if (tallyLines > stored) {
       throw new Error(
         `line ${line}: the topic has more lines of group ${group} from "${name}" than the broker has counted. Does another run use the same name?`,
       );

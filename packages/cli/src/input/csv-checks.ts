@@ -5,11 +5,21 @@ import { isBlank, type Row } from './csv-rows.ts';
 import { CARRIAGE_RETURN, doubt, InputError, LINE_FEED, listed, shown, UNQUOTED } from './parser.ts';
 
 /** The warning for a last row without a line end. Many complete files end so, and stay valid. */
-export function cutOffWarning({ cells, line }: Row, { names }: Header): string {
-  const short = cells.length < names.length ? `, and only ${cells.length} of ${names.length} cells` : '';
+export function cutOffWarning({ cells, line }: Row): string {
   return (
-    `warning: line ${line} has no line end${short}. If the input is cut off, its last cell ` +
+    `warning: line ${line} has no line end. If the input is cut off, its last cell ` +
     `${shown(cells.at(-1) ?? '')} may be incomplete.`
+  );
+}
+
+/** For a last row without a line end. If it lacks cells too, the input is most likely cut off. */
+export function checkLastRow({ cells, line }: Row, { row }: Header): void {
+  const width = row.cells.findLastIndex((name) => !isBlank(name)) + 1;
+  if (cells.length >= width) return;
+  throw new InputError(
+    line,
+    `line ${line} has no line end, and only ${cells.length} of ${width} cells. Is the file complete? ` +
+      'If it is, give --allow line-ends.',
   );
 }
 

@@ -1,6 +1,15 @@
 import type { Buffer } from 'node:buffer';
 import { type Dialect, isBlank, type Row, rowsOf } from './csv-rows.ts';
-import { type Guess, HEADER_LINES_MAX, InputError, lineEnds, listed, neverClosed, shown } from './parser.ts';
+import {
+  type Guess,
+  HEADER_LINES_MAX,
+  InputError,
+  keyAndValue,
+  lineEnds,
+  listed,
+  neverClosed,
+  shown,
+} from './parser.ts';
 
 /** What the user says about a table. Without the optional fields, the content decides. */
 export interface TableOptions {
@@ -9,7 +18,7 @@ export interface TableOptions {
   readonly separator?: string | undefined;
   /** Counted from 1. */
   readonly headerLine?: number | undefined;
-  readonly quoting?: 'double' | 'none' | undefined;
+  readonly quoting?: 'double' | 'none' | 'backslash' | undefined;
   readonly allow?: readonly Guess[] | undefined;
 }
 
@@ -38,8 +47,9 @@ interface Candidate {
  */
 export function findHeader(bytes: Buffer, options: TableOptions, isLast: boolean): Header | null {
   const { groupField: field, separator: given, headerLine } = options;
-  const hasQuotes = options.quoting !== 'none';
+  const hasQuotes = (options.quoting ?? 'double') === 'double';
   const head = firstLines(bytes);
+  if (headerLine === undefined && /^[^\r\n]*\t\{\s*"/.test(head.toString())) throw keyAndValue(1);
   const isAll = isLast || head.length < bytes.length;
   const declared = given ?? declaredSeparator(head.toString('utf8', 0, 16));
   const candidates = (declared === undefined ? SEPARATORS : [declared])

@@ -1,6 +1,8 @@
 import { Buffer } from 'node:buffer';
+import { refuseEscapes, unescapedCells } from './backslashes.ts';
 import {
   checkDecoration,
+  checkLastRow,
   checkLineEnd,
   checkQuotes,
   checkSecondHeader,
@@ -53,7 +55,6 @@ export class CsvParser implements Parser {
   #openBytes = 0;
   /** Null with `--allow totals`. */
   #totals: TotalsCheck | null = null;
-  #hasWarnedOfHeader = false;
   /** The header's line ends with LF, so a CR alone ends no row. */
   #hasLineFeeds = false;
   /** The line after the last row that is not empty. */
@@ -76,7 +77,7 @@ export class CsvParser implements Parser {
       }
       this.#keys = this.#header.names.map((name) => `${JSON.stringify(name)}:`);
       if (this.#checks('totals')) {
-        this.#totals = new TotalsCheck(this.#keys.length, this.#header.groupColumn, this.#notify);
+        this.#totals = new TotalsCheck(this.#keys.length, this.#header.groupColumn);
       }
       skipped = this.#header.row.end;
       if (bytes[skipped - 1] === CARRIAGE_RETURN) skipped += restOfLineEnd(bytes, skipped);
@@ -87,13 +88,13 @@ export class CsvParser implements Parser {
     const lines = this.#wholeLines(bytes, isLast).subarray(skipped);
     if (!isLast && this.#openBytes > 0 && !lines.includes('"', this.#openBytes)) return 0;
     const { rows, end } = rowsOf(lines, this.line, this.#header);
-    if (isLast && lacksLineEnd(bytes)) {
-      const last = lines.length === 0 ? this.#header.row : rows.find((row) => row.end === lines.length);
-      if (last !== undefined && !last.cells.every(isBlank)) this.#notify(cutOffWarning(last, this.#header));
-    }
+    const last = lines.length === 0 ? this.#header.row : rows.find((row) => row.end === lines.length);
+    const unended = isLast && lacksLineEnd(bytes) && !last?.cells.every(isBlank) ? last : undefined;
     for (const { row, isAfterGap } of this.#dataRows(rows, lines, this.#header)) {
+      if (row === unended && this.#checks('line-ends')) checkLastRow(row, this.#header);
       yield this.#record(row, isAfterGap, lines, this.#header);
     }
+    if (unended !== undefined) this.#notify(cutOffWarning(unended));
     this.line += lineEnds(lines, 0, end);
     this.#openBytes = lines.length - end;
     if (!isLast || this.#openBytes === 0) return skipped + end;
@@ -146,17 +147,17 @@ export class CsvParser implements Parser {
   #checkHeader(row: Row, isAfterGap: boolean, header: Header): void {
     const { groupField } = this.#options;
     checkRival(row, this.#previous ?? header.row, isAfterGap, header, groupField);
-    if (this.#hasWarnedOfHeader || !mayBeHeader(row, header, groupField)) return;
-    this.#hasWarnedOfHeader = true;
-    this.#notify(
-      `warning: line ${row.line} is read as a record, though its group is the name of the column ` +
-        `${shown(groupField)}. If it is the header, give --header-line ${row.line}. ` +
-        'If it begins another table, import each table separately.',
+    if (!this.#checks('headers') || !mayBeHeader(row, header, groupField)) return;
+    throw new InputError(
+      row.line,
+      `line ${row.line} has the name of the column ${shown(groupField)} as its group. If it is the header, ` +
+        `give --header-line ${row.line}. If it begins another table, import each table separately. ` +
+        'If it is a record, give --allow headers.',
     );
   }
 
   #record(row: Row, isAfterGap: boolean, bytes: Buffer, header: Header): InputRecord {
-    const { cells, line } = row;
+    const { line } = row;
     const { groupField, quoting } = this.#options;
     if (row.end - row.start > RECORD_BYTES_MAX) throw tooLong(line);
     if (this.#hasLineFeeds) checkLineEnd(row, bytes);
@@ -169,6 +170,9 @@ export class CsvParser implements Parser {
       checkSingleCell(row, header);
     }
     checkWidth(row, header);
+    const isEscaped = quoting === 'backslash';
+    if (!isEscaped && quoting !== 'double' && this.#checks('backslashes')) refuseEscapes(row, header);
+    const cells = isEscaped ? unescapedCells(row) : row.cells;
     const group = cells[header.groupColumn]?.trim() ?? '';
     if (group === '') {
       throw new InputError(line, `line ${line} has no group: its column ${shown(groupField)} is empty`);
@@ -177,7 +181,7 @@ export class CsvParser implements Parser {
     this.#totals?.add(row);
     let json = '';
     for (const [column, key] of this.#keys.entries()) {
-      const cell = column === header.groupColumn ? group : (cells[column] ?? '');
+      const cell = column === header.groupColumn ? group : column < cells.length ? cells[column] : '';
       if (cell === '' && header.row.cells[column] === '') continue;
       json += `${json === '' ? '{' : ','}${key}${JSON.stringify(cell)}`;
     }

@@ -1,13 +1,12 @@
-import { Buffer, isUtf8 } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import { fieldOf, type GroupOptions, groupOf, isContainer, JSON_TEXT } from './json-group.ts';
 import {
   CARRIAGE_RETURN,
   InputError,
   type InputRecord,
+  keyAndValue,
   LINE_FEED,
   lineEnds,
-  type Notify,
-  notUtf8,
   type Parser,
   RECORD_BYTES_MAX,
   shown,
@@ -27,9 +26,8 @@ const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
-/** Decoding gives this character for bytes that are not UTF-8. */
-const REPLACEMENT = '\ufffd';
 const TABLE_ADVICE = ' For a table, give --format csv.';
+const COPY_ADVICE = " PostgreSQL's COPY doubles each backslash; export JSON with `psql -At` instead.";
 const TEXT_OR_SPACE = new RegExp(String.raw`(${JSON_TEXT})|\s+`, 'g');
 
 /** A record, and the index of the first byte after it. */
@@ -49,25 +47,22 @@ interface Extent {
  * Reads a sequence of JSON objects, or of arrays that hold them, with any line breaks. It only
  * finds where a record ends; `JSON.parse` checks the record.
  *
- * A record that fills a line is stored byte for byte, so only its group must be UTF-8.
+ * A record that fills a line is stored as it is.
  */
 export class JsonParser implements Parser {
   line = 1;
   readonly #options: GroupOptions;
-  readonly #notify: Notify;
   /** A field such as `0` can name an element, so an array can be a record itself. */
   readonly #isIndex: boolean;
   /** The line where the open array of records begins; 0 outside of such an array. */
   #listLine = 0;
   /** No record or bracket came before on this line. */
   #isLineStart = true;
-  #hasOtherBytes = false;
   /** Until a record shows that the input is JSON, it could be a table with an unusual title. */
   #hasRecords = false;
 
-  constructor(options: GroupOptions, notify: Notify) {
+  constructor(options: GroupOptions) {
     this.#options = options;
-    this.#notify = notify;
     this.#isIndex = /^\d+(?:\.|$)/.test(options.groupField);
   }
 
@@ -130,7 +125,7 @@ export class JsonParser implements Parser {
     // Each level needs two brackets, so a short line can't be nested too deeply.
     if (bytes[end - 1] !== CLOSE_OBJECT || end - start > 2 * NESTING_DEPTH_MAX) return null;
     const json = bytes.toString('utf8', start, end);
-    if (json.includes('\r') || json.includes(REPLACEMENT)) return null;
+    if (json.includes('\r')) return null;
     let object: unknown;
     try {
       object = JSON.parse(json);
@@ -154,6 +149,8 @@ export class JsonParser implements Parser {
       const next = bytes[end];
       if (next === undefined && !isLast) return null;
       const endsLine = next === undefined || next === LINE_FEED || next === CARRIAGE_RETURN;
+      if (!endsLine && extent.end >= 0 && bytes.subarray(extent.end, end).includes(TAB))
+        throw keyAndValue(line);
       isWholeLine = endsLine && this.#isLineStart;
       if (isWholeLine && extent.lineEnds > 0) {
         // In a line that ends with LF, a CR alone is a space of the record.
@@ -167,9 +164,7 @@ export class JsonParser implements Parser {
     }
     if (end - padding > RECORD_BYTES_MAX) throw tooLong(line);
     const json = bytes.toString('utf8', start, end);
-    const group = isUtf8(bytes.subarray(start, extent.end < 0 ? end : extent.end))
-      ? groupOf(this.#parsed(json, extent), json, this.#options, line)
-      : this.#groupAmongOtherBytes(json, isWholeLine);
+    const group = groupOf(this.#parsed(json, extent), json, this.#options, line);
     const value = isWholeLine ? bytes.subarray(padding, end) : Buffer.from(json.replace(TEXT_OR_SPACE, '$1'));
     this.line += extent.lineEnds;
     return { record: { line, group, value }, end };
@@ -182,37 +177,19 @@ export class JsonParser implements Parser {
       const where = extent.lineEnds > 0 ? ', alone or with the lines after it' : '';
       const reason = (error as Error).message.replace(/[\t\n\r ]+/g, ' ');
       const cut = extent.end < 0 ? ' The input ends inside this record. Is the file complete?' : '';
+      const copy = json.includes('\\\\"') ? COPY_ADVICE : '';
       const advice = this.#hasRecords || /^\{\s*"/.test(json) ? '' : TABLE_ADVICE;
-      throw new InputError(this.line, `line ${this.line} is not JSON${where}: ${reason}.${cut}${advice}`);
-    }
-  }
-
-  /** Gives the group of a record that is not UTF-8. Replaced bytes could merge groups. */
-  #groupAmongOtherBytes(json: string, isWholeLine: boolean): string {
-    const { line } = this;
-    if (!isWholeLine) throw notUtf8(line + lineEnds(Buffer.from(json.slice(0, json.indexOf(REPLACEMENT)))));
-    let group: string;
-    try {
-      group = groupOf(JSON.parse(json), json, this.#options, line);
-    } catch {
-      // The encoding is the likely cause: it can hide the field's name, or look like an escape.
-      throw notUtf8(line);
-    }
-    if (group.includes(REPLACEMENT)) throw notUtf8(line);
-    if (!this.#hasOtherBytes) {
-      this.#notify(
-        `warning: line ${line} is not UTF-8. Such lines keep their bytes. To convert them, give --encoding, such as --encoding windows-1252.`,
+      throw new InputError(
+        this.line,
+        `line ${this.line} is not JSON${where}: ${reason}.${cut}${copy}${advice}`,
       );
     }
-    this.#hasOtherBytes = true;
-    return group;
   }
 
   /** Measures an unusual space, or the byte order mark of a joined file. Refuses other text. */
   #blankBytes(bytes: Buffer, at: number): number {
     const [character = ''] = bytes.toString('utf8', at, at + 4);
     if (character.trim() === '') return Buffer.byteLength(character);
-    if (character === REPLACEMENT) throw notUtf8(this.line);
     const [text = ''] = bytes.toString('utf8', at, at + 256).split(/[\r\n]/);
     const advice = this.#hasRecords ? '' : TABLE_ADVICE;
     throw new InputError(

@@ -7,7 +7,7 @@ export interface InputRecord {
   /** The record's first line in the file, counted from 1. */
   readonly line: number;
   readonly group: string;
-  /** JSON on one line. It is UTF-8, unless it is a line of the file that has other bytes. */
+  /** JSON on one line, in UTF-8. */
   readonly value: Buffer;
 }
 
@@ -23,7 +23,7 @@ export interface Parser {
 }
 
 /**
- * Takes a sentence for the user about a part of the input that is left out, or not decoded. It
+ * Takes a sentence for the user about a part of the input that is left out, or in doubt. It
  * begins with `warning: ` if the messages might not be what the user wants.
  */
 export type Notify = (text: string) => void;
@@ -40,7 +40,16 @@ export class InputError extends Error {
 }
 
 /** The checks that rest on a guess. `--allow` turns them off by these names. */
-export const GUESSES = ['totals', 'notes', 'headers', 'rounded', 'quotes', 'line-ends', 'encoding'] as const;
+export const GUESSES = [
+  'totals',
+  'notes',
+  'headers',
+  'rounded',
+  'quotes',
+  'line-ends',
+  'backslashes',
+  'uncompared',
+] as const;
 export type Guess = (typeof GUESSES)[number];
 
 /** The error for a line that seems to be no record. `finding` follows the words `line N`. */
@@ -82,12 +91,12 @@ export function neverClosed(line: number): InputError {
   );
 }
 
-/** The error for bytes that must be decoded, and are not UTF-8. */
-export function notUtf8(line: number): InputError {
+/** The error for a line as Kafka's tools print it. Its key is no record, and no column's name. */
+export function keyAndValue(line: number): InputError {
   return new InputError(
     line,
-    `line ${line} is not UTF-8. Name the file's encoding with --encoding, such as --encoding windows-1252, ` +
-      'or save the file as UTF-8.',
+    `line ${line} has a key, a tab and a JSON value. Pass only the values, for example with \`cut -f 2-\`. ` +
+      'If only the key has the group, put a header above the lines.',
   );
 }
 

@@ -1,9 +1,8 @@
 import { Buffer } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { standardEncoding, type Transcoded, Transcoder } from '@seriatim/protocol/text';
+import { ChunkDecoder, standardEncoding } from '@seriatim/protocol/text';
 import { UsageError } from '../options/usage.ts';
-import { completeEncoding } from './completed-decoder.ts';
 import type { TableOptions } from './csv-header.ts';
 import { CsvParser } from './csv-parser.ts';
 import { JsonParser } from './json-parser.ts';
@@ -13,7 +12,6 @@ import {
   type InputRecord,
   lineEnds,
   type Notify,
-  notUtf8,
   type Parser,
   RECORD_BYTES_MAX,
   restOfLineEnd,
@@ -89,8 +87,6 @@ export class Input {
   /** See {@link recordsOf}. A file that can't be opened gives the system's error. */
   async *batches(): AsyncGenerator<readonly InputRecord[], void, void> {
     const stream = this.#open();
-    // The stream can fail while a decoder loads. Its first read then throws the error.
-    stream.on('error', () => {});
     this.#stream = stream;
     this.#bytesRead = 0;
     try {
@@ -146,9 +142,7 @@ export async function* recordsOf(
   options: Omit<InputOptions, 'file'>,
   notify: Notify = () => {},
 ): AsyncGenerator<readonly InputRecord[], void, void> {
-  const refusesUtf8 = !options.allow?.includes('encoding');
-  const transcoder = new Transcoder(await completeEncoding(options.encoding), { refusesUtf8 });
-  const reader = new ChunkReader(transcoder, options, notify);
+  const reader = new ChunkReader(options, notify);
   try {
     for await (const chunk of unpacked(source)) yield* batched(reader.read(chunk, false));
   } catch (error) {
@@ -183,16 +177,16 @@ function* batched(records: Iterable<InputRecord>): Generator<readonly InputRecor
 class ChunkReader {
   readonly #options: Omit<InputOptions, 'file'>;
   readonly #notify: Notify;
-  readonly #transcoder: Transcoder;
+  /** Made at the first chunk, which {@link unpacked} makes long enough for a byte order mark. */
+  #decoder: ChunkDecoder | null = null;
   #parser: Parser | null = null;
   #rest: Buffer = Buffer.alloc(0);
   /** The last consumed byte is a CR, so the next bytes can belong to the same line end. */
   #isAfterReturn = false;
 
-  constructor(transcoder: Transcoder, options: Omit<InputOptions, 'file'>, notify: Notify) {
+  constructor(options: Omit<InputOptions, 'file'>, notify: Notify) {
     this.#notify = notify;
     this.#options = options;
-    this.#transcoder = transcoder;
   }
 
   lastLine(): number {
@@ -200,7 +194,9 @@ class ChunkReader {
   }
 
   *read(chunk: Buffer, isLastChunk: boolean): Generator<InputRecord, void, void> {
-    const { utf8, fault } = this.#textOf(chunk, isLastChunk);
+    this.#decoder ??= new ChunkDecoder(chunk, this.#options.encoding);
+    const { text, fault } = this.#decoder.read(chunk, isLastChunk);
+    const utf8 = Buffer.from(text);
     const isLast = isLastChunk && fault === null;
     const all = this.#rest.length === 0 ? utf8 : Buffer.concat([this.#rest, utf8]);
     const start = this.#isAfterReturn ? restOfLineEnd(all, 0) : 0;
@@ -215,36 +211,17 @@ class ChunkReader {
     if (fault !== null) throw undecodable(this.lastLine(), fault, isLastChunk);
     if (this.#rest.length > RECORD_BYTES_MAX) throw tooLong(this.#parser?.line ?? 1);
   }
-
-  /** Without an encoding, the parser of JSON also gets the bytes that are not UTF-8. */
-  #textOf(chunk: Buffer, isLast: boolean): Transcoded {
-    const text = this.#transcoder.read(chunk, isLast);
-    if (text.undecoded === undefined || this.#options.encoding !== undefined) return text;
-    const parser =
-      this.#parser ?? parserFor(Buffer.concat([this.#rest, text.utf8]), false, this.#options, this.#notify);
-    return parser instanceof JsonParser ? { utf8: text.undecoded, fault: null } : text;
-  }
 }
 
 /** `isAtEnd`: the fault is in the last bytes of the input. */
 function undecodable(line: number, fault: string, isAtEnd: boolean): InputError {
-  const { message } =
-    fault === 'is not UTF-8' ? notUtf8(line) : { message: `line ${line} ${fault}. ${adviceFor(fault)}` };
+  const example = fault.includes('NUL') ? 'utf-16le' : 'windows-1252';
+  const end = isAtEnd ? ' The input ends in this line. Is the file complete?' : '';
   return new InputError(
     line,
-    isAtEnd ? `${message} The input ends in this line. Is the file complete?` : message,
+    `line ${line} ${fault}. Name the file's encoding with --encoding, such as --encoding ${example}, ` +
+      `or save the file as UTF-8.${end}`,
   );
-}
-
-function adviceFor(fault: string): string {
-  if (fault.endsWith('plain big5')) return 'For the characters of Hong Kong, give --encoding big5-hkscs.';
-  if (fault.startsWith('is UTF-8')) {
-    return (
-      'Leave out --encoding. If the file mixes two encodings, import each part separately. ' +
-      'If the line only looks like UTF-8, give --allow encoding.'
-    );
-  }
-  return "Save the file as UTF-8 text, or name the file's encoding with --encoding.";
 }
 
 /** Gives null until the text shows its format. A title such as `[Draft]` is no JSON. */
@@ -255,11 +232,11 @@ function parserFor(
   notify: Notify,
 ): Parser | null {
   const { format } = options;
-  if (format === 'json') return new JsonParser(options, notify);
+  if (format === 'json') return new JsonParser(options);
   if (format === 'csv' || TABLE_OPTIONS.some((name) => options[name] !== undefined))
     return new CsvParser(options, notify);
   const text = bytes.toString().trimStart();
   if (!isLast && /^(?:\[\s*[a-z]{0,4})?$/.test(text)) return null;
   const isJson = /^(?:\{|\[\s*(?:[[\]{"\d-]|true|false|null|$))/.test(text);
-  return isJson ? new JsonParser(options, notify) : new CsvParser(options, notify);
+  return isJson ? new JsonParser(options) : new CsvParser(options, notify);
 }

@@ -73,7 +73,7 @@ export function addMessageCommands(line: CommandLine): void {
       importName,
     )
     .option('--failed <file>', 'write the lines that are not stored to this file, to send them later')
-    .option('--encoding <name>', 'such as windows-1252; default: UTF-8, or UTF-16 if the file shows it')
+    .option('--encoding <name>', 'such as windows-1252; default: UTF-8; a byte order mark overrides it')
     .addOption(new Option('--format <format>', 'default: found from the content').choices(['json', 'csv']))
     .option('--separator <character>', 'between the columns of CSV; default: found from the content')
     .option(
@@ -82,7 +82,10 @@ export function addMessageCommands(line: CommandLine): void {
       wholeNumber(1, HEADER_LINES_MAX),
     )
     .addOption(
-      new Option('--quoting <kind>', 'none: a quote in CSV or TSV is plain text').choices(['double', 'none']),
+      new Option(
+        '--quoting <kind>',
+        "none: a quote in CSV or TSV is plain text; backslash: the text format of PostgreSQL's COPY",
+      ).choices(['double', 'none', 'backslash']),
     )
     .option(
       '--allow <kinds>',

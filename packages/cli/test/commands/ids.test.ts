@@ -77,7 +77,9 @@ it.each([
 it('sets and shows the id window', async () => {
   const { seriatim, asked } = await setUp();
   await seriatim('topic create t --id-window 2h');
-  expect((await seriatim('topic alter t --id-window 2h')).err).toMatch(/remembers ids and replies for 2 ?h/);
+  expect((await seriatim('topic alter t --id-window 2h --yes')).err).toMatch(
+    /remembers ids and replies for 2 ?h/,
+  );
   expect(asked).toMatchObject([
     { idWindowMs: 7_200_000 },
     { settings: [{ name: 'id_window_ms', value: 7_200_000 }] },

@@ -59,7 +59,7 @@ export const NODE_IN_MEMORY: Scenario<NodeInMemory> = {
     if (transport === undefined) throw new Error('the test broker has no transport');
     const spy = vi.spyOn(transports, 'grpcTransport').mockReturnValue(transport);
     onEnd(() => spy.mockRestore());
-    return { broker, env: { SERIATIM_ENDPOINTS: `127.0.0.1:${await freePortRange(1)}` } };
+    return { broker, env: { SERIATIM_ENDPOINTS: `127.0.0.1:${await freePortRange(1)}`, SERIATIM_YES: '1' } };
   },
   trials: {
     'route stats': {

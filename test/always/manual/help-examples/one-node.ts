@@ -224,7 +224,7 @@ export const ONE_NODE: Scenario<OneNode> = {
       cluster,
       clock: new TestingClient(address),
       consumers: [],
-      env: { SERIATIM_ENDPOINTS: address },
+      env: { SERIATIM_ENDPOINTS: address, SERIATIM_YES: '1' },
     };
     onEnd(async () => {
       await closeConsumers(node);

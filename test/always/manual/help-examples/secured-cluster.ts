@@ -92,7 +92,7 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
       async before(nodes) {
         const { cluster, env, token } = nodes;
         const terminal = { stdout: new Sink(), stderr: new Sink(), env: { ...env, SERIATIM_TOKEN: token } };
-        await run(['topic', 'delete', 'orders'], terminal);
+        await run(['topic', 'delete', 'orders', '--yes'], terminal);
         await until('the refusal is recorded', 30_000, async () => {
           return (await cluster.admin.audit.list({ who: 'billing' })).length > 0;
         });

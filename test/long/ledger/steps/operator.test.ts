@@ -93,7 +93,7 @@ test('an operator sees and corrects the state, and the audit log leaves it out',
     .poll(async () => JSON.stringify(await audit.list()), { timeout: 30_000 })
     .toContain('why=typo');
   expect(JSON.stringify(await audit.list())).not.toContain('state=');
-  await run('group set-state accounts ledger a --clear');
+  await run('group set-state accounts ledger a --clear --yes');
   expect(await subscriptions.state('accounts', 'ledger', 'a')).toBeUndefined();
 });
 
@@ -109,7 +109,7 @@ test.each([
   expect(await run(command)).toContain('keep or clear');
   expect(await run(`${command} --state keep`)).toContain('delivered again');
   expect(await subscriptions.state(topic, 'ledger', 'a')).toEqual(Buffer.from('second'));
-  expect(await run(`${command} --state clear`)).toContain('delivered again');
+  expect(await run(`${command} --state clear --yes`)).toContain('delivered again');
   expect(await subscriptions.state(topic, 'ledger', 'a')).toBeUndefined();
 });
 

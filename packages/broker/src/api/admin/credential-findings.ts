@@ -3,24 +3,37 @@ import { about } from '@seriatim/protocol/words';
 import { CERTIFICATE_MILLISECONDS, finding } from './findings.ts';
 import type { NodeReport } from './node-report.ts';
 
-/** The note comes early, because a new authority must reach every client. */
+/** The finding comes early, because a new authority must reach every client. */
 const AUTHORITY_MILLISECONDS = 90 * 86_400_000;
+/** As in cluster/prometheus/alerts.yml. */
+const RENEWAL_MILLISECONDS = 86_400_000;
 
 type Report = Pick<NodeReport, 'node' | 'authorityExpiresAt' | 'credentials'>;
 
-/** Says what expires soon, and how far a renewal has come. `nodes` also has the silent nodes. */
+/**
+ * Says what expires soon, and how far a renewal has come. The steps of a renewal are notes during
+ * its first day. `nodes` also has the silent nodes.
+ */
 export function credentialFindings(
   reports: readonly Report[],
   nodes: readonly number[],
   now: number,
-): Finding[] {
-  return [
+): { readonly findings: Finding[]; readonly notes: Finding[] } {
+  const strangers = strangerFindings(reports);
+  const findings = [
     ...reports.flatMap((report) => authorityFindings(report, now)),
     ...clientFindings(reports, now),
     ...reports.flatMap(refusalFindings),
-    ...secretFindings(reports, nodes),
+    ...strangers,
+  ];
+  const steps = [
+    ...(strangers.length === 0 ? secretFindings(reports, nodes) : []),
     ...adminTokenFindings(reports, nodes),
   ];
+  const isOverdue = reports.some(
+    ({ credentials }) => now - (credentials?.renewingSince ?? now) > RENEWAL_MILLISECONDS,
+  );
+  return isOverdue ? { findings: [...findings, ...steps], notes: [] } : { findings, notes: steps };
 }
 
 function authorityFindings({ node, authorityExpiresAt }: Report, now: number): Finding[] {
@@ -52,10 +65,13 @@ function refusalFindings({ node, credentials }: Report): Finding[] {
   );
 }
 
-function secretFindings(reports: readonly Report[], nodes: readonly number[]): Finding[] {
-  const known = reports
+const secretsOf = (reports: readonly Report[]): { node: number; secrets: readonly string[] }[] =>
+  reports
     .map(({ node, credentials }) => ({ node, secrets: credentials?.secrets ?? [] }))
     .filter(({ secrets }) => secrets.length > 0);
+
+function strangerFindings(reports: readonly Report[]): Finding[] {
+  const known = secretsOf(reports);
   for (const { node, secrets } of known) {
     const stranger = known.find((other) => !other.secrets.some((one) => secrets.includes(one)));
     if (stranger === undefined) continue;
@@ -68,6 +84,11 @@ function secretFindings(reports: readonly Report[], nodes: readonly number[]): F
       ),
     ];
   }
+  return [];
+}
+
+function secretFindings(reports: readonly Report[], nodes: readonly number[]): Finding[] {
+  const known = secretsOf(reports);
   const first = known.find(({ secrets }) => secrets.length > 1);
   if (first === undefined) return [];
   const warnings = renameWarnings(reports, 'clusterSecretFile');

@@ -29,7 +29,7 @@ import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 import { placementFindings } from './placement-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
-import { stallFindings } from './stall-findings.ts';
+import { isLasting, stallFindings } from './stall-findings.ts';
 import {
   type ReportedSubscription,
   subscriptionFindings,
@@ -49,7 +49,10 @@ const NO_FIGURES: SubscriptionFigures = {
   causes: [],
 };
 
-/** Puts the reports of the nodes together. `fullTopics` has the topics that are nearly full. */
+/**
+ * Puts the reports of the nodes together. What has an alert is a finding, and the rest is a note.
+ * `fullTopics` has the topics that are nearly full.
+ */
 export function overviewOf(
   state: MetaState,
   reports: readonly NodeReport[],
@@ -107,7 +110,7 @@ export function overviewOf(
       ...leftOutboxFindings(record, led, state),
     ];
     const overdue = Math.max(...partitions.map(({ shard }) => led.get(shard)?.timerOverdueMs ?? 0));
-    notes.push(...timerFindings(record, overdue));
+    found.push(...timerFindings(record, overdue));
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {
       const isPartial = summary.silentPartitions > 0 || overlapping.has(subscription);
       const one = Object.assign({ topic, name, paused, isPartial }, figures.get(subscription) ?? NO_FIGURES);
@@ -126,15 +129,27 @@ export function overviewOf(
     findings.push(...found.map((one) => ({ ...one, topic })));
     return summary;
   });
-  findings.sort((a, b) => Number(b.critical) - Number(a.critical));
-  // Scripts take any finding for a fault, but an ordinary import can cause a stall.
-  notes.push(...reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls)));
-  notes.push(...reports.flatMap((report) => memoryFindings(report, state)));
-  notes.push(...backupFindings(state.backups, timeMs));
+  for (const { node, stalls = [] } of reports) {
+    findings.push(...stallFindings(node, stalls.filter(isLasting)));
+    notes.push(
+      ...stallFindings(
+        node,
+        stalls.filter((one) => !isLasting(one)),
+      ),
+    );
+  }
+  findings.push(...reports.flatMap((report) => memoryFindings(report, state)));
+  findings.push(...backupFindings(state.backups, timeMs));
   const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
-  notes.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
-  const nodeIds = nodes.map(({ id }) => id);
-  notes.push(...credentialFindings(reports, nodeIds, timeMs));
+  findings.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
+  const credentials = credentialFindings(
+    reports,
+    nodes.map(({ id }) => id),
+    timeMs,
+  );
+  findings.push(...credentials.findings);
+  notes.push(...credentials.notes);
+  findings.sort((a, b) => Number(b.critical) - Number(a.critical));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes, retryingCauses };
 }
 

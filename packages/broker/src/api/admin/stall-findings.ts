@@ -3,8 +3,11 @@ import { about, count } from '@seriatim/protocol/words';
 import { RECENT_STALLS_MILLISECONDS, type RecentStalls, type StallKind } from '../../contracts/stalls.ts';
 import { finding } from './findings.ts';
 
-/** The recent stalls of one kind get a note if they took this long together. */
+/** The recent stalls of one kind are reported if they took this long together. */
 const STALLED_MILLISECONDS = 2_000;
+
+/** The part of a node's time, as in cluster/prometheus/alerts.yml. */
+const LASTING_PART = 0.05;
 
 const WORDS: Readonly<Record<StallKind, readonly [cause: string, advice: string]>> = {
   'no-cpu': [
@@ -50,3 +53,7 @@ export function stallFindings(node: number, stalls: readonly RecentStalls[]): Fi
       return finding(23, `${problem} ${length}`, advice);
     });
 }
+
+/** An ordinary import can cause a stall, so only stalls that go on are a problem. */
+export const isLasting = ({ milliseconds }: RecentStalls): boolean =>
+  milliseconds > LASTING_PART * RECENT_STALLS_MILLISECONDS;

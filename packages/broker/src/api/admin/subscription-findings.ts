@@ -20,7 +20,7 @@ export interface ReportedSubscription
 }
 
 export function* subscriptionFindings(one: ReportedSubscription): Generator<Finding> {
-  const { topic, name, groupsParked, groupsRetrying = 0, parkedMessages, lost, stuck } = one;
+  const { topic, name, groupsParked, groupsRetrying = 0, parkedMessages, lost, stuck, deadLetterCause } = one;
   if (groupsParked > 0) {
     yield finding(
       7,
@@ -43,13 +43,6 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
       'Its handler may hang. Restart that consumer, and set handlerTimeout. If handlers need that long, raise the lease time of the subscription.',
     );
   }
-  yield* backlogFindings(one);
-  if (!one.paused) yield* waitingGroupFindings(one);
-}
-
-/** Dead letters and young retries. Scripts take any finding for a fault, so these are notes. */
-export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding> {
-  const { topic, name, deadLetterCause, failuresMax = 0, groupsRetrying = 0 } = one;
   if (deadLetterCause !== undefined) {
     yield finding(
       30,
@@ -57,6 +50,13 @@ export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding
       'Fix the cause. If all messages fail, pause the subscription meanwhile.',
     );
   }
+  yield* backlogFindings(one);
+  if (!one.paused) yield* waitingGroupFindings(one);
+}
+
+/** Young retries have no alert: a short outage of a partner is no fault. */
+export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding> {
+  const { failuresMax = 0, groupsRetrying = 0 } = one;
   const age = one.oldest?.retrying ?? 0;
   if (groupsRetrying === 0 || isOld(age)) return;
   if (failuresMax >= NOTED_FAILURES || age >= NOTED_MILLISECONDS) yield retryingFinding(one);

@@ -19,12 +19,13 @@ test.each<[string, (Partial<CredentialReport> | undefined)[], string[]]>([
   ['an earlier release', [CHANGING, undefined], ['not confirmed by node 2']],
   ['an early rename', [{ secrets: ['b'] }, {}], ['Nodes 1 and 2 share no cluster secret']],
   ['one next admin token', [{ hasNextAdminToken: true }, {}], ['except node 2']],
-])('the notes for %s', (_name, parts, expected) => {
+])('says what to do for %s', (_name, parts, expected) => {
   const reports = parts.map((part, at) => ({
     node: (at + 1) as NodeId,
     credentials: part && { ...CALM, ...part },
   }));
-  const problems = credentialFindings(reports, [1, 2], 0).map(({ problem }) => problem);
+  const { findings, notes } = credentialFindings(reports, [1, 2], 0);
+  const problems = [...findings, ...notes].map(({ problem }) => problem);
   expect(problems).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
 
@@ -44,4 +45,19 @@ test.each([
     expect(text).not.toMatch(/All nodes accept|rename the \.next file/);
   }
   expect(notes([], ['tls'])).toContain(`rename the .next file to the ${setting}`);
+});
+
+test.each<[string, Partial<CredentialReport>, number, number]>([
+  ['a certificate that expires', shop(3), 1, 0],
+  ['bad files', { refused: ['tls'] }, 1, 0],
+  ['another secret', { secrets: ['b'] }, 1, 0],
+  ['a renewal of one day', { ...CHANGING, renewingSince: -86_400_000 }, 0, 1],
+  ['a longer renewal', { ...CHANGING, renewingSince: -86_400_001 }, 1, 0],
+])('tells findings from notes: %s', (_name, part, ...counts) => {
+  const reports = [{ ...CALM, ...part }, CALM].map((credentials, at) => ({
+    node: (at + 1) as NodeId,
+    credentials,
+  }));
+  const { findings, notes } = credentialFindings(reports, [1, 2], 0);
+  expect([findings.length, notes.length]).toEqual(counts);
 });

@@ -4,7 +4,7 @@ import { overviewOf } from '../../../src/api/admin/overview.ts';
 import { FakeMetaShard, registerNodes, topicCommand } from '../../meta/fakes.ts';
 import { createCommand } from '../../meta/subscription-command.ts';
 
-it('gives one note, and no finding, for a subscription that holds many ids', () => {
+it('gives one finding for a subscription that holds many ids', () => {
   const meta = new FakeMetaShard(3);
   registerNodes(meta, 3);
   meta.apply(topicCommand('t', 2, 3));
@@ -19,11 +19,11 @@ it('gives one note, and no finding, for a subscription that holds many ids', () 
     return overviewOf(state, [{ node: 1, partitions, subscriptions: [] } as never], 1, 0);
   };
   const [few, many] = [overviewAt(0.09, 0.09), overviewAt(0.5, 0.2)];
-  expect(few.notes).toEqual([]);
-  expect(many.notes).toMatchObject([
+  expect(few.findings.filter(({ runbook }) => runbook === 24)).toEqual([]);
+  expect(many.findings.filter(({ runbook }) => runbook === 24)).toMatchObject([
     { runbook: 24, topic: 't', problem: expect.stringMatching(/s of t .* 50 %/) },
   ]);
-  expect(many.findings).toEqual(few.findings);
+  expect(many.notes).toEqual([]);
 });
 
 it('warns from 80,000 producer names on', () => {

@@ -93,21 +93,23 @@ test('names the stalls of a node, also those of a kind that only a later release
   ]);
 });
 
-test('has no finding for a stall, because the doctor of each release exits with 1 for a finding', () => {
+test('has a note for a short stall, and a finding for stalls that go on', () => {
   const stalls = [{ kind: 'no-cpu', count: 1, milliseconds: 3_000, longestMilliseconds: 3_000 }];
   const { findings, notes } = overviewWith(2, 1, { stalls });
   expect(notes).toHaveLength(1);
   expect(findings).toEqual(overviewWith(2, 1).findings);
+  const lasting = overviewWith(2, 1, { stalls: stalls.map((one) => ({ ...one, milliseconds: 15_001 })) });
+  expect([lasting.notes, lasting.findings.filter(({ runbook }) => runbook === 23).length]).toEqual([[], 1]);
 });
 
 test.each([
   [90, []],
   [89, ['The certificate authority of node 1 expires in 89 days.']],
   [0, ['The certificate authority of node 1 has expired.']],
-])('has at most a note for an authority with %i days left', (days, problems) => {
+])('says whether an authority needs a renewal with %i days left', (days, problems) => {
   const { findings, notes } = overviewWith(2, 1, { authorityExpiresAt: days * 86_400_000 });
-  expect(notes.map(({ problem }) => problem)).toEqual(problems);
-  expect(findings).toEqual(overviewWith(2, 1).findings);
+  expect(findings.filter(({ runbook }) => runbook === 15).map(({ problem }) => problem)).toEqual(problems);
+  expect(notes).toEqual([]);
 });
 
 const HOUR = 3_600_000;
@@ -166,10 +168,13 @@ test('keeps each kind of finding, and a cause of each subscription, when it cuts
   expect(fairCauses(causes, 2)).toEqual([causes[3], causes[0]]);
 });
 
-test('notes dead letters, and retries whose age is unknown', () => {
-  const { notes } = troublesWith({ failuresMax: 3, groupsRetrying: 2 }, { deadLetterCause: 'HTTP 400' });
-  expect(notes.map(({ problem }) => problem)).toEqual([
+test('has a finding for dead letters, and a note for retries whose age is unknown', () => {
+  const { findings, notes } = troublesWith(
+    { failuresMax: 3, groupsRetrying: 2 },
+    { deadLetterCause: 'HTTP 400' },
+  );
+  expect(findings.map(({ problem }) => problem)).toContainEqual(
     expect.stringContaining('dead-letter topic. One cause is "HTTP 400"'),
-    'Subscription s of t has 2 retrying groups.',
-  ]);
+  );
+  expect(notes.map(({ problem }) => problem)).toEqual(['Subscription s of t has 2 retrying groups.']);
 });

@@ -25,22 +25,22 @@ function cluster() {
     metrics,
     schedule: (location: string, at: number, every: number) => note(location, at, every * MINUTE, false),
     succeed: (location: string, at: number) => note(location, at, null, true),
-    notes: (at: number) =>
-      overviewOf(state, [], 1, at * MINUTE).notes.filter(({ runbook }) => runbook === 32),
+    findings: (at: number) =>
+      overviewOf(state, [], 1, at * MINUTE).findings.filter(({ runbook }) => runbook === 32),
   };
 }
 
 it('a backup is overdue after 1.5 intervals and 10 minutes, until the next success', () => {
-  const { metrics, notes, schedule, succeed } = cluster();
+  const { metrics, findings, schedule, succeed } = cluster();
   schedule('/a', 0, 60);
   succeed('/a', 20);
-  expect([metrics(120), notes(120)]).toEqual([{ last: { '/a': 20 }, overdue: { '/a': 0 } }, []]);
+  expect([metrics(120), findings(120)]).toEqual([{ last: { '/a': 20 }, overdue: { '/a': 0 } }, []]);
   expect(metrics(121).overdue).toEqual({ '/a': 1 });
-  expect(notes(140)).toMatchObject([
+  expect(findings(140)).toMatchObject([
     { problem: 'No backup to /a has succeeded for 2 hours. The interval is 1 hour.' },
   ]);
   succeed('/a', 140);
-  expect(notes(140)).toEqual([]);
+  expect(findings(140)).toEqual([]);
 });
 
 it('neither new attempts nor backups to other locations hide a schedule that never succeeds', () => {
@@ -51,10 +51,10 @@ it('neither new attempts nor backups to other locations hide a schedule that nev
 });
 
 it('backups by hand are never overdue, and only the last one is remembered', () => {
-  const { metrics, notes, succeed } = cluster();
+  const { metrics, findings, succeed } = cluster();
   succeed('/wrong-clock', 1e6);
   for (let day = 1; day <= 20; day++) succeed(`/${day}`, day);
-  expect([metrics(1e7), notes(1e7)]).toEqual([{ last: { '/20': 20 }, overdue: {} }, []]);
+  expect([metrics(1e7), findings(1e7)]).toEqual([{ last: { '/20': 20 }, overdue: {} }, []]);
 });
 
 it('an expectation can end, and a new one counts from its start', () => {
@@ -86,13 +86,13 @@ it('an image keeps the expectation, and a restore ends it with a note', () => {
 });
 
 it('a success that a wrong clock has put far into the future hides no missing backup', () => {
-  const { metrics, notes, schedule, succeed } = cluster();
+  const { metrics, findings, schedule, succeed } = cluster();
   schedule('/a', 0, 60);
   succeed('/a', 1e6);
   expect(metrics(200).overdue?.['/a']).toBeGreaterThan(0);
-  expect(notes(200)).toMatchObject([{ problem: expect.stringContaining('A clock was wrong') }]);
+  expect(findings(200)).toMatchObject([{ problem: expect.stringContaining('A clock was wrong') }]);
   succeed('/a', 201);
-  expect([metrics(200).overdue, notes(200)]).toEqual([{ '/a': 0 }, []]);
+  expect([metrics(200).overdue, findings(200)]).toEqual([{ '/a': 0 }, []]);
 });
 
 it('a report wakes nobody who watches the topics and nodes', () => {

@@ -113,7 +113,7 @@ describe('a command that destroys data', () => {
   it.each([
     ['topic alter t --retention 1h', LOWERS + REMOVAL],
     ['topic alter t --retention-bytes 1MB', LOWERS + REMOVAL],
-    ['topic alter t --id-window 1m', 'Topic t forgets the ids and replies that are older than 1 min.\n'],
+    ['topic alter t --id-window 1m', 'Topic t forgets the ids and replies that are older than 1 minute.\n'],
     ['topic delete t', 'This deletes topic t with 1,500 messages and all its subscriptions.\n'],
     [
       'topic delete ledger',

@@ -532,7 +532,7 @@ describe('seriatim group', () => {
   it('replaces the head by the bytes of a file', async () => {
     const file = join(directory, 'new');
     writeFileSync(file, Uint8Array.of(0xff, 0, 0x0a));
-    expect((await seriatim('group', 'resolve', 't', 's', 'g', '--replace', file)).code).toBe(0);
+    expect((await seriatim('group', 'resolve', 't', 's', 'g', '--replace', file, '--raw')).code).toBe(0);
     const replacement = { messageGroup: 'g', value: Buffer.of(0xff, 0, 0x0a) };
     expect(requests()[0]).toMatchObject({ resolution: 3, replacement });
     const missing = await seriatim('group', 'resolve', 't', 's', 'g', '--replace', join(directory, 'none'));

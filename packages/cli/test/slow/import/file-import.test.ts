@@ -150,7 +150,7 @@ it('says once which line is the header, if it skips text above it', async () => 
 });
 
 it('stores a last row that may be cut off, and warns once in each kind of run', async () => {
-  const text = 'g,amount,currency\na,250.00,EUR\nb,13';
+  const text = 'g,amount\na,250.00\nb,13';
   writeFileSync(file, text);
   pipe().end(text);
   const warned = {
@@ -160,10 +160,10 @@ it('stores a last row that may be cut off, and warns once in each kind of run', 
   };
   expect(await produce('--dry-run')).toMatchObject({ ...warned, messages: 2 });
   expect(await produce('--file', '-')).toMatchObject({ ...warned, acknowledged: 2 });
-  expect(stored()).toContain('{"g":"b","amount":"13","currency":""}');
+  expect(stored()).toContain('{"g":"b","amount":"13"}');
   expect(await produce('--resume', 'cut')).toMatchObject({ ...warned, acknowledged: 2 });
   expect(await produce('--resume', 'cut')).toMatchObject({ ...warned, skipped: 2 });
-  appendFileSync(file, '00.00,EUR\n');
+  appendFileSync(file, '00.00\n');
   const completed = await produce('--resume', 'cut');
   expect(completed).toMatchObject({ code: 1, err: expect.stringMatching(/line 3: .* group b differ/) });
   expect(completed).not.toHaveProperty('warnings');
@@ -393,11 +393,11 @@ describe('--resume', () => {
     expect(await resume('--group-field', 'n')).toMatchObject({ code: 1, sent: 0, err });
   });
 
-  it('warns if one group is gone and another is new, as with another --encoding', async () => {
+  it('fails if one group is gone and another is new, as with another --encoding', async () => {
     writeFileSync(file, '{"g":"a"}\n{"g":"\xe8"}\n', 'latin1');
     await resume('--encoding', 'windows-1252');
-    const err = expect.stringMatching(/^warning: .* group è, which this input lacks/);
-    expect(await resume('--encoding', 'windows-1250')).toMatchObject({ code: 0, err });
+    const err = expect.stringMatching(/group è, which this input lacks/);
+    expect(await resume('--encoding', 'windows-1250')).toMatchObject({ code: 1, sent: 0, err });
   });
 
   it('does not advise the same command if an option is missing', async () => {
@@ -419,14 +419,20 @@ describe('--resume', () => {
     expectStored(corrected);
   });
 
-  it('warns if it cannot read the stored lines', async () => {
+  it.each(['file', 'pipe'])('skips no line of a %s that it cannot compare, unless told so', async (kind) => {
     save(linesOf(5));
     await resume();
     broker.fetch = () => {
       throw new RefusalError('PERMISSION_DENIED', 'no');
     };
-    const warning = expect.stringMatching(/^warning: 5 skipped lines .* no right to read/);
-    expect(await resume()).toMatchObject({ code: 0, skipped: 5, uncompared: 5, err: warning });
+    const other = ['{"g":"g0","n":"never stored"}', '{"g":"g0","n":"later"}'];
+    save(other);
+    pipe().end(textOf(other));
+    const err = expect.stringMatching(/can't be compared .* no right to read.*--allow uncompared/s);
+    expect(await resume('--file', kind === 'pipe' ? '-' : file)).toMatchObject({ code: 1, sent: 0, err });
+    save(linesOf(5));
+    expect(await resume('--allow', 'uncompared')).toMatchObject({ code: 0, skipped: 5, uncompared: 5 });
+    expectStored(linesOf(5));
   });
 
   it('warns if it stores new groups, and has no right to look for those of earlier runs', async () => {

@@ -2,10 +2,9 @@ import { Buffer } from 'node:buffer';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassThrough, Readable } from 'node:stream';
-import { setTimeout } from 'node:timers/promises';
+import { PassThrough } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { GUESSES, type Guess, type Notify, RECORD_BYTES_MAX } from '../../../src/input/parser.ts';
 import { Input, InputError, type InputOptions, recordsOf } from '../../../src/input/records.ts';
 import { UsageError } from '../../../src/options/usage.ts';
@@ -106,31 +105,6 @@ describe('JSON', () => {
     await expectRecords(`[${line}]`, [[1, 'a', '{"id":"a","t":"} \\" \\\\","x":1.10}']]);
   });
 
-  it.each<[string, string[], string[], Options?]>([
-    ['Latin-1', ['{"id":"a","t":"M\xfcller"}', ' {"\xe9":"\xa0\xe9", "id":"b"}\t'], ['a', 'b']],
-    ['a group in UTF-8', ['{"id":"a"}', '{"id":"\xc3\xa4","t":"\xc3"}'], ['a', 'ä']],
-    ['arrays as records', ['["a","\xfc"]', '["b","\xff"]'], ['a', 'b'], { groupField: '0' }],
-  ])('keeps lines with other bytes than UTF-8, and says so once: %s', async (_, lines, groups, options) => {
-    const inputs = [raw(`${lines.join('\n')}\n`), raw(lines.join('\r\n')), gzipSync(raw(lines.join('\n')))];
-    for (const chunks of inputs.flatMap(cuts)) {
-      const notes: string[] = [];
-      const records = [];
-      const batches = recordsOf(Readable.from(chunks), { groupField: 'id', ...options }, (text) => {
-        notes.push(text);
-      });
-      for await (const batch of batches) records.push(...batch);
-      expect(records).toEqual(
-        lines.map((line, at) => ({ line: at + 1, group: groups[at], value: raw(line) })),
-      );
-      expect(notes).toEqual([expect.stringMatching(/^warning: line \d .*Such lines keep their bytes/)]);
-    }
-  });
-
-  it('refuses other bytes in a value if the encoding is given as UTF-8', async () => {
-    const { error } = await read([raw('{"id":"a","t":"\xfc"}\n')], { encoding: 'utf-8' });
-    expect(error?.message).toContain('line 1 is not UTF-8');
-  });
-
   it.each(['17', '-4', '9007199254740993', '1.0', '1e3', '-0', '1.00000000000000000001', '1e999'])(
     'takes the number %s as it is written',
     (number) => {
@@ -171,6 +145,12 @@ describe('JSON', () => {
     [raw(`[${B},\n{"id":"a","t":"\xfc"}]`), 1, 2, 'line 2 is not UTF-8'],
     [raw(`${B}\n{"\xecd":"a"}\n`), 1, 2, 'line 2 is not UTF-8'],
     [raw(`${B}\n\xa0\n`), 1, 2, 'line 2 is not UTF-8'],
+    [raw(`${B}\n{"id":"a","t":"\xfc"}\n`), 1, 2, 'line 2 is not UTF-8'],
+    [Buffer.from(`${B}\n`, 'utf16le'), 0, 1, 'such as --encoding utf-16le'],
+    [`{"id":"key"}\t${A}\n`, 0, 1, 'line 1 has a key, a tab and a JSON value'],
+    [`${A}\n{"id":"key"}\tnull\n`, 1, 2, 'line 2 has a key, a tab and a JSON value'],
+    [`id\t${A}\nb\t${B}\n`, 0, 1, 'line 1 has a key, a tab and a JSON value'],
+    [String.raw`{"id":"a","t":"5\\" disk"}`, 0, 1, "PostgreSQL's COPY doubles"],
     [`${A}\n{"id":\n${TWO}`, 1, 2, 'line 2 is not JSON'],
     [`${A}\n{"id":"a\n${TWO}`, 1, 2, 'line 2 is not JSON'],
     [`${A}\n{"id":"a"`, 1, 2, 'line 2 is not JSON'],
@@ -189,7 +169,7 @@ describe('JSON', () => {
     ['{"id":1.2345678901234568e+18}', 0, 1, 'rounded'],
     [raw('PK\x03\x04\x14\0'), 0, 1, 'a zip archive, or a workbook'],
     [raw('\x28\xb5\x2f\xfd\0'), 0, 1, 'zstd'],
-    [raw('\x7fELF\x02\0'), 0, 1, 'is not text'],
+    [raw('\x7fELF\x02\0'), 0, 1, 'it has a NUL character'],
   ])('refuses with the line and the cause (%#)', expectRefusal);
 
   it('refuses gzip that goes on after its padding', async () => {
@@ -261,6 +241,7 @@ describe('CSV', () => {
     ['id,n,m\na,1\n', 'a', '{"id":"a","n":"1","m":""}'],
     ['id\tn\na\t"Best" one\n', 'a', '{"id":"a","n":"\\"Best\\" one"}'],
     [',id,n,n,n_4\n0,a,1,2,3\n', 'a', '{"column_1":"0","id":"a","n":"1","n_4_":"2","n_4":"3"}'],
+    ['id,n\na,C:\\new\n', 'a', '{"id":"a","n":"C:\\\\new"}'],
     ['id,n\na,x|id|y\n', 'a', '{"id":"a","n":"x|id|y"}'],
     ['id\tn\na\tx,id,y\n', 'a', '{"id":"a","n":"x,id,y"}'],
     ['id,n\na,"x;id;y"\n', 'a', '{"id":"a","n":"x;id;y"}'],
@@ -341,6 +322,30 @@ describe('CSV', () => {
     }
   });
 
+  it("reads the text format of PostgreSQL's COPY", () =>
+    expectRecords(
+      'id\tn\tm\nSHOP\\\\bob\t"1\\n2\\t\\\\n\t\\N\na\t\\\\N\t\n',
+      [
+        [2, 'SHOP\\bob', JSON.stringify({ id: 'SHOP\\bob', n: '"1\n2\t\\n', m: null })],
+        [3, 'a', JSON.stringify({ id: 'a', n: '\\N', m: '' })],
+      ],
+      { quoting: 'backslash' },
+    ));
+
+  it.each<[string, string, Options]>([
+    ['id\tn\na\t\\N\n', 'give --quoting backslash', {}],
+    ['id,n\na,\\N\n', 'give --quoting backslash', {}],
+    ['id\tn\na\tx\\ny\n', 'give --quoting backslash', { quoting: 'none' }],
+    ['id\tn\n\\N\t1\n', 'line 2 has no group', { quoting: 'backslash' }],
+    ['id,n,m\na,x\\,y\n', "can't read", { quoting: 'backslash' }],
+  ])('refuses the backslash in %j', async (input, text, options) => {
+    const { records, error } = await read([Buffer.from(input)], options);
+    expect([records, error?.message]).toEqual([[], expect.stringContaining(text)]);
+  });
+
+  it('reads lines with a key, a tab and a value below a header', () =>
+    expectRecords(`id\tvalue\nk\t${B}\n`, [[2, 'k', JSON.stringify({ id: 'k', value: B })]]));
+
   it('reads quotes as the user says', async () => {
     const input = 'id\tn\na\t"x\nb\t2"\n';
     await expectRecords(input, [[2, 'a', '{"id":"a","n":"x\\nb\\t2"}']], { quoting: 'double' });
@@ -387,7 +392,6 @@ describe('input that is cut off', () => {
   });
 
   it.each([
-    ['id,n,m\na,1,x\nb,13', ['a', 'b'], ['line 3 has no line end, and only 2 of 3 cells']],
     ['id,n\na,1\nb,13', ['a', 'b'], ['line 3 has no line end. If the input is cut off, its last cell 13 ']],
     ['id,amo', [], ['line 1 has no line end']],
     ['id,n,m\na,1\n', ['a'], []],
@@ -399,7 +403,7 @@ describe('input that is cut off', () => {
     expectGroups(input, groups, notes),
   );
 
-  it.each([`${A}\n{"id":"b","n":13`, 'id,n\na,"13', raw('id,n\na,\xe2\x82')])(
+  it.each([`${A}\n{"id":"b","n":13`, 'id,n\na,"13', 'id,n,m\na,1,x\nb,13', raw('id,n\na,\xe2\x82')])(
     'is named as the likely cause of a refusal (%#)',
     async (input) => {
       expect((await read([Buffer.from(input)])).error?.message).toContain('Is the file complete?');
@@ -409,18 +413,8 @@ describe('input that is cut off', () => {
 
 describe('a guess', () => {
   it.each([
-    ['id,role\nid,admin\nbob,guest\nID,guest\n', ['id', 'bob', 'ID'], ['give --header-line 2']],
-    ['n,id\n1,ann\n2,id\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
-    ['id,2023,2024\nid,5,6\n', ['id'], ['warning: line 2 is read as a record']],
-    ['id,amount\nann,100\nid,2024\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
-    ['id;Main\nid;2024\nacc-1;5\n', ['id', 'acc-1'], ['give --header-line 2']],
-    ['id\nann\nid\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
     ['id,n\nShell,100\nTotal,70\n', ['Shell', 'Total'], []],
-    ['id,n\nShell,100\nTotal,100\nBP,50\n', ['Shell', 'Total', 'BP'], ['warning: line 3']],
-    ['n,id\n1,Shell\n2,BP\n3,Total\n', ['Shell', 'BP', 'Total'], ['might be a row of totals']],
     ['id,n,m\nShell,1,NL\nBP,5,GB\nTotal,7,FR\n', ['Shell', 'BP', 'Total'], []],
-    ['id,n,m\nShell,1,7\nBP,5,8\nTotal,6,9\n', ['Shell', 'BP', 'Total'], ['warning: line 4']],
-    ['id,n,m\na,0.33,x\nb,0.33,y\nSum,0.7,\n', ['a', 'b', 'Sum'], ['warning: line 4']],
   ])('does not refuse the valid file %j', (input, groups, notes) => expectGroups(input, groups, notes));
 
   it.each<[Guess, string | Buffer, string[], Options?]>([
@@ -437,7 +431,15 @@ describe('a guess', () => {
     ['rounded', '{"id":1.5e+15}\n', ['1.5e+15']],
     ['quotes', 'id,n\n "a",1\n', ['"a"']],
     ['line-ends', 'id,n\na,1\rb,2\n', ['a', 'b']],
-    ['encoding', raw('id\n\xc3\xa9\n'), ['Ã©'], { encoding: 'windows-1252' }],
+    ['backslashes', 'id\tn\nC:\\new\t1\n', ['C:\\new']],
+    ['headers', 'id,role\nid,admin\nbob,guest\nID,guest\n', ['id', 'bob', 'ID']],
+    ['headers', 'n,id\n1,ann\n2,id\n', ['ann', 'id']],
+    ['headers', 'id,2023,2024\nid,5,6\n', ['id']],
+    ['headers', 'id;Main\nid;2024\nacc-1;5\n', ['id', 'acc-1']],
+    ['headers', 'id\nann\nid\n', ['ann', 'id']],
+    ['totals', 'id,n\nShell,100\nTotal,100\nBP,50\n', ['Shell', 'Total', 'BP']],
+    ['totals', 'id,n,m\nShell,1,7\nBP,5,8\nTotal,6,9\n', ['Shell', 'BP', 'Total']],
+    ['totals', 'id,n,m\na,0.33,x\nb,0.33,y\nSum,0.7,\n', ['a', 'b', 'Sum']],
   ])('is overridden by the option that its refusal names: %s (%#)', async (guess, input, groups, options) => {
     const allow = GUESSES.filter((other) => other !== guess);
     const { error } = await read([Buffer.from(input)], { ...options, allow });
@@ -457,12 +459,11 @@ describe('a guess', () => {
   });
 });
 
-describe('an encoding that Node knows only in part', () => {
+describe('an encoding with several bytes for a character', () => {
   it.each([
     ['euc-kr', '\x8c\x63\xb9\xe6\x81\x41\xc6\x52\xa2\xe6', '똠방갂힣€'],
     ['CP949', '\x8c\x63', '똠'],
-    ['euc-kr', '\xc9\xa1\xb0\xa1', '\ue000가'],
-    ['big5-hkscs', '\x9d\xef\x87\x45\x88\x62\xa4\x40\xf9\xfe', '嘅\u{27267}\xca\u0304一▓'],
+    ['big5-hkscs', '\x9d\xef\x87\x45\x88\x62\xa4\x40', '嘅\u{27267}\xca\u0304一'],
   ])('is read whole: %s (%#)', (encoding, bytes, group) =>
     expectGroups(raw(`id\n${bytes}\n`), [group], [], { encoding }),
   );
@@ -479,9 +480,7 @@ describe('an encoding that Node knows only in part', () => {
     ['euc-kr', '\x8c\n', 'line 2 is not euc-kr'],
     ['euc-kr', '\x8c', 'line 2 is not euc-kr'],
     ['euc-kr', '\xc7\x41\n', 'line 2 is not euc-kr'],
-    ['euc-kr', '\xed\x95\x9c\xea\xb8\x80\n', 'line 2 is UTF-8, and not euc-kr'],
-    ['big5-hkscs', '\x81\x40\n', 'line 2 is not big5-hkscs'],
-    ['big5', '\x9d\xef\n', 'give --encoding big5-hkscs'],
+    ['big5-hkscs', '\x81\x40\n', 'line 2 is not big5'],
   ])('refuses other bytes: %s (%#)', async (encoding, bytes, text) => {
     expect((await read([raw(`id\n${bytes}`)], { encoding })).error?.message).toContain(text);
   });
@@ -548,16 +547,6 @@ describe('Input', () => {
     await expect(new Input({ file: `${file}x`, groupField: 'id' }).batches().next()).rejects.toThrow(
       'ENOENT',
     );
-  });
-
-  it('rejects for a missing file, also if its decoder is slow to load', async () => {
-    vi.doMock('iconv-lite', async (original) => {
-      await setTimeout(50);
-      return original();
-    });
-    onTestFinished(() => vi.doUnmock('iconv-lite'));
-    const input = new Input({ file: join(tmpdir(), 'no', 'such.csv'), groupField: 'id', encoding: 'euc-kr' });
-    await expect(input.batches().next()).rejects.toThrow('ENOENT');
   });
 
   it('does not know the size of standard input', () => {

@@ -81,7 +81,8 @@ test('a short follower stops only what adds to its heavy use, until it has memor
     expect(await send('mail', { group: 'g1', value: 'replaces', timers: timer('t1') })).toBe('stored');
     expect(await cluster.admin.timers.cancel('mail', 'g1', 't2')).toBe(true);
     expect(await send('quiet', FURTHER)).toBe('stored');
-    expect((await cluster.admin.cluster.overview()).notes).toMatchObject([{ runbook: 26, topic: 'mail' }]);
+    const { findings } = await cluster.admin.cluster.overview();
+    expect(findings.filter(({ runbook }) => runbook === 26)).toMatchObject([{ topic: 'mail' }]);
     await press('calm');
     expect(await send('mail', FURTHER)).toBe('stored');
   }));
