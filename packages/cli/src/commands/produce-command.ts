@@ -32,6 +32,8 @@ export async function produce(terminal: Terminal, options: ProduceOptions): Prom
   if (isLater && file !== undefined) throw new UsageError('--after and --at work only without --file');
   if (options.id !== undefined && file !== undefined)
     throw new UsageError('--id works only without --file; to repeat an import, use --resume');
+  if (options.key !== undefined && file !== undefined)
+    throw new UsageError('--key works only without --file');
   if (file !== undefined && groupField !== undefined && (group ?? value) === undefined) {
     return produceFile(terminal, { ...options, file, groupField });
   }

@@ -1,8 +1,6 @@
 /** Makes texts safe for a terminal, and breaks them into lines. */
-import { reasonInOneLine } from '@seriatim/protocol/words';
+import { escapeControls, reasonInOneLine } from '@seriatim/protocol/words';
 import { eastAsianWidth } from 'get-east-asian-width';
-
-const CONTROL = /[\p{Cc}\p{Bidi_Control}]/gu;
 
 /** Characters that show nothing or look like a space. The wide space of East Asia is ordinary. */
 const INVISIBLE = /(?![ \u3000])[\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}\u2800]/u;
@@ -28,7 +26,7 @@ function escaped(character: string): string {
 }
 
 /** Escapes control characters, because names and reasons come from strangers. */
-export const safe = (text: string): string => text.replace(CONTROL, escaped);
+export const safe: (text: string) => string = escapeControls;
 
 /** Escapes invisible characters for people. It leaves control characters to {@link safe}. */
 export const visible = (text: string): string =>

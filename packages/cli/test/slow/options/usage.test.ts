@@ -42,6 +42,7 @@ describe('wrong usage', () => {
     [['produce', 't', '--group', 'g']],
     [['produce', 't', '--group', 'g', '--value', 'v', '--file', 'f']],
     [['produce', 't', '--group', 'g', '--value', 'v', '--dry-run']],
+    [['produce', 't', '--file', 'f', '--group-field', 'g', '--key', 'k']],
     [['consume', 't']],
     [['consume', 't', 's', '--subscription', 'other']],
     [['bench', '--size', '4']],
