@@ -20,7 +20,7 @@ test('status shows the known versions during an upgrade and a downgrade', async 
   expect(COMMIT).not.toBe('');
   const isCurrent = (id: number): boolean => cluster.node(id).program === nodeProgramIn(repository);
   const nodesFrom = async (build: string, id: number): Promise<unknown> => {
-    const args = ['status', '--json', '--endpoints', `${cluster.endpoints[id - 1]}`];
+    const args = ['status', '--wait', '--json', '--endpoints', `${cluster.endpoints[id - 1]}`];
     return JSON.parse(await run(join(build, 'packages/cli/bin/seriatim.js'), args, build)).nodes;
   };
 
