@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- entities`: an entity and typed calls do the same work in turns, on the same
- * three nodes. An entity's calls are independent, so typed calls run with and without that option.
+ * three nodes. Typed calls run independent, as an entity's do, and in order.
  */
 import { parseArgs } from 'node:util';
 import { SPREAD_LEADERS } from '../../../test/long/ledger/steps/step-cluster.ts';

@@ -41,7 +41,7 @@ it('reports the failure of a call before that of the send behind it', async () =
   const producer = cluster.producer();
   const message = { group: 'g', value: '' };
   const codes: string[] = [];
-  const sent = [producer.call('t', 'missing', message), producer.send('t', message)];
+  const sent = [producer.call('t', 'missing', message, { independent: false }), producer.send('t', message)];
   await Promise.all(sent.map((one) => one.catch(({ code }) => codes.push(code))));
   expect(codes).toEqual(['UNKNOWN_SUBSCRIPTION', 'EARLIER_FAILED']);
   await producer.close();

@@ -48,8 +48,11 @@ export interface MessageCallOptions extends ReplyOptions {
   readonly id?: SendId;
   /**
    * True: the call has no order with other pending calls and sends. If its send fails, it fails
-   * alone. It also works while its group is halted. Use it in a server that calls for many users.
-   * @defaultValue false
+   * alone. It also works while its group is halted.
+   *
+   * False: the call keeps its order among this producer's sends to the group, and fails with an
+   * earlier one. It never halts the group itself.
+   * @defaultValue true
    */
   readonly independent?: boolean | undefined;
 }
@@ -87,7 +90,7 @@ export function readCallOptions(given: unknown, further: readonly FurtherOption[
       timeoutMilliseconds: optionalTimeout(options['timeout'], 'timeout'),
       signal: signal && SharedSignal.of(signal),
       id: sendId(id, 'id'),
-      independent: readIndependent(options),
+      independent: readIndependent(options, true),
       schema,
     };
   } catch (error) {

@@ -6,8 +6,8 @@ import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { asksForIndependence } from '../contracts/independent.ts';
 import type { Receipt } from '../contracts/message.ts';
 import { randomWord } from '../runtime/random-word.ts';
+import { isInStep } from '../runtime/step-context.ts';
 import type { CallReceipt } from './call-error.ts';
-import { warnIfInStep } from './call-in-step.ts';
 import { callReceipt, type FurtherOption, readCallOptions } from './call-options.ts';
 import type { WaitOrder } from './reply-wait.ts';
 import { ReplyWaits } from './reply-waits.ts';
@@ -40,6 +40,10 @@ export interface CallSend<Reply> {
   /** Gives the result of the call. */
   stored(receipt: Receipt): Promise<Reply>;
 }
+
+const IN_STEP =
+  "a step can't make a call, because each attempt of the step would call again; nothing was sent. " +
+  "Use step.emit, or self.to in an entity's method";
 
 const callers = new WeakMap<ClusterConnection, Caller>();
 const name = accepting<string>(
@@ -81,15 +85,15 @@ export class Caller {
     given: CallArguments<Reply>,
     send: (order: CallSend<Reply>, waiter: CallWaiter<Reply>) => void,
   ): Promise<Reply> {
-    warnIfInStep(this.#cluster.clock);
     return traced('call', given, (waiter) => {
+      if (isInStep()) throw new SeriatimError('INVALID_ARGUMENT', IN_STEP);
       let order: CallSend<Reply>;
       try {
         order = this.#orderOf(given);
       } catch (error) {
-        // A refused call still takes its place, so that later messages don't overtake it.
+        // An ordered call still takes its place, so that later messages don't overtake it.
         const refusal = toSeriatimError(error);
-        const options = { independent: asksForIndependence(given.options) };
+        const options = { independent: asksForIndependence(given.options, true) };
         order = { options, objection: () => refusal, stored: () => Promise.reject(refusal) };
       }
       send(order, waiter);

@@ -3,16 +3,16 @@ import { flag, object, optional } from './arguments.ts';
 
 const optionalFlag = optional(flag);
 
-/** Throws INVALID_ARGUMENT. */
-export function readIndependent(options: Readonly<Record<string, unknown>>): boolean {
-  return optionalFlag(options['independent'], 'independent') === true;
+/** `fallback` is false for a send, and true for a call. Throws INVALID_ARGUMENT. */
+export function readIndependent(options: Readonly<Record<string, unknown>>, fallback = false): boolean {
+  return optionalFlag(options['independent'], 'independent') ?? fallback;
 }
 
 /** For options that were refused. A send with a wrong id, for example, must still fail alone. */
-export function asksForIndependence(options: unknown): boolean {
+export function asksForIndependence(options: unknown, fallback = false): boolean {
   try {
-    return readIndependent(object(options ?? {}, 'options'));
+    return readIndependent(object(options ?? {}, 'options'), fallback);
   } catch {
-    return false;
+    return fallback;
   }
 }

@@ -39,7 +39,6 @@ export class MethodCaller {
       id: checked.id,
       timeout: checked.timeoutMilliseconds ?? DEFAULT_PRODUCER_CONFIG.timeout,
       signal: given?.signal,
-      independent: true,
       schema: this.#replySchema,
     };
     const message = { group: key, value: { call: this.name, input: sortedInput(this.#method, input) } };

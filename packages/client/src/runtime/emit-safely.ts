@@ -1,4 +1,5 @@
 import type { EventEmitter } from 'node:events';
+import { outsideStep } from './step-context.ts';
 
 /**
  * Emits an event, and returns true if it has listeners. If one throws, its error becomes an
@@ -9,7 +10,7 @@ export function emitSafely<
   Name extends keyof Events & string,
 >(emitter: EventEmitter<Events>, name: Name, event: Events[Name][0]): boolean {
   try {
-    return (emitter as EventEmitter).emit(name, event);
+    return outsideStep(() => (emitter as EventEmitter).emit(name, event));
   } catch (error) {
     queueMicrotask(() => {
       throw error;

@@ -20,6 +20,7 @@ const schemaOf = <Value>(type: string): StandardSchema<Value> => ({
   },
 });
 const [NUMBER, TEXT] = [schemaOf<number>('number'), schemaOf<string>('string')];
+const ORDERED = { independent: false };
 const [SILENT, SLOW, POISON] = [0, -1, -2];
 
 const failureOf = (call: Promise<unknown>): Promise<CallError> =>
@@ -88,10 +89,11 @@ describe('the calls of one turn', () => {
     return { producer, call };
   }
 
-  it('keep their order with sends, and with calls that have options', async () => {
+  it('keep their order with sends and with calls that have options, if they ask for it', async () => {
     const { producer, call } = await checked();
     const send = () => producer.send('t', { group: 'g', value: '10' }).then(({ sequence }) => sequence);
-    const all = [call('g', '1'), send(), call('g', '1'), call('g', '1', { timeout: '9s' }), call('g', '1')];
+    const add = (options = {}) => call('g', '1', { ...ORDERED, ...options });
+    const all = [add(), send(), add(), add({ timeout: '9s' }), add()];
     expect(await Promise.all(all)).toEqual(['1', 2, '12', '13', '14']);
   });
 
@@ -110,6 +112,7 @@ describe('the calls of one turn', () => {
   it.each([
     [false, ['3', 'ID_REUSED', 'EARLIER_FAILED', '5'], '13'],
     [true, ['3', 'ID_REUSED', '6', '5'], '16'],
+    [undefined, ['3', 'ID_REUSED', '6', '5'], '16'],
   ])('halt nothing at a reused id in their group; independent: %s', async (independent, outcomes, sum) => {
     const { call } = await checked();
     const add = (value: string, id?: string) => call('first', value, { id, independent });
@@ -165,11 +168,11 @@ describe('a call', () => {
     expect(await call('g', 5, { id: 'a' })).toBe(11);
   });
 
-  it('keeps its order among the sends of its producer, also while the subscription is checked', async () => {
+  it('can keep its order among the sends of its producer, also while the subscription is checked', async () => {
     const { cluster, work } = await setUp();
     work();
     const producer = cluster.producer();
-    const call = (value: string) => producer.call('t', 's', { group: 'g', value }).then(String);
+    const call = (value: string) => producer.call('t', 's', { group: 'g', value }, ORDERED).then(String);
     const [first, , last] = await Promise.all([
       call('1'),
       producer.send('t', { group: 'g', value: '10' }),
@@ -394,12 +397,12 @@ describe('a call that is not stored', () => {
     expect([await call('g', 1, { timeout: '2m' }), cancel.mock.calls.length]).toEqual([1, 1]);
   });
 
-  it('takes the calls behind it along, but does not halt its group', async () => {
+  it('takes ordered calls behind it along, but does not halt its group', async () => {
     const { broker, work, call } = await setUp();
     work();
     await call('g', 1, { id: 'a' });
     broker.failNext('PERMISSION_DENIED');
-    const errors = await Promise.all([failureOf(call('g', 10)), failureOf(call('g', 100))]);
+    const errors = await Promise.all([10, 100].map((value) => failureOf(call('g', value, ORDERED))));
     expect(errors.map(({ code }) => code)).toEqual(['PERMISSION_DENIED', 'EARLIER_FAILED']);
     expect((await failureOf(call('g', 7, { id: 'a' }))).code).toBe('ID_REUSED');
     expect(await call('g', 1)).toBe(2);
@@ -421,7 +424,7 @@ describe('a call that is not stored', () => {
     const { broker, cluster, work } = await setUp();
     work();
     const producer = cluster.producer({ producerName: 'p' });
-    const call = (group: string) => producer.call('t', 's', { group, value: '1' }).then(String);
+    const call = (group: string) => producer.call('t', 's', { group, value: '1' }, ORDERED).then(String);
     await call('other');
     broker.failNext('PERMISSION_DENIED', { call: 'OpenWriter' });
     const errors = await Promise.all([failureOf(call('g')), failureOf(call('g'))]);
@@ -436,7 +439,10 @@ describe('a call that is not stored', () => {
     await producer.call('t', 's', { group: 'other', value: '1' });
     broker.failNext('PERMISSION_DENIED', { call: 'OpenWriter' });
     const message = { group: 'g', value: '1' };
-    await Promise.all([failureOf(producer.call('t', 's', message)), failureOf(producer.send('t', message))]);
+    await Promise.all([
+      failureOf(producer.call('t', 's', message, ORDERED)),
+      failureOf(producer.send('t', message)),
+    ]);
     expect((await failureOf(producer.send('t', message))).code).toBe('EARLIER_FAILED');
   });
 
@@ -445,24 +451,21 @@ describe('a call that is not stored', () => {
     const producer = cluster.producer();
     broker.failNext('PERMISSION_DENIED');
     await failureOf(producer.send('t', { group: 'g', value: '1' }));
-    expect((await failureOf(producer.call('t', 's', { group: 'g', value: '2' }))).code).toBe(
+    expect((await failureOf(producer.call('t', 's', { group: 'g', value: '2' }, ORDERED))).code).toBe(
       'EARLIER_FAILED',
     );
   });
 
-  it('refuses a misspelt id, and warns about an id inside the message', async () => {
+  it('fails alone for a misspelt id, and for an id inside the message', async () => {
     const { topic, work, call } = await setUp();
     work();
-    const errors = await Promise.all([
+    const [misspelt, inside, reply] = await Promise.all([
       failureOf(call('g', 1, { idempotencyKey: 'a' })),
-      failureOf(call('g', 2)),
+      failureOf(topic.call('s', { group: 'g', value: 1, id: 'a' } as never)),
+      call('g', 2),
     ]);
-    expect(errors.map(({ code }) => code)).toEqual(['INVALID_ARGUMENT', 'EARLIER_FAILED']);
-    expect(errors[0].message).toContain('name it "id"');
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    await topic.call('s', { group: 'g', value: 1, idempotencyKey: 'a' } as never);
-    expect(warn.mock.calls.join()).toContain('"idempotencyKey" of a message is ignored');
+    expect([misspelt.code, inside.code, reply]).toEqual(['INVALID_ARGUMENT', 'INVALID_ARGUMENT', 2]);
+    expect(misspelt.message).toContain('name it "id"');
   });
 });
 
@@ -530,7 +533,10 @@ it('gives the first receipt with ID_REUSED, but not to the calls behind it', asy
   const { topic, call, work } = await setUp();
   work();
   await Promise.all([call('g', 5, { id: 'a' }), call('g', 1), call('h', 7, { id: 'a' })]);
-  const [reused, behind] = await Promise.all([failureOf(call('g', 6, { id: 'a' })), failureOf(call('g', 1))]);
+  const [reused, behind] = await Promise.all([
+    failureOf(call('g', 6, { id: 'a', ...ORDERED })),
+    failureOf(call('g', 1, ORDERED)),
+  ]);
   expect([reused.code, reused.outcome, behind.code]).toEqual(['ID_REUSED', 'not-applied', 'EARLIER_FAILED']);
   expect(behind.details).not.toHaveProperty('receipt');
   const together = await Promise.all(['g', 'h'].map((group) => failureOf(call(group, 9, { id: 'a' }))));
@@ -541,7 +547,6 @@ it('gives the first receipt with ID_REUSED, but not to the calls behind it', asy
 });
 
 describe('independent calls', () => {
-  const independent = true;
   const resultsOf = (calls: Promise<unknown>[]) =>
     Promise.all(calls.map((call) => call.catch(({ code }) => code)));
 
@@ -551,14 +556,14 @@ describe('independent calls', () => {
     await call('g', 1, { id: 'a' });
     broker.failNext('TOO_MANY_TIMERS');
     const bad = [
-      topic.call('s', { group: 'g', value: 9, timers: { late: { after: '1h', value: 9 } } }, { independent }),
-      call('g', 9, { independent, id: 'a' }),
-      call('g', 9, { independent, id: 'a'.repeat(300) }),
-      call('g', 'ten' as never, { independent }),
-      call('g', 9, { independent, timeout: 0 }),
-      topic.call('other', { group: 'g', value: 9 }, { independent }),
+      topic.call('s', { group: 'g', value: 9, timers: { late: { after: '1h', value: 9 } } }),
+      call('g', 9, { id: 'a' }),
+      call('g', 9, { id: 'a'.repeat(300) }),
+      call('g', 'ten' as never),
+      call('g', 9, { timeout: 0 }),
+      topic.call('other', { group: 'g', value: 9 }),
     ];
-    expect(await resultsOf([...bad, call('g', 1, { independent }), call('g', 1)])).toEqual([
+    expect(await resultsOf([...bad, call('g', 1), call('g', 1, ORDERED)])).toEqual([
       'TOO_MANY_TIMERS',
       'ID_REUSED',
       'INVALID_ARGUMENT',
@@ -574,7 +579,7 @@ describe('independent calls', () => {
     const { broker, call, work } = await setUp();
     work();
     await call('g', 1, { id: 'a' });
-    const add = (value: number, id?: string) => call('g', value, { independent, id });
+    const add = (value: number, id?: string) => call('g', value, { id });
     // Equal ids can't share a run.
     expect(await resultsOf([add(9, 'a'), add(1, 'a'), add(1)])).toEqual(['ID_REUSED', 1, 2]);
     broker.failNext('PERMISSION_DENIED');
@@ -589,7 +594,7 @@ describe('independent calls', () => {
     };
     const stuck = (options = {}) =>
       cluster.topic('t', { schema }).call('s', { group: 'g', value: 9 }, options);
-    const calls = [stuck({ independent }), call('g', 1), stuck(), call('g', 1, { independent })];
+    const calls = [stuck(), call('g', 1, ORDERED), stuck(ORDERED), call('g', 1)];
     expect(await Promise.all([calls[1], calls[3]])).toEqual([1, 2]);
     const results = resultsOf(calls);
     await broker.advance('31s');
