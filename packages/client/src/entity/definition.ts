@@ -8,6 +8,7 @@ import {
   fields,
   flag,
   invalidArgument,
+  list,
   nested,
   object,
   optional,
@@ -22,6 +23,7 @@ export interface CheckedDefinition {
   readonly name: string;
   readonly state: StandardSchema;
   readonly methods: ReadonlyMap<string, CheckedMethod>;
+  readonly emitsTo: readonly string[];
   readonly idWindowMs: number;
   readonly retryForMilliseconds: number;
 }
@@ -70,11 +72,13 @@ const METHOD = nested<Omit<CheckedMethod, 'name'>>({
 const DEFINITION = fields<{
   state: StandardSchema;
   methods: object;
+  emitsTo: string[];
   idWindow: number;
   retryFor: number;
 }>({
   state: schema,
   methods: object,
+  emitsTo: (value, field) => list(plainName)(value ?? [], field),
   idWindow: (value, field) => time(text(value ?? DEFAULT_ID_WINDOW, field), field),
   retryFor: (value, field) =>
     value === 'forever' ? Number.POSITIVE_INFINITY : time(value ?? DEFAULT_RETRY_FOR, field),
@@ -82,11 +86,12 @@ const DEFINITION = fields<{
 
 /** Throws INVALID_ARGUMENT. */
 export function checkDefinition(name: unknown, given: unknown): CheckedDefinition {
-  const { state, methods, idWindow, retryFor } = DEFINITION(given, 'definition');
+  const { state, methods, emitsTo, idWindow, retryFor } = DEFINITION(given, 'definition');
   return {
     name: plainName(name, 'name'),
     state,
     methods: new Map(Object.entries(methods).map(([method, parts]) => [method, checkMethod(method, parts)])),
+    emitsTo,
     idWindowMs: idWindow,
     retryForMilliseconds: retryFor,
   };

@@ -33,15 +33,18 @@ export class EntitySetup {
   }
 
   async ensureEntity(): Promise<void> {
-    const { name, idWindowMs, retryForMilliseconds } = this.#definition;
+    const { name, emitsTo, idWindowMs, retryForMilliseconds } = this.#definition;
     await this.#admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` }, QUIET);
+    for (const topic of emitsTo) await this.#admin.topics.ensure({ name: topic }, QUIET);
+    const targets = [name, ...emitsTo];
     try {
-      await this.#ensureSubscription(name, { retryFor: retryForMilliseconds });
+      await this.#ensureSubscription(targets, { retryFor: retryForMilliseconds });
     } catch (error) {
       if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
-      await this.#ensureSubscription(name, { maxDeliveries: DELIVERIES_WITHOUT_RETRY_FOR });
+      await this.#ensureSubscription(targets, { maxDeliveries: DELIVERIES_WITHOUT_RETRY_FOR });
     }
     this.#targets.add(keyOf({ type: 'entity', name }));
+    for (const topic of emitsTo) this.#targets.add(keyOf({ type: 'topic', name: topic }));
   }
 
   /** Lets steps emit to these targets. A retry looks again, because an operator can remove one. */
@@ -58,30 +61,33 @@ export class EntitySetup {
   }
 
   async #add(target: Target): Promise<void> {
-    const { type, name } = target;
-    if (type === 'topic') await this.#admin.topics.ensure({ name }, QUIET);
-    else await this.#requireEntity(name);
-    await this.#ensureSubscription(name, {});
+    await this.#require(target);
+    await this.#ensureSubscription([target.name], {});
     this.#targets.add(keyOf(target));
   }
 
   /** Nobody would ever handle a send to a misspelt name. */
-  async #requireEntity(entity: string): Promise<void> {
-    const subscriptions = await this.#admin.subscriptions.list(entity).catch((error: unknown) => {
-      if (error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC') return [];
+  async #require({ type, name }: Target): Promise<void> {
+    const subscriptions = await this.#admin.subscriptions.list(name).catch((error: unknown) => {
+      if (error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC') return null;
       throw error;
     });
-    if (subscriptions.some(({ name }) => name === ENTITY_SUBSCRIPTION)) return;
-    const message = `there is no entity "${entity}" to send to; a worker creates it with serve()`;
-    throw new SeriatimError('UNKNOWN_SUBSCRIPTION', message);
+    if (type === 'topic' && subscriptions === null) {
+      const message = `there is no topic "${name}" to emit to; create it, or name it in the entity's emitsTo`;
+      throw new SeriatimError('UNKNOWN_TOPIC', message);
+    }
+    if (type === 'entity' && !subscriptions?.some((one) => one.name === ENTITY_SUBSCRIPTION)) {
+      const message = `there is no entity "${name}" to send to; a worker creates it with serve()`;
+      throw new SeriatimError('UNKNOWN_SUBSCRIPTION', message);
+    }
   }
 
   async #ensureSubscription(
-    target: string,
+    emitsTo: readonly string[],
     retries: { readonly retryFor?: number; readonly maxDeliveries?: number },
   ): Promise<void> {
     const place = { topic: this.#definition.name, name: ENTITY_SUBSCRIPTION };
-    const settings = { steps: true, timersInOrder: true, emitsTo: [target], ...retries };
+    const settings = { steps: true, timersInOrder: true, emitsTo, ...retries };
     await this.#admin.subscriptions.ensure({ ...place, ...settings }, QUIET);
   }
 }

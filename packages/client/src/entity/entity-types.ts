@@ -17,6 +17,12 @@ export interface EntityDefinition {
    */
   readonly methods: Readonly<Record<string, EntityMethod>>;
   /**
+   * Topics for {@link EntitySelf.emit} that `serve` creates if they are missing. Methods can also
+   * emit to any other topic that exists.
+   * @defaultValue none
+   */
+  readonly emitsTo?: readonly string[] | undefined;
+  /**
    * For how long a repeated call gets the first reply: a text with a unit. `serve` never shortens
    * it. A partition remembers 4,000,000 calls, so a longer window allows fewer calls a second.
    * @defaultValue `'1h'`
@@ -134,7 +140,7 @@ export interface EntitySelf<Definition extends EntityDefinition> {
   to(key: string): EntitySends<Definition>;
   /** Sends to a key of another entity. The method fails if nobody has ever served that one. */
   to<Other extends EntityDefinition>(entity: Entity<Other>, key: string): EntitySends<Other>;
-  /** Sends text or bytes to a topic. The worker creates a missing topic. */
+  /** Sends text or bytes to a topic. The method fails if that topic does not exist. */
   emit(topic: string, message: OrderedMessage): void;
   /** Sends a value to a typed topic. */
   emit<Input, Output>(topic: TypedTopic<Input, Output>, message: TypedOrderedMessage<NoInfer<Input>>): void;

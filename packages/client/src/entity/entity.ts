@@ -56,7 +56,8 @@ export class Entity<Definition extends EntityDefinition> {
   /**
    * Gives the public methods of a key, which has 1 to 256 bytes. A call throws a {@link Refusal},
    * or fails as {@link OrderedProducer.call} does. Calls that overlap have no order, and each
-   * fails alone. They need the rights `produce` and `read`.
+   * fails alone. They need the rights `produce` and `read`. Inside a method or a step, a call fails
+   * with INVALID_ARGUMENT; use `self.to` there.
    *
    * If no worker has created the entity yet, a call waits for that until its timeout. It then
    * throws UNKNOWN_TOPIC or UNKNOWN_SUBSCRIPTION.
@@ -69,8 +70,9 @@ export class Entity<Definition extends EntityDefinition> {
   }
 
   /**
-   * Ensures the topic and the subscription, starts a worker, and resolves when that is connected.
-   * Any number of workers can run. Here, the default of `handlerTimeout` is 30 s.
+   * Ensures the topic, the subscription and the topics of `emitsTo`, starts a worker, and resolves
+   * when that is connected. Any number of workers can run. Here, the default of `handlerTimeout` is
+   * 30 s. After a deletion of the subscription, it throws UNKNOWN_SUBSCRIPTION until you create one.
    *
    * A worker needs the rights `consume` and `produce`, and `produce` on the targets of its sends.
    * It needs `admin` only to create or change something, as at the first send to a new target.

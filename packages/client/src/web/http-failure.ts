@@ -94,7 +94,6 @@ function unanswered(cause: CallError): HttpFailure {
       ...facts,
       stepOutcome,
     });
-  // A node answers 202 here. But a web page that checks `response.ok` would take that for success.
   return new HttpFailure(504, code, 'the request is stored, but has no reply yet', facts);
 }
 

@@ -72,13 +72,14 @@ it('parks a refused send or timer, so that a later worker can book it', async ()
   expect(await wallets.of('bob').balance()).toBe(5);
 });
 
-it('sends to another entity as soon as it exists, and creates a missing topic', async () => {
+it('sends to another entity as soon as it exists, and to topics that it has not declared', async () => {
   const { broker, cluster, serve, send, failures } = await startBank();
   const totals = cluster.entity('totals', {
     state: z.int().default(0),
     methods: { add: { input: z.int() } },
   });
   const audit = cluster.topic('audit', { schema: z.object({ cents: z.int() }) });
+  for (const name of ['audit', 'mail']) await cluster.admin.topics.create({ name });
   await serve({
     credit(self, { cents }) {
       self.to(totals, 'all').add(cents);
@@ -100,6 +101,40 @@ it('sends to another entity as soon as it exists, and creates a missing topic', 
   await send('{"send":"credit","input":{"cents":5}}');
   await broker.drain();
   expect(await totals.state('all')).toBe(10);
+});
+
+it('creates the topics of emitsTo, and fails an emit to a missing one', async () => {
+  const { broker, cluster, ann, warnings } = await startBank();
+  await cluster.entity('wallets', { ...WALLET, emitsTo: ['mail'] }).serve({
+    ...HANDLERS,
+    transfer(self, { to, cents }) {
+      self.state.cents -= cents;
+      self.emit(to, { group: self.key, value: 'paid' });
+    },
+  });
+  const topics = async () => (await cluster.admin.topics.list()).map(({ name }) => name).sort();
+  expect(await topics()).toEqual(['mail', 'wallets']);
+  await expect(ann.transfer({ to: 'mial', cents: 5 })).rejects.toMatchObject({ code: 'FAILED' });
+  expect(warnings).toHaveBeenLastCalledWith(expect.stringContaining('no topic "mial"'), expect.anything());
+  await ann.transfer({ to: 'mail', cents: 1 });
+  await broker.drain();
+  expect([await ann.balance(), await topics()]).toEqual([-1, ['mail', 'wallets']]);
+  expect(await broker.messages('mail')).toHaveLength(1);
+  for (const emitsTo of ['mail', [''], [{}]])
+    expect(() => cluster.entity('other', { ...WALLET, emitsTo } as never)).toThrow('emitsTo');
+});
+
+it('moves no money with a call from a method', async () => {
+  const { wallets, serve, ann, failures } = await startBank();
+  await serve({
+    async transfer(_self, { to, cents }) {
+      await wallets.state(to);
+      await wallets.of(to).deposit({ cents });
+    },
+  });
+  await expect(ann.transfer({ to: 'bob', cents: 5 })).rejects.toMatchObject({ code: 'FAILED' });
+  expect(`${failures}`).toContain('self.to');
+  expect(await wallets.of('bob').balance()).toBe(0);
 });
 
 it.for(['live', 'late'])("counts a timer from its message's time: %s", async (mode) => {
@@ -186,6 +221,7 @@ it('throws for an effect after the end of its handler', async () => {
 
 it('keeps the money of a transfer to a misspelt entity, or to a plain topic', async () => {
   const { cluster, serve, ann, warnings } = await startBank();
+  await cluster.admin.topics.create({ name: 'mail' });
   await serve({
     transfer(self, { to, cents }) {
       self.state.cents -= cents;
