@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupSource } from '@seriatim/broker';
@@ -29,7 +30,8 @@ export async function newCluster(ids: readonly number[]) {
   onTestFinished(async () => {
     cluster.close();
     await Promise.all(nodes.map((node) => node.kill()));
-    rmSync(directory, { recursive: true, force: true });
+    // A node's index process can write for a moment after the node has ended.
+    await rm(directory, { recursive: true, force: true, maxRetries: 5 });
   });
   const restore = (id: number, ...args: string[]) =>
     seriatim([], 'backup', 'restore', '--config', fileOf(id), ...args);

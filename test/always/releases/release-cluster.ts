@@ -1,4 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster } from '@seriatim/client';
@@ -78,6 +79,7 @@ export class ReleaseCluster {
   async destroy(): Promise<void> {
     this.cluster.close();
     await Promise.all(this.nodes.map((node) => node.kill()));
-    rmSync(this.directory, { recursive: true, force: true });
+    // A node's index process can write for a moment after the node has ended.
+    await rm(this.directory, { recursive: true, force: true, maxRetries: 5 });
   }
 }
