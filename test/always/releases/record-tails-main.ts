@@ -49,7 +49,7 @@ try {
   rmSync(join(directory, 'backup'), { recursive: true, force: true });
   await release.start();
   await release.operationsEnd();
-  const times = { idWindowMs: THOUSAND_YEARS, groupTtlMs: THOUSAND_YEARS };
+  const times = { idWindow: `${THOUSAND_YEARS}ms`, groupTtl: `${THOUSAND_YEARS}ms` };
   for (const name of ['overruled', 'undecided'] as const) {
     await cluster.admin.topics.create({ name, partitions: 1, replicas: 3, ...times });
     await send(name, 'first');

@@ -21,7 +21,7 @@ const topicOf = (prefix: string): string => `${prefix}-hooks`;
 export async function fillWebhooks(cluster: Cluster, prefix: string): Promise<void> {
   const topic = topicOf(prefix);
   const { subscriptions, timers, topics } = cluster.admin;
-  const times = { idWindowMs: THOUSAND_YEARS, groupTtlMs: THOUSAND_YEARS, holdTimers: 1 };
+  const times = { idWindow: `${THOUSAND_YEARS}ms`, groupTtl: `${THOUSAND_YEARS}ms`, holdTimers: 1 };
   await topics.create({ name: topic, partitions: 1, replicas: 3, compress: 1, ...times });
   for (const [name, retryFor] of Object.entries(RETRYING))
     await subscriptions.create({ topic, name, retryFor, maxDeliveries: 2 });
