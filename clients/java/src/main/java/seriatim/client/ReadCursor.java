@@ -29,7 +29,7 @@ final class ReadCursor {
    * @param reset null for none
    * @param isAtOldest the reader wanted what is stored and had no message, so it has missed nothing
    * @param position empty unless the response is a notice, which has no messages
-   * @param history the last part of the messages' positions
+   * @param history the last part of its positions, which a restore or a recovery changes
    * @param nextOffset how far the partition is read with this batch
    * @param after by partition, the offsets that the reader must reach before this batch
    */
@@ -58,6 +58,9 @@ final class ReadCursor {
 
   /** See {@link Batch#isAtOldest}. A reset sets it again. */
   private boolean isAtOldest;
+
+  /** Takes the cursor back before its last batch. */
+  private Runnable undo;
 
   private int failures;
   private long failingSinceMs;
@@ -94,6 +97,7 @@ final class ReadCursor {
   Batch advance(FetchResponse response) {
     failures = 0;
     hasPlace = true;
+    undo = restorer(position, startTimeMs, isAtOldest);
     List<StoredMessage> messages = messagesOf(response);
     long nextOffset = response.getBaseOffset();
     if (!messages.isEmpty()) {
@@ -110,11 +114,16 @@ final class ReadCursor {
             resetOf(response),
             isAtOldest,
             response.getPosition(),
-            response.getHistory(),
+            messages.isEmpty() ? ReadFrom.historyOf(position) : response.getHistory(),
             nextOffset,
             earlierOffsets(response));
     isAtOldest = (isAtOldest || batch.reset() != null) && batch.messages().isEmpty();
     return batch;
+  }
+
+  /** Lets the next stream begin with the last batch. */
+  void dropLastBatch() {
+    undo.run();
   }
 
   /** Returns the pause before the next stream, or throws if the read can't go on. */
@@ -139,6 +148,14 @@ final class ReadCursor {
       throw error.withUnknown(false);
     }
     return pauseMs;
+  }
+
+  private Runnable restorer(String oldPosition, long oldStartTimeMs, boolean wasAtOldest) {
+    return () -> {
+      position = oldPosition;
+      startTimeMs = oldStartTimeMs;
+      isAtOldest = wasAtOldest;
+    };
   }
 
   private ReadReset resetOf(FetchResponse response) {

@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import java.time.Instant;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import seriatim.proto.v1.FetchFrom;
@@ -9,7 +10,7 @@ import seriatim.proto.v1.FetchRequest;
 /** Where a {@link MessageReader} begins. */
 public final class ReadFrom {
   private static final Pattern POSITION =
-      Pattern.compile("(p?)(\\d{1,16}):(\\d{1,16})(?::(\\d{1,16})(?::[0-9a-f]{1,32})?)?");
+      Pattern.compile("(p?)(\\d{1,16}):(\\d{1,16})(?::(\\d{1,16})(?::([0-9a-f]{1,32}))?)?");
 
   /** The fields of a request that say where it begins. */
   final FetchRequest fields;
@@ -89,6 +90,12 @@ public final class ReadFrom {
    */
   public static ReadFrom last(long count) {
     return new ReadFrom(from(FetchFrom.FETCH_FROM_LAST_MESSAGES).setLastMessages(checked(count)));
+  }
+
+  /** Returns the last part of a node's position, or an empty text. */
+  static String historyOf(String position) {
+    Matcher parts = POSITION.matcher(position);
+    return parts.matches() ? Objects.toString(parts.group(5), "") : "";
   }
 
   boolean is(FetchFrom kind) {

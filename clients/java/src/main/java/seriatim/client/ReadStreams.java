@@ -21,6 +21,7 @@ import seriatim.proto.v1.FetchResponse;
  */
 final class ReadStreams {
   private static final long NEW_PARTITIONS_MS = 5_000;
+  private static final long REPEAT_MS = 1_000;
 
   /** One cursor, with the streams that serve it one after the other. */
   private static final class Source {
@@ -35,6 +36,12 @@ final class ReadStreams {
 
     /** The reader has given the partition's messages below this offset. */
     long givenOffset;
+
+    /** Of the last response. Null before the first one. */
+    String history;
+
+    /** The reader has cancelled the stream, to ask for its last batch again. */
+    boolean repeats;
 
     boolean hasEnded;
 
@@ -194,6 +201,7 @@ final class ReadStreams {
 
   private void received(Source source, FetchResponse response) {
     source.batch = source.cursor.advance(response);
+    source.history = source.batch.history();
     waiting.add(source);
     if (!scope.getUntilEnd()) {
       source.batch.after().keySet().forEach(one -> addPartitions(one + 1, ReadFrom.earliest()));
@@ -208,6 +216,11 @@ final class ReadStreams {
       if (behind.isEmpty()) {
         candidates.remove();
         give(source);
+        return true;
+      }
+      if (behind.stream().anyMatch(one -> isInOtherHistory(one, source))) {
+        candidates.remove();
+        repeat(source);
         return true;
       }
       if (behind.stream().anyMatch(one -> one >= sources.size() || sources.get(one).hasEnded)) {
@@ -227,20 +240,44 @@ final class ReadStreams {
         .toList();
   }
 
+  /** After a recovery, the offset that a batch waits for may never come. */
+  private boolean isInOtherHistory(int partition, Source held) {
+    Source other = partition < sources.size() ? sources.get(partition) : null;
+    if (other == null || other.history == null || other.history.equals(held.history)) {
+      return false;
+    }
+    if (other.hasEnded) {
+      String text = "the topic's history was replaced during the read; read again";
+      throw fail(new SeriatimException(ErrorCode.READ_RESET, text));
+    }
+    return true;
+  }
+
+  private void repeat(Source source) {
+    source.cursor.dropLastBatch();
+    source.repeats = true;
+    source.stream.cancel();
+    release(source);
+  }
+
+  private void release(Source source) {
+    source.batch = null;
+    if (source.afterBatch != null) {
+      events.add(source.afterBatch);
+      source.afterBatch = null;
+    }
+  }
+
   private long givenOffset(int partition) {
     return partition < sources.size() ? sources.get(partition).givenOffset : 0;
   }
 
   private void give(Source source) {
     ReadCursor.Batch batch = source.batch;
-    source.batch = null;
+    release(source);
     source.givenOffset =
         Math.max(batch.reset() == null ? source.givenOffset : 0, batch.nextOffset());
     source.stream.requestNext();
-    if (source.afterBatch != null) {
-      events.add(source.afterBatch);
-      source.afterBatch = null;
-    }
     try {
       listeners.reportBreak(batch);
     } catch (RuntimeException error) {
@@ -262,6 +299,11 @@ final class ReadStreams {
     }
     if (source.batch != null) {
       source.afterBatch = () -> streamEnded(source, error);
+      return;
+    }
+    if (source.repeats) {
+      source.repeats = false;
+      Threads.after(REPEAT_MS, () -> events.add(() -> start(source)));
       return;
     }
     if (error == null && scope.getUntilEnd()) {

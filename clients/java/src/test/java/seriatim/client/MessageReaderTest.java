@@ -226,6 +226,21 @@ class MessageReaderTest extends WithFakeNode {
   }
 
   @Test
+  void asksAgainForAResponseThatWaitsForAnotherHistory() throws Exception {
+    var read = readAll(readTopic(2));
+    var fetches = nextFetches(2);
+    var held = response(4, 3).toBuilder().addAfterPartitions(1).addAfterOffsets(9);
+    fetches.get(0).answer().onNext(notice("p0:4:0:aa").build());
+    fetches.get(0).answer().onNext(held.setHistory("aa").build());
+    fetches.get(1).answer().onNext(notice("p1:2:0:bb").setBaseOffset(2).build());
+    var again = nextFetch();
+    assertEquals("p0:4:0:aa", again.request().getPosition());
+    again.reply(held.setAfterOffsets(0, 2).setHistory("bb").build());
+    fetches.get(1).answer().onCompleted();
+    assertEquals("[2:3]", read.get().toString());
+  }
+
+  @Test
   void followsANewPartitionThatAMovedGroupComesFrom() throws Exception {
     var read =
         async(() -> readTopic(1).open().stream().limit(2).map(StoredMessage::sequence).toList());

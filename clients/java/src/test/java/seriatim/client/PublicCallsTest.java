@@ -101,8 +101,7 @@ class PublicCallsTest extends WithFakeNode {
       for (int i = 0; i < parameters.length; i++) {
         for (var spoilt : spoiltValues(parameters[i].getType()).entrySet()) {
           String label = nameOf(call) + "#" + i + "=" + spoilt.getKey();
-          if (ACCEPTED.stream().noneMatch(label::matches)
-              && !refuses(call, i, spoilt.getValue())) {
+          if (ACCEPTED.stream().noneMatch(label::matches) && !refuses(call, i, spoilt.getValue())) {
             wrong.add(label + " is not refused");
           }
         }
