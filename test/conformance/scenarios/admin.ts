@@ -57,8 +57,11 @@ async function existingTopic(trial: Trial): Promise<void> {
   await trial.refuse(driver, create(30), 'TOPIC_EXISTS');
   // An operator may have raised the retention, and that must not stop the program's next start.
   await trial.succeed(driver, create(1));
-  const { retentionMs } = (await cluster.admin.topics.get(topic)).settings;
-  expectEqual('the retention', retentionMs, 2 * DAY_MILLISECONDS);
+  expectEqual(
+    'the retention',
+    (await cluster.admin.topics.get(topic)).topic?.retentionMs,
+    2 * DAY_MILLISECONDS,
+  );
 }
 
 async function groups(trial: Trial): Promise<void> {

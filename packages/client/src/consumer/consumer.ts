@@ -228,11 +228,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    *
    * `concurrency` and the time limits count tasks. All else is as for single messages.
    */
-  // The type parameter lets a subclass override `run` with only the other signature.
-  run<Handler extends TaskHandler<Identified<ConsumedMessage>>>(
-    handler: Handler,
-    options: TaskOptions,
-  ): Promise<void>;
+  run(handler: TaskHandler<Identified<ConsumedMessage>>, options: TaskOptions): Promise<void>;
   /**
    * Calls `handler` for each message: groups in parallel, and the messages of a group one after
    * another.
@@ -258,12 +254,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * await consumer.run(({ value, signal }) => bill(value, signal), { concurrency: 64 });
    * ```
    */
-  run<Handler extends MessageHandler<Identified<ConsumedMessage>>>(
-    handler: Handler,
-    options?: MessageOptions,
-  ): Promise<void>;
-  /** The same for a handler that needs no `messageId`. A subclass can override this signature. */
-  run(handler: MessageHandler, options?: MessageOptions): Promise<void>;
+  run(handler: MessageHandler<Identified<ConsumedMessage>>, options?: MessageOptions): Promise<void>;
   async run(handler: MessageHandler<never> | TaskHandler<never>, options: RunOptions = {}): Promise<void> {
     const call = callback<(...given: unknown[]) => void | Promise<void>>()(handler, 'handler');
     const {

@@ -27,15 +27,13 @@ import { signalIn, unwrapped } from './wrapped-signals.ts';
  * Handles one message. If it returns, the message is acknowledged. If it throws or returns an
  * error, the message failed.
  */
-export type MessageHandler<Message = ConsumedMessage> = (message: Message) => void | Promise<void>;
+export type MessageHandler<Message = ConsumedMessage> = (message: Message) => unknown;
 
 /**
  * Handles the next messages of one group; there is at least one. If it returns, all are
  * acknowledged.
  */
-export type TaskHandler<Message = ConsumedMessage> = (
-  messages: [Message, ...Message[]],
-) => void | Promise<void>;
+export type TaskHandler<Message = ConsumedMessage> = (messages: [Message, ...Message[]]) => unknown;
 
 /** How many tasks of one group are handled in a row before another group has its turn. */
 const TURN_TASKS = 64;

@@ -89,21 +89,16 @@ export class TypedConsumer<Value> {
    * Calls `handler` for each task, as {@link Consumer.run} does. A task ends before a message that
    * does not fit the schema. That message is rejected after the handler has returned.
    */
-  run<Handler extends (messages: TypedTask<Value>) => unknown>(
-    handler: Handler,
-    options: TaskOptions,
-  ): Promise<void>;
+  run(handler: (messages: TypedTask<Value>) => unknown, options: TaskOptions): Promise<void>;
   /**
    * Calls `handler` for each message, as {@link Consumer.run} does. A message that does not fit the
    * schema never reaches the handler. It is rejected, and the schema's issues are the reason. If
    * the schema throws, the message fails and comes again.
    */
-  run<Handler extends (message: Identified<TypedMessage<Value>>) => unknown>(
-    handler: Handler,
+  run(
+    handler: (message: Identified<TypedMessage<Value>>) => unknown,
     options?: MessageOptions,
   ): Promise<void>;
-  /** The same for a handler that needs no `messageId`. A subclass can override this signature. */
-  run(handler: (message: TypedMessage<Value>) => unknown, options?: MessageOptions): Promise<void>;
   async run(handler: (given: never) => unknown, options?: RunOptions): Promise<void> {
     const call = callback<(given: unknown, step?: JsonStep) => unknown>()(handler, 'handler');
     const { messagesPerTask, ...others } = RUN_OPTIONS(options, 'options');

@@ -149,7 +149,7 @@ describe('Consumer, message by message', () => {
     expect(other.signal.aborted).toBe(false);
     expect(first.ack()).toBe(false);
     expect(lost).toEqual([
-      { topic: 't', partition: 0, group: 'g0', routeEpoch: 7, life: 7, code: 'GROUP_REWOUND' },
+      { topic: 't', partition: 0, group: 'g0', routeEpoch: 7, code: 'GROUP_REWOUND' },
     ]);
     await clock.until(member.close());
   });
@@ -235,7 +235,7 @@ describe('Consumer, message by message', () => {
       ...numbers,
     });
     await clock.pass(5);
-    expect(told).toEqual([{ topic: 't', group: 'g', life: 7, ...numbers }]);
+    expect(told).toEqual([{ topic: 't', group: 'g', ...numbers }]);
     member.events.removeAllListeners('fellBehind');
     const lines = vi.spyOn(console, 'error').mockImplementation(() => {});
     subscriptions.streams[0]?.tell({

@@ -36,10 +36,7 @@ export async function inHandlerTransaction(
 ): Promise<unknown> {
   const outage = (cause: unknown): Postpone => {
     onOutage(cause);
-    return new Postpone(OUTAGE_PAUSE, `can't write to PostgreSQL: ${reasonOf(cause)}`, {
-      cause,
-      keepFailures: true,
-    });
+    return new Postpone(OUTAGE_PAUSE, `can't write to PostgreSQL: ${reasonOf(cause)}`, { cause });
   };
   const connection = await pool.connect().catch((error) => Promise.reject(outage(error)));
   let state: 'open' | 'ending' | 'released' = 'open';

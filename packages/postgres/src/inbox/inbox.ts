@@ -1,5 +1,5 @@
 import type { ConsumedMessage, Duration, Identified } from '@seriatim/client';
-import { argumentChecks as checks, subscriptionOf } from '@seriatim/client/internal';
+import { argumentChecks as checks, subscriptionOf, throwIfError } from '@seriatim/client/internal';
 import { TOPIC_NAME } from '@seriatim/protocol';
 import {
   COMMIT_DURABLY,
@@ -108,7 +108,7 @@ export class Inbox<Database extends Queryable = Queryable> {
    * Makes a handler for `consumer.run`. It calls `handle` in a transaction, unless the message is a
    * repeat. Throws INVALID_ARGUMENT unless the inbox has a pool of `pg`.
    *
-   * - If `handle` throws, or one of its statements fails, nothing commits, and the message fails.
+   * - If `handle` throws or returns an error, or one of its statements fails, nothing commits.
    * - A COMMIT in `handle` fails, and rolls everything back. To nest work, use a savepoint.
    * - While the database is down or read-only, it postpones the message. That counts no failure.
    * - The transaction ends when `message.signal` aborts, or after 60 s without a statement. To
@@ -126,13 +126,16 @@ export class Inbox<Database extends Queryable = Queryable> {
     const warn = throttledWarning('SERIATIM_INBOX', `can't write to the inbox ${this.#table}`);
     return async (message) => {
       const key = this.#keyOf(message);
-      // The consumer gets the result, so that it warns of a RejectMessage that was not thrown.
       return inHandlerTransaction(
         this.#database as Queryable & Pool,
         message.signal,
         warn,
-        async (transaction, id) =>
-          (await this.#record(transaction, id, key)) ? handle(message, transaction) : undefined,
+        async (transaction, id) => {
+          if (!(await this.#record(transaction, id, key))) return undefined;
+          const result = await handle(message, transaction);
+          throwIfError(result);
+          return result;
+        },
       );
     };
   }

@@ -1,24 +1,10 @@
-/** `run` has two forms, but a subclass or a test double needs only the one for single messages. */
-import {
-  type ConsumedMessage,
-  Consumer,
-  type Identified,
-  type MessageHandler,
-  type RunOptions,
-} from '@seriatim/client';
+/** The two forms of `run`. */
+import { type ConsumedMessage, type Consumer, type Identified, Postpone } from '@seriatim/client';
 import { expectTypeOf } from 'vitest';
-
-class Subclass extends Consumer {
-  override run(handler: MessageHandler, options?: RunOptions): Promise<void> {
-    return super.run(handler, options);
-  }
-}
-
-expectTypeOf<Subclass>().toExtend<Consumer>();
-expectTypeOf<(handler: MessageHandler) => Promise<void>>().toExtend<Consumer['run']>();
 
 declare const consumer: Consumer;
 void consumer.run(([first]) => void expectTypeOf(first).toEqualTypeOf<Identified<ConsumedMessage>>(), {
   messagesPerTask: 2,
 });
 void consumer.run(({ messageId }) => void expectTypeOf(messageId).toEqualTypeOf<string>());
+void consumer.run(async ({ attempt }) => (attempt > 1 ? undefined : new Postpone('1s')));

@@ -178,11 +178,19 @@ it.each([{}, { subscription: 'plain' }])(
   },
 );
 
-it('passes a returned RejectMessage on, so that the consumer can warn', async () => {
-  const { handled } = await newInbox();
-  const rejection = new RejectMessage('no');
-  expect(await handled.handler(() => rejection)(message)).toBe(rejection);
-});
+it.each([new RejectMessage('no'), new Postpone('1s'), new Error('no')])(
+  'rolls back if the handler returns %s, and handles the message again',
+  async (error) => {
+    const { handled, count } = await newInbox();
+    const returning = handled.handler((...given: Parameters<typeof book>) =>
+      book(...given).then(() => error),
+    );
+    await expect(returning(message)).rejects.toBe(error);
+    expect(await count()).toBe(0);
+    await handled.handler(book)(message);
+    expect(await count()).toBe(1);
+  },
+);
 
 it('postpones on a read-only session, and takes a new connection', async () => {
   const { pool, handled, count } = await newInbox(await newPool({ max: 1 }));

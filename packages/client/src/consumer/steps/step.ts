@@ -103,5 +103,3 @@ export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
     options?: MessageOptions,
   ): Promise<void>;
 }
-
-export type ReplyingStep = Step;
