@@ -1,5 +1,4 @@
 import { AsyncResource } from 'node:async_hooks';
-import { awaitStep, runStep } from '../calls/call-in-step.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { isPostpone } from '../contracts/postpone.ts';
@@ -7,6 +6,7 @@ import { isError, reasonOf } from '../contracts/reason.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import { Fifo } from '../runtime/fifo.ts';
+import { outsideStep, runStep } from '../runtime/step-context.ts';
 import { Ahead } from './ahead.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
@@ -290,8 +290,7 @@ export class HandlerPool {
       this.#handled(group, task);
       this.#work(group, rest);
     };
-    if (group.step === null) working.then(succeed, fail);
-    else void awaitStep(working, succeed, fail);
+    working.then(succeed, fail);
   }
 
   /** Returns null if the handler has already ended. */
@@ -310,7 +309,9 @@ export class HandlerPool {
   }
 
   #call(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
-    const result = step === null ? this.#handler(task, step) : runStep(this.#handler, task, step);
+    // A remote worker's handler runs in another process, so the node has no call to find.
+    const run = step === null || this.#intake.isRemote ? outsideStep : runStep;
+    const result = run(this.#handler, task, step);
     if (isPromise(result)) return Promise.resolve(result);
     throwIfError(result);
     return null;

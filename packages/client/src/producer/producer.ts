@@ -156,12 +156,11 @@ export class OrderedProducer {
   }
 
   /**
-   * Sends a message with an id, and resolves with the reply of its step in `subscription`. The
-   * message keeps its order among this producer's sends. Until it is stored, the call fails as a
-   * send does, but it never halts its group. After that, it fails with a {@link CallError}.
+   * Sends a message with an id, and resolves with the reply of its step in `subscription`. Calls
+   * that overlap have no order, and each fails alone. Until its message is stored, a call fails as
+   * a send does. After that, it fails with a {@link CallError}, also if the step refuses it.
    *
-   * In a server, pass `independent: true`, so that one bad request does not fail the others. In a
-   * step, use `step.emit` instead of a call.
+   * Inside a step, it fails with INVALID_ARGUMENT. Use `step.emit` there.
    *
    * The subscription must have steps. A caller needs the `produce` and `read` rights. While 100,000
    * calls of a `Cluster` wait for replies, further ones fail with BUFFER_FULL. Closing the producer
