@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createBackup, verifyBackup } from '@seriatim/broker';
 import { OrderedProducer, type StoredMessage } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { BackupDirectory } from '../../../packages/broker/src/backup/backup-directory.ts';
+import { openBackup } from '../../../packages/broker/src/backup/open-backup.ts';
 import { readPartition } from '../../../packages/broker/src/backup/partition-reading.ts';
 import { MetaState } from '../../../packages/broker/src/meta/state.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
@@ -30,8 +30,7 @@ afterAll(() => origin?.destroy());
 
 /** True if a route in the backup leads to a partition that has sealed the group. */
 async function isInsideMove(): Promise<boolean> {
-  const directory = new BackupDirectory(backup);
-  const manifest = await directory.manifest();
+  const { directory, manifest } = await openBackup(backup);
   const meta = new MetaState();
   meta.restore(await directory.read(manifest.meta));
   const topic = meta.topic(TOPIC) ?? expect.unreachable();

@@ -13,7 +13,9 @@ import { join } from 'node:path';
 import { createBackup, verifyBackup } from '@seriatim/broker';
 import { type Cluster, type ConsumedMessage, OrderedProducer, RejectMessage } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { BackupDirectory, type PartitionCopy } from '../../../packages/broker/src/backup/backup-directory.ts';
+import type { PartitionCopy } from '../../../packages/broker/src/backup/backup-directory.ts';
+import { openBackup } from '../../../packages/broker/src/backup/open-backup.ts';
+import { writeSingleBackup } from '../../../packages/broker/test/backup/single-backup.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
@@ -103,11 +105,11 @@ async function copyOfBackup() {
   const {
     meta,
     partitions: [first],
-  } = await new BackupDirectory(path).manifest();
+  } = (await openBackup(path)).manifest;
   const file = (one?: { readonly name: string }): string => join(path, 'shards', one?.name ?? '');
   return {
     path,
-    manifest: join(path, 'manifest'),
+    manifest: join(path, 'history', `${(await openBackup(path)).entry.run}.manifest`),
     meta: file(meta),
     image: file(first?.image),
     segment: file(first?.segments[0]),
@@ -215,10 +217,9 @@ it.each<[string, (copy: PartitionCopy) => PartitionCopy[], string]>([
   ['lacks the last segment', (copy) => [{ ...copy, segments: copy.segments.slice(0, -1) }], 'lack entry'],
   ['names another index', (copy) => [{ ...copy, index: copy.index + 1 }], 'is at entry'],
 ])('finds a manifest that %s', async (_what, change, problem) => {
-  const directory = new BackupDirectory((await copyOfBackup()).path);
-  const manifest = await directory.manifest();
+  const { directory, manifest } = await openBackup((await copyOfBackup()).path);
   const partitions = manifest.partitions.flatMap((copy, at) => (at === 0 ? change(copy) : copy));
-  await directory.commit({ ...manifest, partitions });
+  writeSingleBackup(directory.path, { ...manifest, partitions });
   expect(await problemsOf(directory.path)).toContain(problem);
 });
 
@@ -238,16 +239,15 @@ it('restores nothing from a damaged backup, and replaces a damaged file', async 
 it.each<[string, (copy: PartitionCopy) => Partial<PartitionCopy>]>([
   ['more entries', ({ index }) => ({ index: index + 1_000 })],
   ['another last command', ({ probe }) => ({ probe: probe && { ...probe, hash: 'other' } })],
-])('leaves a backup alone that has %s than the cluster', async (_what, change) => {
-  const directory = new BackupDirectory((await copyOfBackup()).path);
-  const manifest = await directory.manifest();
+])('makes a full copy beside a backup that has %s than the cluster', async (_what, change) => {
+  const { directory, manifest } = await openBackup((await copyOfBackup()).path);
   const changed = {
     ...manifest,
     partitions: manifest.partitions.map((copy) => ({ ...copy, ...change(copy) })),
   };
-  await directory.commit(changed);
-  await expect(createBackup(sourceOf(origin.cluster), directory.path)).rejects.toThrow('another history');
-  expect(await directory.manifest()).toEqual(changed);
+  writeSingleBackup(directory.path, changed);
+  expect((await createBackup(sourceOf(origin.cluster), directory.path)).notes[0]).toContain('full copy');
+  expect((await openBackup(directory.path, { atMs: manifest.timeMs })).manifest).toEqual(changed);
 });
 
 it('restores equal topics and subscriptions on four other nodes, one of them forgotten', async () => {
@@ -291,8 +291,8 @@ it('restores one topic with its dead letters, and tells two restores of it apart
     expect(first?.token.generation).toBeGreaterThan(generation);
     generation = first?.token.generation ?? 0;
     expect(await messagesOf(cluster, 'letters')).toHaveLength(21 + waves);
-    const creating = createBackup(sourceOf(cluster), again);
-    await (waves === 1 ? creating : expect(creating).rejects.toThrow('was recovered or restored'));
+    const { notes } = await createBackup(sourceOf(cluster), again);
+    expect(notes.some((text) => text.includes('full copy'))).toBe(waves > 1);
     await nodes[0]?.kill();
     const refused = await restore(7, backup, '--topic', waves === 1 ? 'orders' : 'none');
     expect(refused.stderr).toContain(waves === 1 ? 'restore into an empty directory' : 'no topic "none"');

@@ -1,13 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { ShardId } from '@seriatim/multiraft';
-import { decodeSmallFile, encodeSmallFile } from '@seriatim/storage';
 import { DirectoryStore } from './directory-store.ts';
 import { parseShardFile, type RunId, shardKey } from './file-names.ts';
 import { joinParts, splitParts } from './parts.ts';
 import type { BackupStore } from './store.ts';
-
-/** The version of a directory with a single backup, which all releases read. */
-export const SINGLE_VERSION = 1;
 
 /** A backup can't be made, read or restored. The message says why, and what to do. */
 export class BackupError extends Error {
@@ -23,14 +19,8 @@ export class BackupAbsent extends BackupError {}
 /** A remote store did not hand out a file, which may well be sound. */
 export class BackupUnreachable extends BackupError {}
 
-/** Refuses to replace a backup whose messages the cluster may no longer have. */
-export class OtherHistory extends BackupError {
-  constructor(path: string, why: string) {
-    super(
-      `${path} holds another history of this cluster: ${why}. It may have the only copy of some messages; keep it, and use another directory or --keep`,
-    );
-  }
-}
+/** The cluster does not continue the earlier backup, for example after a recovery. */
+export class OtherHistory extends BackupError {}
 
 /** For `catch`: passes on every error but a {@link BackupDamage}. */
 export function nullIfDamaged(error: unknown): null {
@@ -112,42 +102,11 @@ export class BackupDirectory {
     this.#options = options;
   }
 
-  /** The manifest that {@link commit} wrote. `openBackup` reads any location. */
-  async manifest(): Promise<Manifest> {
-    const file = decodeSmallFile(await this.store.get('manifest'));
-    if (file.type !== 'found') throw new BackupDamage(`${this.path}/manifest is ${file.type}`);
-    const { version, ...manifest } = JSON.parse(file.text) as Manifest & { readonly version: number };
-    if (version === SINGLE_VERSION) return manifest;
-    throw new BackupError(`${this.path} has a catalog, not a single backup`);
-  }
-
-  /** Makes this the single backup of a directory. */
-  async commit(manifest: Manifest): Promise<void> {
-    const { store } = this;
-    this.keepWritten();
-    const bytes = encodeSmallFile(JSON.stringify({ version: SINGLE_VERSION, ...manifest }));
-    if (!(await store.replace('manifest', bytes, await store.get('manifest'))))
-      throw new BackupError(`another program writes to ${this.path}; stop that one first`);
-  }
-
-  /** Follows {@link commit}, and removes the files that the single backup does not need. */
-  async removeAllBut(manifest: Manifest): Promise<void> {
-    const { store } = this;
-    const needed = new Set(filesOf(manifest).map(({ name }) => name));
-    const names = (await store.list('shards')).map(({ name }) => name);
-    await store.delete(names.filter((name) => parseShardFile(name) && !needed.has(name)).map(shardKey));
-  }
-
   /** Puts `run` into the names of new files, unless `parent` has a file with the same content. */
   beginRun(run: RunId, parent: Manifest | null): void {
     const files = parent === null ? [] : filesOf(parent);
     this.#inherited = new Map(files.map(({ name }) => [parseShardFile(name)?.contentName, name]));
     this.#run = run;
-  }
-
-  /** True unless {@link beginRun} was called. */
-  get isSingle(): boolean {
-    return this.#run === null;
   }
 
   /** Call it before a manifest is written, because even a write that fails may take effect. */

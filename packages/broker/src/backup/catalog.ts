@@ -11,12 +11,13 @@ import {
   bytesOf,
   type Manifest,
   nullIfDamaged,
-  SINGLE_VERSION,
   sha256,
 } from './backup-directory.ts';
 import { manifestKey, numberOf, type RunId, runOfManifest } from './file-names.ts';
 import type { BackupStore } from './store.ts';
 
+/** The version of a directory with a single backup, which earlier releases wrote. */
+const SINGLE_VERSION = 1;
 /** A program that knows only single backups refuses this version, and so removes no file. */
 const CATALOG_VERSION = 2;
 
@@ -38,7 +39,7 @@ export interface CatalogEntry extends ListedBackup {
   readonly parent: RunId | null;
   /** The moment of the cut on the command's clock. */
   readonly commandTimeMs: number;
-  /** This cluster's last `--keep`. If no entry has one, the location keeps only one backup. */
+  /** This cluster's last `--keep`. If no entry has one, the history is thinned. */
   readonly keepMs: number | null;
 }
 

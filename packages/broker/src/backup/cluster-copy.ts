@@ -91,7 +91,6 @@ async function historyCheck(
   damage: string[],
 ): Promise<(state: MetaState) => void> {
   if (earlier === null) return () => {};
-  const { path } = directory;
   const problem = await directory.findDamage(earlier.meta);
   if (problem !== null && earlier.metaPosition === undefined) {
     throw new BackupError(
@@ -101,10 +100,10 @@ async function historyCheck(
   if (problem !== null) damage.push(problem);
   const before = earlier.metaPosition ?? (await readMeta(directory, earlier));
   return ({ clusterId, history, appliedIndex, nextShard }) => {
-    if (clusterId !== earlier.clusterId) throw new OtherHistory(path, 'the cluster was replaced');
-    if (history !== before.history) throw new OtherHistory(path, 'the cluster was recovered or restored');
+    if (clusterId !== earlier.clusterId) throw new OtherHistory('the cluster was replaced');
+    if (history !== before.history) throw new OtherHistory('the cluster was recovered or restored');
     if (appliedIndex < before.appliedIndex || nextShard < before.nextShard) {
-      throw new OtherHistory(path, 'the cluster has gone back to an older state');
+      throw new OtherHistory('the cluster has gone back to an older state');
     }
   };
 }

@@ -23,7 +23,7 @@ import {
   readMeta,
 } from './catalog.ts';
 import { type ClusterCopy, type CopyPorts, copyCluster } from './cluster-copy.ts';
-import { unexpired } from './expiry.ts';
+import { DEFAULT_KEEP_MILLISECONDS, thinned, unexpired } from './expiry.ts';
 import type { RunId } from './file-names.ts';
 import { type BackupLocation, openStore } from './location.ts';
 import { isRestoredFrom } from './restored-meta.ts';
@@ -32,7 +32,7 @@ import { removeUnfinished, removeUnused } from './unused-files.ts';
 
 /** Options of a run. */
 export interface BackupRunOptions extends BackupFileOptions {
-  /** Begins a history, and removes the backups that are older. Without it, a history only grows. */
+  /** Removes the backups that are older. Default: the location's last one, and at least 7 days. */
   readonly keepMs?: number | undefined;
   /** Ends all requests to S3, also those that clean up. The next run removes what is left. */
   readonly cutOff?: AbortSignal | undefined;
@@ -60,8 +60,8 @@ export interface CreatedBackup {
 
 /**
  * Makes a backup. If it rejects, all backups that the location lists are still valid. It rejects
- * if the location holds another cluster, or if it would replace another history of this one.
- * `onPartition` gets the name of each partition before it is copied.
+ * if the location holds another cluster. `onPartition` gets the name of each partition before it is
+ * copied.
  */
 export async function createBackup(
   source: BackupSource,
@@ -90,10 +90,6 @@ interface Plan {
   readonly catalog: Catalog;
   readonly run: RunId;
   readonly givenKeepMs: number | undefined;
-  /** False: the run replaces the earlier backup. */
-  readonly hasHistory: boolean;
-  /** A directory without a history keeps the format that older programs read. */
-  readonly isSingle: boolean;
 }
 
 async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promise<CreatedBackup> {
@@ -102,11 +98,9 @@ async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promis
   const catalog = await removeUnfinished(store, await readCatalog(directory));
   const { entries } = catalog;
   const run = `${nextNumber(entries)}-${randomBytes(8).toString('hex')}`;
-  const hasHistory = givenKeepMs !== undefined || entries.some(({ keepMs }) => keepMs !== null);
-  const isSingle = !hasHistory && !store.isRemote && entries.every((one) => one === catalog.single?.entry);
   if (catalog.damage !== null) copier.damage.push(catalog.damage);
 
-  const plan = { catalog, run, givenKeepMs, hasHistory, isSingle };
+  const plan = { catalog, run, givenKeepMs };
   const { copy, earlier, parent } = await copyAfterEarlier(ports, plan);
   const { manifest, commandTimeMs, deletedTopics } = copy;
   const { timeMs, clusterId } = manifest;
@@ -116,40 +110,48 @@ async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promis
   const keepMs = givenKeepMs ?? lastOf(entries, clusterId)?.keepMs ?? null;
   const entry = { ...summary, run, parent, commandTimeMs, keepMs, clusterId, topics: topics.length };
 
-  const history = hasHistory ? entries : [];
-  const staying = givenKeepMs === undefined ? history : unexpired(history, entry, givenKeepMs);
-  const warnings = await commit(directory, plan, staying, { entry, manifest });
+  const staying = stayingBeside(entries, entry, givenKeepMs);
+  const warnings = await commit(directory, catalog, staying, { entry, manifest });
 
-  const notes = droppedTopics.map((topic) => droppedNote(topic, hasHistory ? earlier : null));
-  if (history.length > 0 && parent === null)
+  const notes = earlier === null ? [] : droppedTopics.map((topic) => droppedNote(topic, earlier));
+  if (entries.length > 0 && parent === null)
     notes.push('This run could not continue an earlier backup, so it has made a full copy beside them.');
-  if (history.length > 0) notes.push(...historyNotes(history, staying, givenKeepMs));
+  if (entries.length > 0) notes.push(...historyNotes(entries, staying));
   notes.push(...warnings);
   const { transferredBytes, damage: repaired } = copier;
   const counts = { backups: staying.length + 1, removedBackups: entries.length - staying.length };
   return { ...summary, topics, transferredBytes, repaired, deletedTopics, ...counts, notes };
 }
 
-/** Continues the cluster's last backup. If that is impossible, a history gets a full copy. */
+function stayingBeside(
+  entries: readonly CatalogEntry[],
+  added: CatalogEntry,
+  givenKeepMs: number | undefined,
+): readonly CatalogEntry[] {
+  const keepMs = givenKeepMs ?? Math.max(added.keepMs ?? 0, DEFAULT_KEEP_MILLISECONDS);
+  const recent = unexpired(entries, added, keepMs);
+  return [...entries, added].every((one) => one.keepMs === null) ? thinned(recent, added) : recent;
+}
+
+/** Continues the cluster's last backup. If that is impossible, it makes a full copy. */
 async function copyAfterEarlier(
   ports: CopyPorts,
   plan: Plan,
 ): Promise<{ readonly copy: ClusterCopy; readonly earlier: Manifest | null; readonly parent: RunId | null }> {
   const { directory, copier } = ports;
-  const { catalog, run, hasHistory, isSingle } = plan;
+  const { catalog, run } = plan;
   const copyFrom = (state: MetaState, parent: Manifest | null): Promise<ClusterCopy> => {
-    if (!isSingle) directory.beginRun(run, parent);
+    directory.beginRun(run, parent);
     return copyCluster(ports, state, parent);
   };
   const state = await copier.meta();
   const entry = earlierEntry(directory.path, plan, state);
   if (entry === undefined) return { copy: await copyFrom(state, null), earlier: null, parent: null };
-  const reading = manifestOf(directory.store, catalog, entry.run);
-  const earlier = await (hasHistory ? reading.catch(copier.noteDamage) : reading);
+  const earlier = await manifestOf(directory.store, catalog, entry.run).catch(copier.noteDamage);
   try {
     return { copy: await copyFrom(state, earlier), earlier, parent: earlier && entry.run };
   } catch (error) {
-    if (!hasHistory || !(error instanceof OtherHistory)) throw error;
+    if (!(error instanceof OtherHistory)) throw error;
     return { copy: await copyFrom(await copier.meta(), null), earlier, parent: null };
   }
 }
@@ -178,19 +180,14 @@ async function droppedSince(directory: BackupDirectory, earlier: Manifest, copy:
 /** Commits a backup, and removes unused files. Returns a warning if only the removal fails. */
 async function commit(
   directory: BackupDirectory,
-  { catalog, isSingle }: Plan,
+  catalog: Catalog,
   staying: readonly CatalogEntry[],
   added: KeptBackup,
 ): Promise<readonly string[]> {
-  let kept = added;
-  if (isSingle) await directory.commit(added.manifest);
-  else {
-    directory.keepWritten();
-    kept = await commitCatalog(directory.store, catalog, staying, added);
-  }
+  directory.keepWritten();
+  const kept = await commitCatalog(directory.store, catalog, staying, added);
   try {
-    if (isSingle) await directory.removeAllBut(added.manifest);
-    else await removeUnused(directory.store, staying, kept);
+    await removeUnused(directory.store, staying, kept);
     return [];
   } catch (error) {
     const { message } = error as Error;
@@ -198,25 +195,17 @@ async function commit(
   }
 }
 
-function droppedNote(topic: string, keptIn: Manifest | null): string {
-  const gone = `The cluster no longer has the topic "${topic}" of the earlier backup.`;
-  return keptIn === null
-    ? `${gone} This run has removed its copy. To keep earlier backups, use --keep.`
-    : `${gone} Its last copy is in the backup as of ${new Date(keptIn.timeMs).toISOString()}.`;
+function droppedNote(topic: string, keptIn: Manifest): string {
+  const time = new Date(keptIn.timeMs).toISOString();
+  return `The cluster no longer has the topic "${topic}" of the earlier backup. Its last copy is in the backup as of ${time}.`;
 }
 
-function historyNotes(
-  before: readonly CatalogEntry[],
-  staying: readonly CatalogEntry[],
-  keepMs: number | undefined,
-): readonly string[] {
-  const total = `The history has ${count(staying.length + 1, 'backup')}`;
-  if (keepMs === undefined) return [`${total}. Only a run with --keep removes old ones.`];
+function historyNotes(before: readonly CatalogEntry[], staying: readonly CatalogEntry[]): readonly string[] {
   const removed = new Set<RunId | null>(before.map(({ run }) => run));
   for (const { run } of staying) removed.delete(run);
   const lost = before.filter(({ parent }) => removed.has(parent)).flatMap((entry) => entry.droppedTopics);
   return [
     ...lost.map((topic) => `The last backup before the deletion of topic "${topic}" has expired.`),
-    `${total}; this run has removed ${removed.size}.`,
+    `The history has ${count(staying.length + 1, 'backup')}; this run has removed ${removed.size}.`,
   ];
 }

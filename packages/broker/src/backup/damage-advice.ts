@@ -25,9 +25,7 @@ export async function adviceOnDamage({ directory, catalog, entry }: ChosenBackup
   const before = entries[at - 1];
   const earlier = before === undefined ? '' : `Use --at ${timeOf(before)} for the backup before it. `;
   if (at < entries.length - 1) return `${earlier}\`backup list\` shows the later backups`;
-  // Without a history, a run would replace what may be the only copy of a deleted topic.
-  const keep = entries.some(({ keepMs }) => keepMs !== null) ? '' : ' --keep TIME';
-  return `${earlier}Run \`backup create --repair${keep}\` to add a sound backup`;
+  return `${earlier}Run \`backup create --repair\` to add a sound backup`;
 }
 
 /** For `catch`: adds the advice to a {@link BackupDamage}, and passes other errors on. */

@@ -1,6 +1,11 @@
-/** Decides which backups `--keep` removes. See decision 027. */
+/** Decides which backups a run removes. See decision 027. */
 import type { CatalogEntry } from './catalog.ts';
+import { numberOf } from './file-names.ts';
 
+/** The period of a location that was never given one. */
+export const DEFAULT_KEEP_MILLISECONDS: number = 7 * 24 * 3_600_000;
+/** A thinned history keeps so many backups for each doubling of their distance in runs. */
+const BACKUPS_PER_DOUBLING = 8;
 /** In a regular schedule, so many jumps of a shared clock in one period remove no backup early. */
 const JUMPS_MAX = 5;
 
@@ -16,7 +21,9 @@ export function unexpired<Entry extends Dated>(
   keepMs: number,
 ): readonly Entry[] {
   const all = [...earlier, added];
-  const lastKeeps = new Map(all.map((entry) => [entry.clusterId, Math.max(keepMs, entry.keepMs ?? 0)]));
+  const lastKeeps = new Map(
+    all.map((entry) => [entry.clusterId, Math.max(keepMs, entry.keepMs ?? DEFAULT_KEEP_MILLISECONDS)]),
+  );
   const clocks = [all.map(({ timeMs }) => timeMs), all.map(({ commandTimeMs }) => commandTimeMs)];
   const expired = new Map<string, readonly boolean[][]>();
   for (const [clusterId, keep] of lastKeeps) {
@@ -24,6 +31,24 @@ export function unexpired<Entry extends Dated>(
     expired.set(clusterId, byClock);
   }
   return earlier.filter(({ clusterId }, at) => !expired.get(clusterId)?.every((isExpired) => isExpired[at]));
+}
+
+/**
+ * Leaves out more of the earlier backups the older they are. It counts runs, so no clock matters.
+ * The two backups around a deleted topic or a recovery stay: the first may have the only copy.
+ */
+export function thinned<Entry extends Pick<CatalogEntry, 'run' | 'parent' | 'droppedTopics'>>(
+  earlier: readonly Entry[],
+  added: Entry,
+): readonly Entry[] {
+  return earlier.filter((entry, at) => {
+    const distance = numberOf(added.run) - numberOf(entry.run);
+    const stride = 2 ** Math.max(0, Math.floor(Math.log2(distance / BACKUPS_PER_DOUBLING)));
+    const isAtLoss = [entry, earlier[at + 1] ?? added].some(
+      ({ parent, droppedTopics }) => parent === null || droppedTopics.length > 0,
+    );
+    return (numberOf(entry.run) - 1) % stride === 0 || isAtLoss;
+  });
 }
 
 /** Says for each backup whether it has expired by one clock. */

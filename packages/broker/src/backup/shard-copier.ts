@@ -105,10 +105,10 @@ export class ShardCopier {
 
   /**
    * True if the partition is to be copied again, into large segments. A run takes only one, so that
-   * it stays short. The disk of a single backup may have no space for a second copy.
+   * it stays short.
    */
   #beginCompaction(copy: PartitionCopy): boolean {
-    if (this.#hasCompacted || this.#directory.isSingle) return false;
+    if (this.#hasCompacted) return false;
     this.#hasCompacted = isFragmented(copy);
     return this.#hasCompacted;
   }
@@ -119,8 +119,7 @@ export class ShardCopier {
    */
   async #continues(copy: PartitionCopy, { index, term }: ShardPosition): Promise<boolean> {
     const { shard, image, segments, probe } = copy;
-    const differs = () =>
-      new OtherHistory(this.#directory.path, `the log of shard ${shard} does not continue the copy`);
+    const differs = () => new OtherHistory(`the log of shard ${shard} does not continue the copy`);
     if (copy.index > index || (copy.index === index && copy.term !== term)) throw differs();
     if (probe === null) return false;
     const entry = (await this.#read(shard, probe.index, probe.index))?.entries[0];

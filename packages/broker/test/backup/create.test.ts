@@ -1,4 +1,12 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { link } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +25,7 @@ import type { BackupSource } from '../../src/backup/shard-copier.ts';
 import { verifyBackup } from '../../src/backup/verify.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
+import { writeSingleBackup } from './single-backup.ts';
 
 vi.mock('node:fs/promises', { spy: true });
 
@@ -30,21 +39,33 @@ function clusterAt(index: number, generationOffset?: number, clusterId = 'shop')
   return async (name) => answers[name] as never;
 }
 
+/** A directory with a single backup, as an earlier release has left it. */
 async function backupAt50(featureLevel: 7 | 8) {
   const path = mkdtempSync(join(tmpdir(), 'seriatim-backup-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
   await createBackup(clusterAt(50), path);
-  const directory = new BackupDirectory(path);
-  const manifest = await directory.manifest();
-  if (featureLevel === 7) await directory.commit({ ...manifest, metaPosition: undefined });
-  return { path, metaFile: join(path, 'shards', manifest.meta.name) };
+  const { manifest } = await openBackup(path);
+  const meta = { ...manifest.meta, name: manifest.meta.name.replace(/-1-\w+\./, '.') };
+  const metaFile = join(path, 'shards', meta.name);
+  renameSync(join(path, 'shards', manifest.meta.name), metaFile);
+  writeSingleBackup(path, { ...manifest, meta, ...(featureLevel === 7 && { metaPosition: undefined }) });
+  return { path, metaFile };
 }
 
-it('knows another history although the meta image is damaged, and copies the same one again', async () => {
+const FULL_COPY = expect.arrayContaining([expect.stringContaining('a full copy beside them')]);
+
+it.each([clusterAt(60, 5_000), clusterAt(40)])(
+  'knows another history although the meta image is damaged: %#',
+  async (source) => {
+    const { path, metaFile } = await backupAt50(8);
+    truncateSync(metaFile, 20);
+    expect(await createBackup(source, path)).toMatchObject({ backups: 2, notes: FULL_COPY });
+  },
+);
+
+it('copies a damaged meta image again', async () => {
   const { path, metaFile } = await backupAt50(8);
   truncateSync(metaFile, 20);
-  await expect(createBackup(clusterAt(60, 5_000), path)).rejects.toThrow('was recovered or restored');
-  await expect(createBackup(clusterAt(40), path)).rejects.toThrow('gone back to an older state');
   expect((await createBackup(clusterAt(60), path)).repaired).toEqual([expect.stringContaining(metaFile)]);
   expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
 });
@@ -52,19 +73,22 @@ it('knows another history although the meta image is damaged, and copies the sam
 it('leaves no file of a failed run beside the earlier backup', async () => {
   const { path } = await backupAt50(8);
   const files = readdirSync(join(path, 'shards'));
-  const commit = vi.spyOn(BackupDirectory.prototype, 'commit').mockRejectedValue(new Error('no space left'));
-  onTestFinished(() => commit.mockRestore());
+  class FullStore extends DirectoryStore {
+    override async put(key: string, bytes: Uint8Array): Promise<void> {
+      await super.put(key, bytes);
+      throw new Error('no space left');
+    }
+  }
   // At the same index, the run writes a file that the earlier backup needs.
   for (const index of [50, 60]) {
-    await expect(createBackup(clusterAt(index), path)).rejects.toThrow('no space left');
+    await expect(createBackup(clusterAt(index), new FullStore(path))).rejects.toThrow('no space left');
     expect(readdirSync(join(path, 'shards'))).toEqual(files);
   }
 });
 
 it('continues a backup of feature level 7 only in the same history', async () => {
-  const { path } = await backupAt50(7);
-  await expect(createBackup(clusterAt(60, 5_000), path)).rejects.toThrow('was recovered or restored');
-  expect((await createBackup(clusterAt(60), path)).repaired).toEqual([]);
+  expect((await createBackup(clusterAt(60, 5_000), (await backupAt50(7)).path)).notes).toEqual(FULL_COPY);
+  expect((await createBackup(clusterAt(60), (await backupAt50(7)).path)).notes).not.toEqual(FULL_COPY);
 });
 
 it('leaves a backup of feature level 7 alone if its meta image is damaged', async () => {
@@ -213,11 +237,9 @@ it.each([false, true])('only warns if a deletion fails after the commit; remote:
   const deletion = vi.spyOn(store, 'delete').mockImplementation(async (keys) => {
     if (keys.length > 0) throw new Error('denied');
   });
-  expect((await createBackup(clusterAt(60), store)).notes).toEqual([
-    expect.stringMatching(/^warning: .*denied/),
-  ]);
+  expect((await createBackup(clusterAt(60), store)).notes.at(-1)).toMatch(/^warning: .*denied/);
   expect(await verifyBackup(path)).toEqual({ timeMs: 1, topics: [] });
   deletion.mockRestore();
-  expect((await createBackup(clusterAt(70), store)).notes).toEqual([]);
+  expect((await createBackup(clusterAt(70), store)).notes.join()).not.toContain('warning');
   expect(existsSync(metaFile)).toBe(false);
 });

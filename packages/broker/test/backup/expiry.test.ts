@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { unexpired } from '../../src/backup/expiry.ts';
+import { thinned, unexpired } from '../../src/backup/expiry.ts';
 
 const KEEP = 50;
 const entry = (run: number, nodeError = 0, commandError = 0) => ({
@@ -86,4 +86,20 @@ it.each([2, 3, 5])('keeps the period if a shared clock jumps forward %i times', 
 it('follows a schedule that has become slower than the period', () => {
   const errors = Array.from({ length: 12 }, (_, run) => 1_000 * Math.max(0, run - 4));
   expect(afterSharedErrors(errors)).toEqual([10, 11]);
+});
+
+it('thins out 2,016 runs to fewer than 80, and keeps those around a deleted topic and a recovery', () => {
+  let history: { run: string; parent: string | null; droppedTopics: string[] }[] = [];
+  for (let run = 1; run <= 2_016; run++) {
+    const added = {
+      run: `${run}-0`,
+      parent: run === 304 ? null : '',
+      droppedTopics: run === 104 ? ['t'] : [],
+    };
+    history = [...thinned(history, added), added];
+  }
+  const runs = history.map(({ run }) => Number.parseInt(run, 10));
+  expect(runs.length).toBeLessThan(80);
+  expect(runs).toEqual(expect.arrayContaining([1, 103, 104, 303, 304]));
+  expect(runs.slice(-16)).toEqual(Array.from({ length: 16 }, (_, at) => 2_001 + at));
 });

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { openBackup } from '../../src/backup/open-backup.ts';
 import { loadConfig } from '../../src/node/config/config.ts';
 import { restoreBackup } from '../../src/node/restore-backup.ts';
 import { type Answer, scriptedServer } from './s3/scripted-server.ts';
+import { writeSingleBackup } from './single-backup.ts';
 
 const LOCAL = { clusterId: 'local', timeMs: 1, meta: { name: 'meta', bytes: 0 }, partitions: [] };
 
@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 
 async function openBesideDirectory(location = 's3://bucket/shop') {
-  await new BackupDirectory(location).commit(LOCAL);
+  writeSingleBackup(location, LOCAL);
   return (await openBackup(location)).manifest;
 }
 
@@ -47,8 +47,7 @@ it('reads the local directory if no bucket can have its name', async () => {
 });
 
 it('tells a restore that a run has replaced its backup', async () => {
-  const directory = new BackupDirectory('shop');
-  await directory.commit(LOCAL);
+  writeSingleBackup('shop', LOCAL);
   const backup = await openBackup('shop');
   const config = loadConfig({
     arguments: [],
@@ -58,8 +57,8 @@ it('tells a restore that a run has replaced its backup', async () => {
       SERIATIM_PEERS: '1=127.0.0.1:7401',
     },
   });
-  await expect(restoreBackup(backup, config, [])).rejects.toThrow(/is missing.*--repair --keep TIME/);
-  await directory.commit({ ...LOCAL, timeMs: 2 });
+  await expect(restoreBackup(backup, config, [])).rejects.toThrow(/is missing.*--repair/);
+  writeSingleBackup('shop', { ...LOCAL, timeMs: 2 });
   await expect(restoreBackup(backup, config, [])).rejects.toThrow('`backup create` removed');
 });
 
@@ -67,4 +66,16 @@ it.each([403, 503])('fails on status %i, and names the local directory', async (
   await scriptedServer([status]);
   vi.stubEnv('AWS_MAX_ATTEMPTS', '1');
   await expect(openBesideDirectory()).rejects.toThrow('./s3:/bucket/shop');
+});
+
+it.each(['s3:host/bucket', 'b2:shop', 'gs://backups/shop', '"s3://backups/shop"', 'https://host/shop', ''])(
+  'refuses the location %j, which is no directory',
+  async (location) => {
+    await expect(openBackup(location)).rejects.toThrow('is no location for backups');
+  },
+);
+
+it.each(['./b2:shop', 'backups/10:30'])('takes %s as a directory', async (location) => {
+  writeSingleBackup(location, LOCAL);
+  expect((await openBackup(location)).manifest).toEqual(LOCAL);
 });

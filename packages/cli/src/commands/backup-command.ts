@@ -51,12 +51,10 @@ const asOf = (timeMs: number): string => `as of ${iso(timeMs)}`;
 
 export async function create(terminal: Terminal, options: CreateBackupOptions): Promise<void> {
   const { location, keep: keepMs, repair, signal, cutOff } = options;
-  if (/^(?!s3:\/\/)[a-z][a-z\d]+:\//i.test(location))
-    note(terminal, `warning: ${location} names a local directory. A bucket begins with s3://.`);
   if (await isUnrelated(location))
     note(
       terminal,
-      `warning: ${location} is not empty, and holds no backup. The backup adds "manifest" and "shards" to it, and keeps the other files.`,
+      `warning: ${location} is not empty, and holds no backup. The backup adds "manifest", "history" and "shards" to it, and keeps the other files.`,
     );
   const progress = new Progress(terminal);
   let [shard, movedBytes] = ['the meta shard', 0];

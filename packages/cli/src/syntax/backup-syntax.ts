@@ -14,11 +14,11 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     backup,
     'create <location>',
-    'Copy a running cluster into a directory or to s3://BUCKET/PATH. A later run copies only the new data. It replaces the earlier backup, unless --keep has begun a history there.',
+    'Copy a running cluster into a directory or to s3://BUCKET/PATH. A later run adds a backup, and copies only the new data.',
   )
     .option(
       '--keep <time>',
-      'keep earlier backups for this long, such as 7d, and remove older ones',
+      'keep all backups for this long, such as 30d, and remove older ones (default: the last --keep, and at least 7d)',
       keepTime,
     )
     .option(

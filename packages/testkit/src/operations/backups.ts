@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import {
-  BackupDirectory,
   type BackupSource,
   createBackup,
   loadConfig,
   type OpenPartition,
+  openBackup,
   readPartition,
   restoreBackup,
   verifyBackup,
@@ -117,8 +117,7 @@ export async function restore(scene: Scene): Promise<number | undefined> {
 
 async function rollBack({ ledger, world }: Scene, path: string, backedUpAt: number): Promise<void> {
   const thaw = world.scheduler.freeze();
-  const directory = new BackupDirectory(join(path, 'backup'));
-  const manifest = await directory.manifest();
+  const { directory, manifest } = await openBackup(join(path, 'backup'));
   const states = new Map<number, OpenPartition['state']>();
   for (const { shard } of manifest.partitions)
     states.set(shard, (await readPartition(directory, manifest, shard)).state);

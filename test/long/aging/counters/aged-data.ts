@@ -1,4 +1,5 @@
 /** Makes the data of an old cluster: it backs up a young one, raises its counters, and restores. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
@@ -15,11 +16,13 @@ import {
   type BackupSource,
   createBackup,
   loadConfig,
+  openBackup,
   readPartition,
   restoreBackup,
 } from '../../../../packages/broker/src/internal.ts';
 import { readImage, writeImage } from '../../../../packages/broker/src/meta/image.ts';
 import type { GroupNumber } from '../../../../packages/broker/src/partition/state/group-key.ts';
+import { writeSingleBackup } from '../../../../packages/broker/test/backup/single-backup.ts';
 import type { ProcessCluster } from '../../../support/process-cluster.ts';
 
 /** How far below its boundary each counter starts. The load needs some seconds for that. */
@@ -39,14 +42,14 @@ export async function ageData(processes: ProcessCluster, topic: string): Promise
   await createBackup(source, backup.path);
   await processes.killAll();
 
-  const manifest = await backup.manifest();
+  const manifest = (await openBackup(backup.path)).manifest;
   const { meta, shards } = await agedMeta(backup, manifest, topic);
   const partitions = manifest.partitions.filter(({ shard }) => !shards.includes(shard));
   const sequences = new Map<string, number>();
   for (const [at, shard] of shards.entries()) {
     partitions.push(await agedPartition(backup, shard, 2 ** (31 + (at % 2)), sequences));
   }
-  await backup.commit({ ...manifest, meta, partitions });
+  writeSingleBackup(backup.path, { ...manifest, meta, partitions });
 
   const configFile = join(processes.directory, 'restore.json');
   for (const node of processes.nodes) {
@@ -87,7 +90,7 @@ async function agedPartition(
   boundary: number,
   sequences: Map<string, number>,
 ): Promise<PartitionCopy> {
-  const { copy, state } = await readPartition(backup, await backup.manifest(), shard);
+  const { copy, state } = await readPartition(backup, (await openBackup(backup.path)).manifest, shard);
   const index = (boundary - DISTANCE.index) as Index;
   const term = copy.term as Term;
   const sequence = boundary - DISTANCE.sequence;

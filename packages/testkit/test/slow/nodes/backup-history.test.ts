@@ -82,8 +82,8 @@ it('keeps a deleted topic until its last backup expires, and names it both times
     await grow(1, LONG);
     await cluster.admin.topics.delete('orders');
     await cluster.admin.topics.create({ name: 'orders', partitions: 1 });
-    expect(await backUp({})).toMatchObject({ droppedTopics: ['orders'], backups: 3, removedBackups: 0 });
-    expect(await messagesIn(objects)).toEqual([2, 3, 0]);
+    expect(await backUp({})).toMatchObject({ droppedTopics: ['orders'], backups: 4, removedBackups: 0 });
+    expect(await messagesIn(objects)).toEqual([1, 2, 3, 0]);
     await backUp({ keepMs: HOUR });
     expect(await messagesIn(objects)).toEqual([3, 0, 0]);
     expect((await backUp({ keepMs: 1 })).notes[0]).toContain('topic "orders" has expired');
@@ -91,7 +91,27 @@ it('keeps a deleted topic until its last backup expires, and names it both times
     await expectNoWaste(objects);
   }));
 
-it('removes nothing without keepMs, however short the last one was', () =>
+it('keeps the only copy of a deleted topic for 7 days without keepMs, and thins out the rest', () =>
+  withShop(async ({ cluster, objects, backUp, grow }) => {
+    await grow(6, {});
+    await cluster.admin.topics.delete('orders');
+    for (let hour = 0; hour < 7 * 24; hour++) await backUp({});
+    const counts = await messagesIn(objects);
+    expect(counts).toContain(6);
+    expect(counts.length).toBeLessThan(50);
+    for (let hour = 0; hour < 5 * 24; hour++) await backUp({});
+    expect(await messagesIn(objects)).not.toContain(6);
+    await expectNoWaste(objects);
+  }));
+
+it('goes by the last keepMs if a run has none', () =>
+  withShop(async ({ backUp }) => {
+    await backUp({ keepMs: 200 * HOUR });
+    for (let hour = 0; hour < 205; hour++) await backUp({});
+    expect((await backUp({})).backups).toBe(202);
+  }));
+
+it('keeps 7 days without keepMs, however short the last one was', () =>
   withShop(async ({ objects, grow }) => {
     await grow(3, { keepMs: 1 });
     await grow(3, {});
@@ -186,7 +206,7 @@ it.each(['.manifest', '.image', '.segment'])(
       await grow(1, {});
       await cluster.admin.topics.delete('orders');
       await cluster.admin.topics.create({ name: 'orders', partitions: 1 });
-      const overtaken = memoryBucket(objects, (request) => request.endsWith(end) && grow(1, {}));
+      const overtaken = memoryBucket(objects, (request) => request.endsWith(end) && grow(3, { keepMs: 1 }));
       const verifying = verifyBackup(overtaken);
       const advice = /`backup create` removed .*T01:00.*--keep/;
       if (end === '.segment') expect((await verifying).advice).toMatch(advice);
