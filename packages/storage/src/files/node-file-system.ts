@@ -32,11 +32,11 @@ const CHECKS_PER_STAT = 100;
 /** Checks without an answer of `stat`, by directory. */
 const unanswered = new Map<string, number>();
 
-/** The machine's files. */
+/** The machine's files. What it creates gives other users no rights. */
 export function nodeFileSystem(): FileSystem {
   return {
     create: (path) =>
-      translated(`create ${path}`, async () => new NodeFile(path, await fs.open(path, 'wx+'))),
+      translated(`create ${path}`, async () => new NodeFile(path, await fs.open(path, 'wx+', 0o660))),
     open: (path, mode) => translated(`open ${path}`, () => open(path, mode)),
     rename: (from, to) => translated(`rename ${from} to ${to}`, () => fs.rename(from, to)),
     unlink: (path) => translated(`unlink ${path}`, () => fs.unlink(path)),
@@ -214,7 +214,7 @@ function withoutFirst(parts: readonly Uint8Array[], bytes: number): readonly Uin
 }
 
 async function makeDirectory(directory: string): Promise<void> {
-  const first = await fs.mkdir(directory, { recursive: true });
+  const first = await fs.mkdir(directory, { recursive: true, mode: 0o770 });
   if (first === undefined) return;
   for (let made = directory; ; made = dirname(made)) {
     await syncDirectory(dirname(made));

@@ -1,5 +1,5 @@
 /** The process behind a LevelIndexStore. Its arguments: the directory, and `keep` or `discard`. */
-import { rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { Level } from 'level';
 import type { LevelAnswer, LevelQuestion } from './level-index-store.ts';
 
@@ -37,6 +37,8 @@ async function open(): Promise<Level<string, Uint8Array>> {
   if (mode === 'discard') await rm(directory, { recursive: true, force: true, maxRetries: 3 });
   // Most values are hashes, which do not compress.
   const options = { valueEncoding: 'view', compression: false, maxOpenFiles: OPEN_FILES_MAX };
+  // LevelDB would let other users read the names of the groups.
+  await mkdir(directory, { recursive: true, mode: 0o770 });
   const level = new Level<string, Uint8Array>(directory, options);
   await level.open();
   return level;

@@ -21,6 +21,7 @@ import { RealClock } from '../../runtime/real-clock.ts';
 import type { NodeConfig } from '../config/config.ts';
 import { bufferBytesMax, memorySize } from '../config/memory-size.ts';
 import { shardDescriptors } from '../config/shard-descriptors.ts';
+import { makeDataPrivate } from './private-data.ts';
 
 /** What {@link openStorage} needs. */
 export interface StorageOptions {
@@ -36,6 +37,7 @@ export interface StorageOptions {
 export async function openStorage(options: StorageOptions): Promise<NodeStorage> {
   const { config, clock, log, onFault, onSync } = options;
   const directory = resolve(config.dataDirectory);
+  await makeDataPrivate(directory);
   const pause = new WritePause(clock);
   const opened = await openNodeStore({
     directory,

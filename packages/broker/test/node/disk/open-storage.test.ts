@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
@@ -15,7 +15,7 @@ function writeMeta(storage: NodeStorage, replica: number): Promise<void> {
   return new Promise((durable) => storage.store.write(write, durable));
 }
 
-it('a node that lost its memory is known as formed again once it has its new meta replica, without a restart', async () => {
+function setUp() {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'seriatim-node-'));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true }));
   const config = loadConfig({
@@ -32,6 +32,22 @@ it('a node that lost its memory is known as formed again once it has its new met
       },
       onSync: () => {},
     });
+  return { dataDirectory, open };
+}
+
+it('gives other users no rights on new or existing data, and leaves those of the group', async () => {
+  const { dataDirectory, open } = setUp();
+  const [journal, segments] = [join(dataDirectory, 'journal'), join(dataDirectory, 'segments')];
+  await (await open()).store.close();
+  const created = [journal, segments, ...readdirSync(journal).map((name) => join(journal, name))];
+  expect(created.filter((path) => statSync(path).mode & 0o007)).toEqual([]);
+  for (const path of [journal, segments]) chmodSync(path, 0o2775);
+  await (await open()).store.close();
+  expect([journal, segments].map((path) => statSync(path).mode & 0o7777)).toEqual([0o2770, 0o2770]);
+});
+
+it('a node that lost its memory is known as formed again once it has its new meta replica, without a restart', async () => {
+  const { open } = setUp();
   const before = await open();
   await before.takePart('c', 1);
   await writeMeta(before, 1);
