@@ -152,7 +152,7 @@ sqs:
   # The Secret with authority.pem, token, keys.json, sqs.pem and sqs.key.
   # Default: NAME-sqs-credentials.
   credentialsSecret: ""
-  # Further options of `seriatim sqs`, such as --redrive=move.
+  # Further options of `seriatim sqs`, such as --strict.
   args: []
   # The chart sets heldBytesMax to 32 MiB per queue. 16 full queues take half of this memory.
   resources:

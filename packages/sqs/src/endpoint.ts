@@ -40,7 +40,7 @@ export interface SqsEndpointOptions {
   readonly tls?: { readonly certificate: string | Buffer; readonly key: string | Buffer } | undefined;
   /** Allows any `host` and any Host header without `accessKeys` or `tls`. Default: false. */
   readonly insecure?: boolean | undefined;
-  /** What a `RedrivePolicy` does: park the group, or move the message. Default: park. */
+  /** What a `RedrivePolicy` does: park the group, or move the message. Default: move. */
   readonly redrive?: 'park' | 'move' | undefined;
   /** Also refuses what only AWS has a reason to refuse, such as a second purge. Default: false. */
   readonly strict?: boolean | undefined;

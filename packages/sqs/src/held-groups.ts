@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import type { ConsumedMessage } from '@seriatim/client';
 import type { ClientClock, DeliveredMessage } from '@seriatim/client/internal';
 import { type ReceiptLog, randomId } from './receipt-log.ts';
@@ -242,6 +243,7 @@ export class HeldGroups {
     const delay = head === undefined || receiptOf(row, head) !== undefined ? 0 : this.#delayOf(head);
     if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN)
       head?.postpone(Math.min(delay, POSTPONE_MILLISECONDS_MAX), 'DelaySeconds of the queue');
+    if (head !== undefined && !isUtf8(head.value)) head.reject('its value is not UTF-8, as SQS demands');
     // After a pause, the group stays only until its messages in flight are deleted or have expired.
     if (head?.recalled === true && !receiptsFor(row, head).some(isInFlight)) head.giveBack?.();
     if (head === undefined || head.settled) {
@@ -284,6 +286,7 @@ export class HeldGroups {
     const available: ConsumedMessage[] = [];
     for (const message of messages) {
       const receipt = receiptOf(row, message);
+      if (!isUtf8(message.value)) break;
       if (receipt === undefined ? this.#delayOf(message) > 0 : isInFlight(receipt)) break;
       if (receipt?.state !== 'deleted') available.push(message);
     }

@@ -1,9 +1,9 @@
 import { ACCOUNT, type Action, type ActionContext, queueArn, queueName } from './action.ts';
-import { Fields, invalid, required } from './fields.ts';
+import { type Fields, invalid } from './fields.ts';
 import { authorize, sees } from './http/access-keys.ts';
 import { attributeChanges, type QueueAttributes } from './queue-attributes.ts';
 import { QUEUE_NAME, type TagChanges } from './queue-catalog.ts';
-import { redriveOf, withStatement } from './queue-policies.ts';
+import { redriveOf } from './queue-policies.ts';
 import { SqsError } from './sqs-error.ts';
 
 const LISTED_QUEUES_MAX = 1_000;
@@ -55,17 +55,6 @@ export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
     return {};
   },
 
-  async AddPermission(context) {
-    const { request, region } = context;
-    const AWS = request.texts('AWSAccountIds').map((account) => `arn:aws:iam::${account}:root`);
-    const Action = request.texts('Actions').map((action) => `SQS:${action}`);
-    required('AWSAccountIds and Actions', AWS[0] && Action[0]);
-    const Resource = queueArn(region, queueName(request));
-    return setPermission(context, { Effect: 'Allow', Principal: { AWS }, Action, Resource });
-  },
-
-  RemovePermission: (context) => setPermission(context),
-
   GetQueueAttributes: getQueueAttributes,
 
   async SetQueueAttributes(context) {
@@ -109,13 +98,6 @@ async function getQueueAttributes({ request, catalog, queues, region }: ActionCo
   if (unknown !== undefined) throw new SqsError('InvalidAttributeName', `there is no attribute ${unknown}`);
   const found = Object.entries(all).filter(([name, value]) => wants(name) && value !== '');
   return { Attributes: found.length === 0 ? undefined : Object.fromEntries(found) };
-}
-
-async function setPermission({ request, catalog }: ActionContext, statement?: object): Promise<object> {
-  const queue = await catalog.get(queueName(request));
-  const Policy = withStatement(queue.attributes.Policy, request.text('Label'), statement);
-  await catalog.change(queue, attributeChanges(new Fields({ Policy }, 'the policy')), queue.version);
-  return {};
 }
 
 /** Whoever names a dead-letter queue can send to it, and so needs that right. */

@@ -1,7 +1,7 @@
 import type { SubscriptionChanges } from '@seriatim/client';
 import { SUBSCRIPTION_SETTINGS } from '@seriatim/protocol';
 import type { Fields } from './fields.ts';
-import { allowedSources, hasPlainCount, jsonObject, redriveOf } from './queue-policies.ts';
+import { allowedSources, hasPlainCount, redriveOf } from './queue-policies.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** The longest visibility timeout of SQS: 12 hours. */
@@ -12,8 +12,8 @@ export const WAIT_SECONDS_MAX = 20;
 export const MESSAGE_BYTES_MAX = 1_048_576;
 /** The highest `maxDeliveries` that a subscription can have. */
 export const DELIVERIES_MAX: number = SUBSCRIPTION_SETTINGS.maxDeliveries.max;
-/** The endpoint stores and returns these attributes, but they have no effect. */
-export const NOT_ENFORCED = ['Policy', 'KmsMasterKeyId', 'SqsManagedSseEnabled'] as const;
+/** The endpoint enforces none of these protections, so it takes only these values. */
+export const UNPROTECTED = { Policy: '', KmsMasterKeyId: '', SqsManagedSseEnabled: 'false' } as const;
 const TEXT_LENGTH_MAX = 8_192;
 
 /** The name of an attribute that a client can set. */
@@ -30,7 +30,7 @@ export type AttributeName =
   | 'DelaySeconds'
   | 'RedriveAllowPolicy'
   | 'KmsDataKeyReusePeriodSeconds'
-  | (typeof NOT_ENFORCED)[number];
+  | keyof typeof UNPROTECTED;
 
 /** The attributes of a queue, as texts. An empty one is not set. */
 export type QueueAttributes = Readonly<Record<AttributeName, string>>;
@@ -47,6 +47,9 @@ const oneOf = (initial: string, ...others: readonly string[]): Rule => ({
   expected: [initial, ...others].join(' or '),
   allows: (text) => text === initial || others.includes(text),
 });
+
+const only = (initial: string, expected: string): Rule => ({ ...oneOf(initial), expected });
+const NO_ENCRYPTION = "because it encrypts nothing; encrypt the nodes' disks";
 
 const range = (initial: number, min: number, max: number): Rule => ({
   initial: String(initial),
@@ -72,9 +75,9 @@ const RULES: Readonly<Record<AttributeName, Rule>> = {
   RedrivePolicy: optional(`JSON with a maxReceiveCount from 1 to ${DELIVERIES_MAX}`, redriveOf),
   RedriveAllowPolicy: optional('JSON with a redrivePermission and up to 10 sourceQueueArns', allowedSources),
   DelaySeconds: range(0, 0, 900),
-  Policy: optional('a JSON object', jsonObject),
-  SqsManagedSseEnabled: oneOf('false', 'true'),
-  KmsMasterKeyId: optional('the name of a key', String),
+  Policy: only(UNPROTECTED.Policy, 'empty, because it enforces no policy; use access keys'),
+  SqsManagedSseEnabled: only(UNPROTECTED.SqsManagedSseEnabled, `false, ${NO_ENCRYPTION}`),
+  KmsMasterKeyId: only(UNPROTECTED.KmsMasterKeyId, `empty, ${NO_ENCRYPTION}`),
   KmsDataKeyReusePeriodSeconds: { ...range(300, 60, 86_400), initial: '' },
 };
 

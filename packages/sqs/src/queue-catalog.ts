@@ -5,9 +5,9 @@ import { headerText } from './message-format.ts';
 import {
   type AttributeName,
   DEFAULT_ATTRIBUTES,
-  NOT_ENFORCED,
   type QueueAttributes,
   subscriptionChanges,
+  UNPROTECTED,
 } from './queue-attributes.ts';
 import { allowedSources, redriveOf } from './queue-policies.ts';
 import { hasCode, SqsError, type SqsErrorType } from './sqs-error.ts';
@@ -110,7 +110,7 @@ export class QueueCatalog {
       const changes: Partial<QueueAttributes> = JSON.parse(message.value.toString());
       const facts: Change = JSON.parse(headerText(message, FACTS_HEADER) ?? '{}');
       const scope = attributes.DeduplicationScope;
-      Object.assign(attributes, changes);
+      Object.assign(attributes, changes, UNPROTECTED);
       applyTags(tags, facts.tags ?? []);
       // Only the record of the creation has all attributes, and it changes no earlier scope.
       const isCreation = last.version === 0 && changes.FifoQueue !== undefined;
@@ -126,9 +126,9 @@ export class QueueCatalog {
 
   /** The stored changes of one group, or of all. The read sees every write that has finished. */
   async *#history(group?: number | string): AsyncGenerator<StoredMessage> {
-    const read = { topic: ATTRIBUTES_TOPIC, partition: 0, group: group?.toString(), untilEnd: true };
+    const read = { topic: ATTRIBUTES_TOPIC, partition: 0, untilEnd: true };
     try {
-      yield* this.#cluster.reader().read(read);
+      yield* this.#cluster.reader().read(group === undefined ? read : { ...read, group: `${group}` });
     } catch (error) {
       if (!isMissing(error)) throw error;
     }
@@ -191,11 +191,8 @@ export class QueueCatalog {
     }
   }
 
-  /**
-   * Changes some attributes, and the settings that follow from them. With `version`, it throws
-   * `ServiceUnavailable` if the queue has changed since then.
-   */
-  async change(queue: QueueDefinition, changes: Partial<QueueAttributes>, version?: number): Promise<void> {
+  /** Changes some attributes, and the settings that follow from them. */
+  async change(queue: QueueDefinition, changes: Partial<QueueAttributes>): Promise<void> {
     const { name, topicId, attributes } = queue;
     await this.#check(name, attributes, changes);
     const settings = subscriptionChanges(changes);
@@ -207,8 +204,7 @@ export class QueueCatalog {
       await this.#subscriptions.alter(name, SUBSCRIPTION, { ...settings, poisonPolicy }, ACTOR);
     }
     await this.#retain(name, changes);
-    const stored = await this.#store(topicId, { attributes: changes }, version);
-    if (!stored) throw new SqsError('ServiceUnavailable', `queue ${name} has just changed; try again`);
+    await this.#store(topicId, { attributes: changes });
     await this.announce(name, changes);
   }
 
@@ -217,25 +213,22 @@ export class QueueCatalog {
     await this.#store(queue.topicId, { tags });
   }
 
-  /** Calls {@link link}, and logs which attributes do less than they do in SQS. */
+  /** Calls {@link link}, and logs what becomes of a message that fails too often. */
   async announce(name: string, attributes: Partial<QueueAttributes>): Promise<void> {
     const log = (text: string): void => this.#options.log?.(`queue ${name}: ${text}`);
-    const ignored = NOT_ENFORCED.filter((one) => attributes[one] && attributes[one] !== 'false').join(', ');
-    if (ignored) log(`${ignored}: stored, but NOT enforced. Use access keys, and encrypt the nodes' disks.`);
     if (!attributes.RedrivePolicy) return;
     await this.link(name, attributes).catch((error: unknown) => log(`can't move messages: ${error}`));
     const movesTo = await this.#movesTo(name);
     if (movesTo !== '') log(`a message that fails too often moves to ${movesTo}`);
-    else log('a message that fails too often parks its group, and does not move. See --redrive move.');
+    else log('a message that fails too often parks its group, and does not move');
   }
 
   /**
-   * With `redrive: 'move'`, makes the subscription skip to the target of the `RedrivePolicy`.
-   * Throws, and changes nothing, if that target can't take the messages. Without the option, an
-   * earlier target stays in force.
+   * Makes the subscription skip to the target of the `RedrivePolicy`. Throws, and changes nothing,
+   * if that target can't take the messages. With `redrive: 'park'`, an earlier target stays.
    */
   async link(name: string, { RedrivePolicy: policy }: Partial<QueueAttributes>): Promise<void> {
-    if (this.#options.redrive !== 'move' || !policy) return;
+    if (this.#options.redrive === 'park' || !policy) return;
     if (redriveOf(policy)?.target === (await this.#movesTo(name))) return;
     const target = await this.#targetOf(name, policy);
     if (target === undefined) throw missingTarget();

@@ -39,16 +39,8 @@ export function allowedSources(policy: string): 'all' | string[] | undefined {
   return names.every((name) => name !== undefined) ? names : undefined;
 }
 
-/** Replaces the statement of a `Policy` that has this label. Without `statement`, removes it. */
-export function withStatement(policy: string, label: string, statement?: object): string {
-  const { Statement: known = [], ...rest } = jsonObject(policy) ?? {};
-  const Statement = [known].flat().filter((one) => Object(one).Sid !== label);
-  if (statement !== undefined) Statement.push({ Sid: label, ...statement });
-  return Statement.length === 0 ? '' : JSON.stringify({ Version: '2012-10-17', ...rest, Statement });
-}
-
 /** Undefined if the text is not a JSON object. */
-export function jsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
+function jsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     return text.trimStart().startsWith('{') ? JSON.parse(text) : undefined;
   } catch {

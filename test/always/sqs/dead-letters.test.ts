@@ -1,4 +1,4 @@
-/** Dead-letter queues, with `redrive: 'move'`. */
+/** Dead-letter queues. */
 import type { Message, SQS } from '@aws-sdk/client-sqs';
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -10,7 +10,7 @@ let endpoint: SqsEndpoint;
 let sqs: SQS;
 
 beforeAll(async () => {
-  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, redrive: 'move', strict: true });
+  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, strict: true });
   sqs = sqsClient(endpoint.url);
 });
 
@@ -73,7 +73,7 @@ it('stores a moved message that is sent back with the ids that it came with', as
 });
 
 it('moves the messages of a queue that an endpoint with parking has created', async () => {
-  const parking = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
+  const parking = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, redrive: 'park' });
   onTestFinished(() => parking.close());
   const dead = await TestQueue.create(sqs);
   const made = await TestQueue.create(sqsClient(parking.url), { RedrivePolicy: dead.redrivePolicy(1) });

@@ -48,7 +48,6 @@ it("answers the calls of Terraform's aws_sqs_queue: create, plan, update and des
     MessageRetentionPeriod: '345600',
     ReceiveMessageWaitTimeSeconds: '0',
     VisibilityTimeout: '30',
-    SqsManagedSseEnabled: 'true',
     RedrivePolicy: (await TestQueue.create(next())).redrivePolicy(4),
   };
   const tags = { stage: 'test', team: 'shop' };
@@ -74,9 +73,8 @@ it("answers the calls of Terraform's aws_sqs_queue: create, plan, update and des
     FifoThroughputLimit: 'perMessageGroupId',
     DelaySeconds: '90',
     SqsManagedSseEnabled: 'false',
-    KmsMasterKeyId: 'alias/shop',
     KmsDataKeyReusePeriodSeconds: '600',
-    Policy: '{"Statement":[{"Action":"sqs:*","Effect":"Deny","Principal":"*"}],"Version":"2012-10-17"}',
+    Policy: '',
     RedriveAllowPolicy: '{"redrivePermission":"denyAll"}',
     RedrivePolicy: '',
   };
@@ -85,27 +83,13 @@ it("answers the calls of Terraform's aws_sqs_queue: create, plan, update and des
   await next().setQueueAttributes({ QueueUrl, Attributes: updated });
   await propagated({ ...created, ...updated });
   expect((await refresh())[1]).toEqual({ team: 'billing', empty: '' });
-  expect(lines.filter((line) => line.includes('shop.fifo'))).toEqual([
-    expect.stringMatching(/: SqsManagedSseEnabled: .*NOT enforced/),
-    expect.stringContaining('parks its group'),
-    expect.stringMatching(/: Policy, KmsMasterKeyId: .*NOT enforced/),
-  ]);
+  expect(lines.filter((line) => line.includes('shop.fifo'))).toEqual([expect.stringContaining('moves to')]);
 
   await next().deleteQueue({ QueueUrl });
   const gone = { name: 'QueueDoesNotExist', Code: 'AWS.SimpleQueueService.NonExistentQueue' };
   for (let count = 0; count < 15; count++) await expect(attributesOf(QueueUrl)).rejects.toMatchObject(gone);
   const again = next().createQueue({ QueueName: 'shop.fifo', Attributes: created });
   await expect(again).rejects.toMatchObject({ name: 'QueueDeletedRecently' });
-});
-
-it('keeps both of two simultaneous permissions, and warns that they have no effect', async () => {
-  const { QueueUrl, name } = await TestQueue.create(next());
-  const permission = { QueueUrl, AWSAccountIds: ['111122223333'], Actions: ['SendMessage'] };
-  await Promise.all(['a', 'b'].map((Label) => next().addPermission({ ...permission, Label })));
-  expect(JSON.parse((await attributesOf(QueueUrl))['Policy'] ?? '').Statement).toHaveLength(2);
-  expect(lines).toContainEqual(expect.stringContaining(`${name}: Policy: stored, but NOT enforced`));
-  for (const Label of ['a', 'b']) await next().removePermission({ QueueUrl, Label });
-  expect(await attributesOf(QueueUrl)).not.toHaveProperty('Policy');
 });
 
 it('refuses the 51st tag', async () => {

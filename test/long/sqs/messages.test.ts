@@ -186,15 +186,16 @@ describe('receiving', () => {
     expect(await queue.counts()).toEqual([0, 0]);
   });
 
-  it('parks a group after maxReceiveCount failures, until an operator resolves it', async () => {
-    const RedrivePolicy = (await TestQueue.create(sqs)).redrivePolicy(2);
-    const queue = await TestQueue.create(sqs, { RedrivePolicy });
+  it('parks and counts a group whose dead-letter queue is gone, until an operator resolves it', async () => {
+    const dead = await TestQueue.create(sqs);
+    await sqs.deleteQueue({ QueueUrl: dead.QueueUrl });
+    const queue = await TestQueue.create(sqs, { RedrivePolicy: dead.redrivePolicy(2) });
     await queue.send('g', 'poison', 'next');
     for (const _ of [1, 2])
       await queue.changeVisibility((await queue.receive({ MaxNumberOfMessages: 1 }))[0], 0);
     const state = async (): Promise<string> => (await admin.groups.get(queue.name, 'sqs', 'g')).state;
     await expect.poll(state, PATIENCE).toBe('parked');
-    expect(await queue.counts()).toEqual([0, 0]);
+    expect(await queue.counts()).toEqual([0, 2]);
     await admin.groups.resolve(queue.name, 'sqs', 'g', { type: 'skip' });
     expect(bodies(await queue.receive())).toEqual(['next']);
   });

@@ -78,7 +78,7 @@ describe('a queue', () => {
     const found = await sqsClient(other.url).getQueueAttributes({ QueueUrl, AttributeNames: ['All'] });
     expect(found.Attributes).toMatchObject({ ...Attributes, ContentBasedDeduplication: 'true' });
     const settings = await nodes.cluster.admin.subscriptions.list(name);
-    expect(settings).toMatchObject([{ leaseMilliseconds: 90_000, maxDeliveries: 7, poisonPolicy: 'park' }]);
+    expect(settings).toMatchObject([{ leaseMilliseconds: 90_000, maxDeliveries: 7, poisonPolicy: 'skip' }]);
     expect((await nodes.admin.topics.get(name)).topic?.retentionMs).toBe(600_000);
   });
 
@@ -88,12 +88,15 @@ describe('a queue', () => {
     const stored = { RedrivePolicy: '{"maxReceiveCount": "3"}', FifoThroughputLimit: 'perMessageGroupId' };
     const group = String((await nodes.admin.topics.get(name)).topic?.id);
     const producer = nodes.cluster.producer();
-    await producer.send('sqs-attributes', { group, value: JSON.stringify(stored) });
+    await producer.send('sqs-attributes', { group, value: JSON.stringify({ ...stored, Policy: '{}' }) });
     await producer.close();
     await sqs.createQueue({ QueueName: name, Attributes: stored });
     await sqs.setQueueAttributes({ QueueUrl, Attributes: { ...stored, VisibilityTimeout: '90' } });
     await queue.send('g', 'a');
     expect(bodies(await queue.receive())).toEqual(['a']);
+    expect(
+      (await sqs.getQueueAttributes({ QueueUrl, AttributeNames: ['Policy'] })).Attributes,
+    ).toBeUndefined();
   });
 
   it.each([

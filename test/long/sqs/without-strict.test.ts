@@ -14,7 +14,7 @@ let sqs: SQS;
 
 beforeAll(async () => {
   const log = (line: string): void => void lines.push(line);
-  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, redrive: 'move', log });
+  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, log });
   sqs = sqsClient(endpoint.url);
 });
 

@@ -15,7 +15,7 @@ export function addSqsCommand({ root, leaf, run }: CommandLine): void {
     .addOption(
       new Option(
         '--redrive <mode>',
-        'what a RedrivePolicy does with a failing message: park its group (the default), or move it to the dead-letter queue',
+        'what a RedrivePolicy does with a failing message: move it to the dead-letter queue (the default), or park its group',
       ).choices(['park', 'move']),
     )
     .option('--strict', 'refuse more of what AWS refuses, such as a second purge within 60 s')

@@ -57,19 +57,47 @@ describe('a message with a visibility timeout of 0', () => {
       expect(message?.Attributes?.ApproximateReceiveCount).toBe('6');
     }));
 
-  it('parks its group after maxReceiveCount receives, with that many failures', () =>
-    withScene(async ({ broker, queue }) => {
-      const { sqs, QueueUrl, name } = queue;
-      const RedrivePolicy = (await TestQueue.create(sqs)).redrivePolicy(3);
+  it('moves to the dead-letter queue after maxReceiveCount receives', () =>
+    withScene(async ({ queue }) => {
+      const { sqs, QueueUrl } = queue;
+      const dead = await TestQueue.create(sqs);
+      const RedrivePolicy = dead.redrivePolicy(3);
       await sqs.setQueueAttributes({ QueueUrl, Attributes: { RedrivePolicy } });
       await queue.send('g', 'a');
       const [first] = await queue.receive();
       await queue.changeVisibility(await expectAgain(queue, await expectAgain(queue, first)), 0);
       expect(await queue.receive({ WaitTimeSeconds: 2 })).toEqual([]);
-      const group = await broker.cluster.admin.groups.get(name, 'sqs', 'g');
-      expect(group).toMatchObject({ state: 'parked', failures: 3 });
+      expect(bodies(await dead.receive())).toEqual(['a']);
     }));
 });
+
+it('parks a group at a value that is not UTF-8, and counts its messages as not visible', () =>
+  withScene(async ({ broker, queue }) => {
+    const values = ['a', Uint8Array.of(0xff), 'c'];
+    await broker.cluster.producer().send(
+      queue.name,
+      values.map((value) => ({ group: 'g', value })),
+    );
+    const received = await queue.receive();
+    expect(bodies(received)).toEqual(['a']);
+    await queue.delete(received[0]);
+    expect(await queue.receive({ WaitTimeSeconds: 2 })).toEqual([]);
+    const group = await broker.cluster.admin.groups.get(queue.name, 'sqs', 'g');
+    expect(group).toMatchObject({ state: 'parked', headSequence: 2 });
+    expect(await queue.counts()).toEqual([0, 2]);
+  }));
+
+it.each([{ Policy: '{}' }, { KmsMasterKeyId: 'alias/cards' }, { SqsManagedSseEnabled: 'true' }])(
+  'refuses the protection %j, which it does not enforce',
+  (Attributes) =>
+    withScene(async ({ queue: { sqs, QueueUrl } }) => {
+      const refusal = { name: 'InvalidAttributeValue' };
+      await expect(TestQueue.create(sqs, Attributes)).rejects.toMatchObject(refusal);
+      await expect(sqs.setQueueAttributes({ QueueUrl, Attributes })).rejects.toMatchObject(refusal);
+      const permission = { QueueUrl, Label: 'a', AWSAccountIds: ['1'], Actions: ['SendMessage'] };
+      await expect(sqs.addPermission(permission)).rejects.toThrow('does not offer AddPermission');
+    }),
+);
 
 it("derives message ids from an id of the queue's own cluster, in the way of earlier releases", () =>
   withScene(async ({ broker, queue }) => {
