@@ -13,6 +13,9 @@ import {
 import type { ConsumerEvent, Delivery } from '../../contracts/consume.ts';
 import { SettlementAnswers } from './settlement-answers.ts';
 
+/** What the feature level allows a step to do. */
+type StepAbilities = Partial<Pick<ConsumeResponse, 'canReply' | 'canRefuse' | 'canShareTimers'>>;
+
 /** The connection to a consumer. */
 export interface ConsumeWire {
   /** Returns false if the connection is full until the session's `drained` is called. */
@@ -57,7 +60,7 @@ export class ConsumeResponses {
     partition: number,
     delivery: Delivery,
     generationOffset: number,
-    { canReply = false, canRefuse = false, canShareTimers = false } = {},
+    { canReply = false, canRefuse = false, canShareTimers = false }: StepAbilities = {},
   ): void {
     const columns = {
       partition,
