@@ -2,7 +2,7 @@ import { Buffer, isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { CallError, OrderedProducer, SeriatimError } from '@seriatim/client';
 import { clusterOf } from '../options/clients.ts';
-import { ExitError, type TopicOptions, UsageError } from '../options/usage.ts';
+import { ExitError, type TopicOptions } from '../options/usage.ts';
 import { errorText } from '../output/error-text.ts';
 import { type Terminal, write, writeJson } from '../output/terminal.ts';
 import { commandText, quoted, safe } from '../output/text.ts';
@@ -28,7 +28,6 @@ const FINAL_CODES: ReadonlySet<string> = new Set(['NO_REPLY', 'UNKNOWN_SUBSCRIPT
 export async function call(terminal: Terminal, options: CallCommandOptions): Promise<void> {
   // With an id of its own, the command can say how to repeat it.
   const { topic, subscription, group, value, key, id = randomUUID(), timeout } = options;
-  if (id === '') throw new UsageError('--id is empty; leave it out for a new call');
   const producer = new OrderedProducer({ ...clusterOf(options), timeout });
   const stop = new AbortController();
   const stopListening = terminal.onInterrupt?.(() => stop.abort());
