@@ -7,7 +7,7 @@ import { useAnswer } from './use-answer.ts';
 
 /** The latest actions on a group, or without `group` on a whole subscription. */
 export function ActionLog({ topic, name, group = '' }: { topic: string; name: string; group?: string }) {
-  const request = { topic, name, group, limit: 20 };
+  const request = { topic, name, ...(group !== '' && { group }), limit: 20 };
   // The rest of a group's screen is renewed each second, and its history shows actions too.
   const repeat = group === '' ? 5_000 : 1_000;
   const answer = useAnswer((signal) => call('ListSubscriptionActions', request, signal), [request], repeat);

@@ -43,7 +43,7 @@ export async function readPage(
   const group = ('group' in start && start.group) || '';
   const request = {
     topic,
-    group,
+    ...(group !== '' && { group }),
     followGroup: group !== '',
     untilEnd: true,
     ...(await placeOf(topic, start, signal)),

@@ -68,7 +68,7 @@ function ListIfKnown({ overview, topic, group }: Place) {
 
 function List({ topic, group }: Omit<Place, 'overview'>) {
   const [step, setStep] = useState(0);
-  const request = { topic, group, limit: LENGTHS[step] ?? 0 };
+  const request = { topic, ...(group !== '' && { group }), limit: LENGTHS[step] ?? 0 };
   const repeat = group === '' ? TOPIC_REPEAT_MILLISECONDS : GROUP_REPEAT_MILLISECONDS;
   const answer = useAnswer((signal) => call('ListTimers', request, signal), [request], repeat);
   const ofGroup = group === '' ? '' : ` in group "${visibleName(group)}"`;

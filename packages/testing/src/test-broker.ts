@@ -226,10 +226,12 @@ export class TestBroker {
 
   /**
    * The stored messages of a topic or of one group, handled or not. They are sorted by group, and
-   * each group is in its order. Throws UNKNOWN_TOPIC.
+   * each group is in its order. Throws UNKNOWN_TOPIC, or INVALID_ARGUMENT for a group that is
+   * `''`, `null` or `undefined`.
    */
-  async messages(topic: string, group?: string): Promise<StoredMessage[]> {
-    const only = checks.optional(checks.text)(group, 'group');
+  async messages(topic: string, ...group: [group?: string]): Promise<StoredMessage[]> {
+    const only = group.length === 0 ? undefined : checks.text(group[0], 'group');
+    if (only === '') throw checks.invalidArgument('group', 'it is empty; leave it out for all groups');
     await this.#clock.still();
     const messages: StoredMessage[] = [];
     for await (const message of this.#own.reader().read({ topic, untilEnd: true })) {

@@ -7,7 +7,12 @@ import { repository } from '../../support/source-files.ts';
 
 interface Described {
   readonly headers?: Record<string, object>;
-  readonly content?: Record<string, { readonly schema?: { readonly $ref?: string } }>;
+  readonly content?: Record<string, { readonly schema?: Schema }>;
+}
+
+interface Schema {
+  readonly $ref?: string;
+  readonly anyOf?: readonly Schema[];
 }
 
 interface Operation {
@@ -49,8 +54,11 @@ export async function fetchDescribed(url: string, init: RequestInit = {}): Promi
     expect(response.headers.has(name), name).toBe(true);
   const type = response.headers.get('content-type');
   expect(Object.keys(described?.content ?? {})).toEqual(type === null ? [] : [type]);
-  const reference = described?.content?.[type ?? '']?.schema?.$ref;
-  if (reference !== undefined) expectSchema(nameOf(reference), await response.clone().json());
+  const { $ref, anyOf = [] } = described?.content?.[type ?? '']?.schema ?? {};
+  if ($ref === undefined && anyOf.length === 0) return response;
+  const body = (await response.clone().json()) as object;
+  // A call's 504 is an Unanswered if the message is stored, and else a Refusal.
+  expectSchema(nameOf($ref ?? anyOf['receipt' in body ? 0 : 1]?.$ref ?? ''), body);
   return response;
 }
 
@@ -69,6 +77,7 @@ const EVENT_SCHEMAS: Record<string, string> = {
 
 /** Reads an event stream by the rules of an EventSource, but does not connect again. */
 export class Follower {
+  /** All but the events `position`. */
   readonly events: ServerEvent[] = [];
   lastEventId = '';
   /** Resolves when the node has ended the stream, and rejects if the stream breaks. */
@@ -105,9 +114,11 @@ export class Follower {
     const { id, event: type = 'message', data, broken } = Object.fromEntries(lines);
     expect(broken).toBeUndefined();
     this.lastEventId = id ?? this.lastEventId;
-    if (data === undefined) return;
-    if (type === 'position') expect(data).toBe('{}');
-    else expectSchema(EVENT_SCHEMAS[type] ?? type, JSON.parse(data));
+    if (type === 'position') {
+      expect(data).toBe('{}');
+      return;
+    }
+    expectSchema(EVENT_SCHEMAS[type] ?? type, JSON.parse(data));
     this.events.push({ type, data: JSON.parse(data) });
   }
 }

@@ -1,5 +1,6 @@
 /** The plain routes of three real nodes. Each answer must fit the OpenAPI description. */
 import { connect } from 'node:net';
+import { MESSAGE_STATUS_REPEAT } from '@seriatim/protocol';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { DESCRIPTION, Follower, fetchDescribed, nameOf } from './described.ts';
@@ -185,12 +186,18 @@ describe('bad input', () => {
     expect(await raw([`POST /v1/topics/${SEND}ü HTTP/1.1`])).toMatch(/^HTTP\/1.1 400 .*percent-encode/s);
   });
 
-  test.each(['after=x', 'after=1:', 'last=-1', 'last=', 'after=1&last=1', 'notices=1', 'lastEventId=x'])(
-    'in events?%s gets 400',
-    async (query) => {
-      expect((await fetchDescribed(url(`untouched/events?group=g&${query}`))).status).toBe(400);
-    },
-  );
+  test.each([
+    'after=x',
+    'after=1:',
+    'last=-1',
+    'last=',
+    'after=1&last=1',
+    'notices=1',
+    'notices=false',
+    'grup=h',
+  ])('in events?%s gets 400', async (query) => {
+    expect((await fetchDescribed(url(`untouched/events?group=g&${query}`))).status).toBe(400);
+  });
 
   test('with a wrong method or path names the right ones, and allows no other site', async () => {
     const preflight = await fetch(url(SEND), { method: 'OPTIONS', headers: { origin: 'http://localhost' } });
@@ -225,7 +232,7 @@ describe('a call', () => {
     onTestFinished(() => worker.close());
     void worker.run(({ value }, step) => {
       step.set(`${step.state ?? ''}${value}`);
-      if (`${value}` !== 'silent') step.reply(`<script>${value}`);
+      if (`${value}` !== 'silent') step.reply(`<script>${value}`, { refused: `${value}` === 'refuse' });
     });
   }
 
@@ -248,9 +255,18 @@ describe('a call', () => {
     );
   });
 
-  test('without a worker gets 202, and can wait again with the key that the node made up', async () => {
+  test('that its step refuses gets 422 and the reply, also as a repeat', async () => {
+    work('worked');
+    for (const duplicate of ['false', 'true']) {
+      const response = await call('worked', 'group=refused', 'refuse', keyed('k'));
+      expect([response.status, await response.text()]).toEqual([422, '<script>refuse']);
+      expect(response.headers.get('seriatim-duplicate')).toBe(duplicate);
+    }
+  });
+
+  test('without a worker gets 504, and can wait again with the key that the node made up', async () => {
     const first = await call('idle', 'group=c&timeout=50ms', 'y');
-    expect(await jsonOf(first)).toMatchObject(unanswered(202, 'DEADLINE', 'c'));
+    expect(await jsonOf(first)).toMatchObject(unanswered(504, 'DEADLINE', 'c'));
     work('idle');
     const second = await call('idle', 'group=c', 'y', keyed(first.headers.get('idempotency-key') ?? ''));
     expect(await second.text()).toBe('<script>y');
@@ -290,7 +306,8 @@ describe('events', () => {
     const positions: string[] = [];
     for (const value of 'abc') positions.push((await send('start', value)).position);
     const resumed = follow('group=start&last=3&lastEventId=1', { 'last-event-id': positions[1] ?? '' });
-    await expect.poll(() => [resumed.values, resumed.lastEventId]).toEqual([['c'], positions[2]]);
+    await expect.poll(() => resumed.values).toEqual(['c']);
+    expect(resumed.lastEventId).toMatch(new RegExp(`^${positions[2]}:`));
     for (const query of [
       `after=${positions[0]}`,
       'after=1',
@@ -301,8 +318,6 @@ describe('events', () => {
       const follower = follow(`group=start&${query}`);
       await expect.poll(() => follower.values).toEqual(['b', 'c']);
     }
-    const beyond = await fetchDescribed(url(`t/events?group=start&after=${positions[2]}0`));
-    expect(await jsonOf(beyond)).toMatchObject({ status: 400, error: { code: 'OFFSET_OUT_OF_RANGE' } });
   });
 
   test.each(['', 'ab'])(
@@ -319,8 +334,8 @@ describe('events', () => {
     },
   );
 
-  test('with notices report a deletion once, live and after a break', async () => {
-    const query = 'group=deleted&notices=true';
+  test('report a deletion once, live and after a break', async () => {
+    const query = 'group=deleted';
     const told = ({ events }: Follower) =>
       events.flatMap(({ data }) => data['reason'] ?? data['value'] ?? []);
     await send('deleted', 'a');
@@ -336,7 +351,7 @@ describe('events', () => {
       .toEqual([['a', 'deleted', 'b'], ['deleted', 'b'], ['b']]);
   });
 
-  test('with notices begin again after a position that is not valid', async () => {
+  test('begin again after a position that is not valid', async () => {
     const { position } = await send('invalid', 'a');
     for (const id of [`${position}0`, `${position}:1:abc`, 'p0:1', 'nonsense']) {
       const follower = follow('group=invalid&notices=true', { 'last-event-id': id });
@@ -361,34 +376,55 @@ describe('events', () => {
 });
 
 describe('/api/OrderedProduce', () => {
-  async function produce(key: string, ...messages: (readonly [string, string])[]) {
+  async function produce(key: string | null, ...messages: (readonly [string, string])[]) {
     const body = { topic: 't', messages: messages.map(([messageGroup, value]) => ({ messageGroup, value })) };
-    const headers = { 'content-type': 'application/json', 'idempotency-key': key };
+    const headers = { 'content-type': 'application/json', ...(key !== null && { 'idempotency-key': key }) };
     const address = `http://127.0.0.1:${portOf(1)}/api/OrderedProduce`;
     return jsonOf(await fetch(address, { method: 'POST', headers, body: JSON.stringify(body) }));
   }
 
-  test('stores a repeat once, also with mixed groups and an odd key', async () => {
-    const repeat = () => produce(`"ü${'k'.repeat(300)}"`, ['x', 'YQ=='], ['y', 'Yg=='], ['x', 'Yw==']);
+  test('stores a repeat once in each group', async () => {
+    const repeat = () => produce('k', ['x', 'YQ=='], ['x', 'Yw=='], ['y', 'Yg==']);
     const first = await repeat();
-    expect(first).toMatchObject({ status: 200, statuses: [0, 0, 0], sequences: [1, 1, 2] });
+    expect(first).toMatchObject({ status: 200, statuses: [0, 0, 0], sequences: [1, 2, 1] });
     const { offsets, partitions, sequences } = first;
-    expect(await repeat()).toMatchObject({ statuses: [1, 1, 1], offsets, partitions, sequences });
+    const statuses = Array(3).fill(MESSAGE_STATUS_REPEAT);
+    expect(await repeat()).toMatchObject({ statuses, offsets, partitions, sequences });
     expect((await stored('x')).map(({ value }) => `${value}`)).toEqual(['a', 'c']);
   });
 
-  test('still stores other values under one key, and each request with an empty key', async () => {
-    for (const [at, key] of ['k', 'k', '', ''].entries())
-      expect(await produce(key, ['z', at === 0 ? 'YQ==' : 'Yg=='])).toMatchObject({ sequences: [at + 1] });
+  test('shares its keys with the plain route, and refuses another value under one', async () => {
+    await send('z', 'a', 'k');
+    expect(await produce('k', ['z', 'YQ=='])).toMatchObject({ statuses: [MESSAGE_STATUS_REPEAT] });
+    expect(await produce('k', ['z', 'Yg=='])).toMatchObject({ status: 409, error: { code: 'ID_REUSED' } });
+    expect(await stored('z')).toHaveLength(1);
   });
 
   test('refuses text that is not Base64, and names a wrong message by its index', async () => {
     const text = await produce('k', ['w', 'order shipped!']);
     expect(text).toMatchObject({ status: 400, error: { message: expect.stringContaining('Base64') } });
-    const messages = [['w', ''] as const, ['', ''] as const, ['w', ''] as const];
-    expect(await produce('k', ...messages)).toEqual(await produce('', ...messages));
+    const messages = [['w', ''] as const, ['', ''] as const];
+    expect(await produce('k', ...messages)).toEqual(await produce(null, ...messages));
     expect(await stored('w')).toEqual([]);
   });
+});
+
+test.each([
+  ['CreateTopic', { name: 'declared', retentionMs: 3_600_000 }, { retentionMs: 86_400_000 }],
+  ['CreateSubscription', { topic: 'declared', name: 's' }, { steps: true }],
+])('/api/%s fails if what exists puts data at risk', async (name, first, change) => {
+  const headers = { 'content-type': 'application/json' };
+  const statusOf = async (body: object) =>
+    (
+      await fetch(`http://127.0.0.1:${portOf(1)}/api/${name}`, {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(body),
+      })
+    ).status;
+  expect([await statusOf(first), await statusOf(first), await statusOf({ ...first, ...change })]).toEqual([
+    200, 200, 409,
+  ]);
 });
 
 test('sends with a key and a stream go on through a move and the kill of a leader', async () => {
@@ -427,7 +463,7 @@ test('a node that stops ends its streams and answers its callers, and another no
   expect(await nodes.stop(nodes.node(3))).toBe(true);
   await first.ended;
   expect(first.events.at(-1)).toMatchObject({ type: 'error', data: { error: { code: 'SHUTTING_DOWN' } } });
-  expect(await jsonOf(await waiting)).toMatchObject({ status: 202, receipt: { sequence: 1 } });
+  expect(await jsonOf(await waiting)).toMatchObject({ status: 504, receipt: { sequence: 1 } });
   await send('stop', 'b', 'b');
   const second = follow('group=stop', { 'last-event-id': first.lastEventId });
   await expect.poll(() => second.values).toEqual(['b']);

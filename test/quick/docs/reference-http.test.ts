@@ -9,9 +9,10 @@ import { repository } from '../../support/source-files.ts';
 
 interface Schema {
   readonly $ref?: string;
+  readonly anyOf?: readonly Schema[];
   readonly type?: string;
   readonly description?: string;
-  readonly default?: string;
+  readonly default?: string | boolean;
   readonly enum?: readonly string[];
   readonly required?: readonly string[];
   readonly properties?: Record<string, Schema>;
@@ -62,7 +63,9 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
 
 function bodyOf({ content = {} }: Answer): string {
   return Object.entries(content)
-    .map(([type, { schema }]) => code(schema?.$ref === undefined ? type : nameOf(schema.$ref)))
+    .flatMap(([type, { schema = {} }]) =>
+      (schema.anyOf ?? [schema]).map(({ $ref }) => code($ref === undefined ? type : nameOf($ref))),
+    )
     .join(', ');
 }
 
@@ -85,7 +88,7 @@ function routeSection(route: string, operation: Operation): string[] {
 }
 
 function parameterRow([name, parameter]: [string, Parameter]): string[] {
-  const absent = parameter.required ? 'required' : (parameter.schema.default ?? '');
+  const absent = parameter.required ? 'required' : String(parameter.schema.default ?? '');
   return [code(name), parameter.in, absent, parameter.description ?? ''];
 }
 

@@ -4,23 +4,22 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Clock } from '@seriatim/multiraft';
 import {
   type CallRequest,
+  type CreateSubscriptionRequest,
+  type CreateTopicRequest,
   type MethodName,
   RefusalError,
-  requestFromJson,
   responseToJson,
 } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
-import { IDS_LEVEL } from '../meta/model.ts';
 import { pause } from '../runtime/deadline.ts';
 import { httpAttempt } from './attempt-header.ts';
 import { type BodySize, discardBody, jsonSizeOf, readBody, valueSizeOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
-import { produceWithKey } from './http-keyed-produce.ts';
-import { idempotencyKeyOf, serveCall, serveSend, serveState } from './http-messages.ts';
+import { jsonRequestOf } from './http-json-request.ts';
+import { serveCall, serveSend, serveState, statusOfCall } from './http-messages.ts';
 import { HttpPresence } from './http-presence.ts';
-import { invalid, quoted } from './http-refusal.ts';
 import {
   HTTP_ROUTES,
   type HttpExchange,
@@ -86,17 +85,15 @@ export class HttpApi {
     }
     await this.#holding(name, { caller, request, response }, jsonSizeOf(request), async (body) => {
       if (name === 'Call') return this.#call(caller, request, response, body);
-      const json = textOf(await body.read());
-      const given = requestFromJson(name, json);
+      const given = jsonRequestOf(name, request, await body.read());
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
       const confirmWaiting = this.#presence.confirmationOf(request.socket);
+      const attempt = httpAttempt(request);
       const answer = await (name === 'OrderedProduce'
-        ? this.#produce(caller, request, response, { json, bytes: given as Buffer }, deadline)
-        : api.answer(name, caller, given as never, deadline, {
-            confirmWaiting,
-            attempt: httpAttempt(request),
-          }));
+        ? api.produce(name, caller, given as Buffer, deadline, attempt)
+        : api.answer(name, caller, given as never, deadline, { confirmWaiting, attempt }));
+      await this.#refuseRiskyDifference(name, caller, given, answer, deadline);
       sendAnswer(response, name, answer);
     }).catch(async (error: unknown) => {
       await discardBody(request, clock);
@@ -216,35 +213,49 @@ export class HttpApi {
   ): Promise<void> {
     const { api, clock } = this.#options;
     // No limit counts the JSON during the wait, so no variable may keep it.
-    const given = await read().then((body) => requestFromJson('Call', textOf(body)));
+    const given = await read().then((body) => jsonRequestOf('Call', request, body));
     const controls = { signal: signalOf(response), onStored, attempt: httpAttempt(request) };
     const answer = await api.answer(
       'Call',
       caller,
-      withKeyAsId(given as CallRequest, request),
+      given as CallRequest,
       clock.now() + CALL_MILLISECONDS,
       controls,
     );
-    sendAnswer(response, 'Call', answer);
+    sendAnswer(response, 'Call', answer, answer.answer ? statusOfCall(answer.answer) : 200);
   }
 
-  async #produce(
+  /**
+   * These two calls only hint that what exists has other settings. A declaration changes nothing
+   * then, and fails if the difference puts data at risk.
+   */
+  async #refuseRiskyDifference(
+    name: MethodName,
     caller: Caller,
-    { headers }: IncomingMessage,
-    response: ServerResponse,
-    { json, bytes }: { readonly json: string; readonly bytes: Buffer },
+    given: unknown,
+    answer: unknown,
     deadline: number,
-  ): Promise<Buffer> {
+  ): Promise<void> {
+    if (name !== 'CreateTopic' && name !== 'CreateSubscription') return;
+    if (!(answer as { readonly hint: string }).hint) return;
     const { api } = this.#options;
-    const attempt = httpAttempt({ headers });
-    const produce = (request: Buffer) => api.produce('OrderedProduce', caller, request, deadline, attempt);
-    const key = String(headers['idempotency-key'] ?? '');
-    if (key === '') return produce(bytes);
-    // Until an upgrade is finished, the header has no effect, as on the older nodes.
-    const hasIds = await api.hasFeatureLevel(IDS_LEVEL, deadline);
-    const answer = hasIds ? await produceWithKey(key, json, produce) : null;
-    if (answer?.hasAllIds !== true) response.setHeader('seriatim-key-ignored', 'true');
-    return answer?.bytes ?? produce(bytes);
+    const declaration = { named: [], ensure: false };
+    if (name === 'CreateTopic')
+      await api.answer(
+        'DeclareTopic',
+        caller,
+        { ...declaration, topic: given as CreateTopicRequest },
+        deadline,
+      );
+    else {
+      const subscription = given as CreateSubscriptionRequest;
+      await api.answer(
+        'DeclareSubscription',
+        caller,
+        { ...declaration, subscription, firstOnly: false },
+        deadline,
+      );
+    }
   }
 
   async #stream(name: StreamName, caller: Caller, given: unknown, response: ServerResponse): Promise<void> {
@@ -268,15 +279,8 @@ export class HttpApi {
   }
 }
 
-function withKeyAsId(call: CallRequest, request: IncomingMessage): CallRequest {
-  const key = idempotencyKeyOf(request);
-  if (key === null || key === call.id) return call;
-  if (call.id === '') return { ...call, id: key };
-  throw invalid(`the id is ${quoted(call.id)}, but the Idempotency-Key is ${quoted(key)}; give only one`);
-}
-
-function sendAnswer(response: ServerResponse, name: MethodName, answer: unknown): void {
-  response.writeHead(200, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
+function sendAnswer(response: ServerResponse, name: MethodName, answer: unknown, status = 200): void {
+  response.writeHead(status, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
 }
 
 /** Aborts when the client is gone. */
@@ -287,14 +291,6 @@ function signalOf(response: ServerResponse): AbortSignal {
     if (!response.writableEnded) controller.abort();
   });
   return controller.signal;
-}
-
-function textOf(body: Buffer): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(body);
-  } catch (cause) {
-    throw new RefusalError('INVALID_REQUEST', 'the request is not UTF-8', { cause });
-  }
 }
 
 const shuttingDown = (): RefusalError => new RefusalError('SHUTTING_DOWN', 'this node is shutting down');

@@ -25,7 +25,7 @@ export async function serveEvents(exchange: HttpExchange, unsent: UnsentBytes): 
   const outlet = unsent.open(() => response.destroy());
   signal.addEventListener('abort', () => outlet.close());
   const comment = (): void => {
-    if (response.headersSent && outlet.bytes === 0) response.write(lineFor(request, COMMENT_LINE));
+    if (response.headersSent && outlet.bytes === 0) response.write(COMMENT_LINE);
     cancelComment = clock.after(COMMENT_MILLISECONDS, comment);
   };
   let cancelComment = clock.after(COMMENT_MILLISECONDS, comment);
@@ -61,8 +61,8 @@ export function refuseEvents(
 /** Reads the group, and continues at the cursor after passing trouble. */
 async function follow(exchange: HttpExchange, cursor: EventCursor, outlet: Outlet): Promise<void> {
   const { api, caller, clock, group, response, signal, topic } = exchange;
-  const fields = { topic, group, followGroup: true, untilEnd: false };
-  const unused = { partition: 0, offset: 0, responseBytes: 0, timeMs: 0 };
+  const fields = { topic, group, followGroup: true, untilEnd: false, notices: true };
+  const unused = { partition: 0, offset: 0, responseBytes: 0, routeEpoch: 0 };
   let giveUp: number | null = clock.now() + RETRY_WINDOW_MILLISECONDS;
   while (!signal.aborted) {
     const request: FetchRequest = { ...fields, ...unused, ...cursor.start() };
@@ -87,12 +87,5 @@ async function follow(exchange: HttpExchange, cursor: EventCursor, outlet: Outle
 
 function begin(response: ServerResponse): void {
   response.writeHead(200, EVENT_STREAM_HEADERS);
-  response.write(lineFor(response.req, RETRY_LINE));
+  response.write(RETRY_LINE);
 }
-
-/**
- * Without notices, a line that is no event has a block of its own. This looks at the URL, because
- * a refusal can come before the node has read the parameters.
- */
-const lineFor = ({ url = '' }: IncomingMessage, line: string): string =>
-  /[?&]notices=true(?:&|$)/.test(url) ? line : `${line}\n`;

@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   CALL_MILLISECONDS_DEFAULT,
   CALL_MILLISECONDS_MAX,
+  type CallAnswer,
   type CallReceipt,
   decodeOrderedProduceResponse,
   encodeGroupField,
@@ -30,7 +31,7 @@ const REQUEST_MILLISECONDS = 30_000;
 const STORE_MILLISECONDS = 5_000;
 /** These headers of a request become headers of its message, so that a trace goes on. */
 const TRACE_HEADERS = ['traceparent', 'tracestate'];
-/** The statuses of a call whose message is stored. Each other reason for no reply has 202. */
+/** The statuses of a call whose message is stored. Each other reason for no reply has 504. */
 const UNANSWERED_STATUS: Readonly<Record<string, number>> = {
   GROUP_BLOCKED: 423,
   NO_REPLY: 424,
@@ -103,7 +104,8 @@ export async function serveCall(
   response.setHeader('seriatim-position', stored.position);
   response.setHeader('seriatim-duplicate', String(stored.duplicate));
   const { code, reply } = answer;
-  if (code === '') return sendValue(response, reply);
+  const status = statusOfCall(answer);
+  if (code === '') return sendValue(response, status, reply);
   const error = {
     code,
     message: answer.message,
@@ -111,7 +113,13 @@ export async function serveCall(
     reason: answer.reason || undefined,
     stepOutcome: answer.stepOutcome || undefined,
   };
-  sendJson(response, UNANSWERED_STATUS[code] ?? 202, { error, receipt: stored });
+  sendJson(response, status, { error, receipt: stored });
+}
+
+/** The status of a call whose message is stored. Only a reply that is no refusal has 200. */
+export function statusOfCall({ code, refused }: CallAnswer): number {
+  if (code !== '') return UNANSWERED_STATUS[code] ?? 504;
+  return refused ? 422 : 200;
 }
 
 /** Answers with a group's state, or with 204 if it has none. */
@@ -122,7 +130,7 @@ export async function serveState(exchange: HttpExchange): Promise<void> {
   const read = () => api.answer('GetState', caller, { topic, name, group }, deadline);
   const { state } = await withRetries(exchange, retries, read);
   if (state.length === 0) response.writeHead(204).end();
-  else sendValue(response, state);
+  else sendValue(response, 200, state);
 }
 
 /** The id that a request's header gives its message. Null: it has none. */
@@ -197,8 +205,8 @@ function sendJson(response: ServerResponse, status: number, body: object): void 
 }
 
 /** A browser must never take an application's bytes for a page of this node. */
-function sendValue(response: ServerResponse, value: Uint8Array): void {
-  response.writeHead(200, {
+function sendValue(response: ServerResponse, status: number, value: Uint8Array): void {
+  response.writeHead(status, {
     'content-type': 'application/octet-stream',
     'content-length': value.length,
     'content-security-policy': "sandbox; default-src 'none'",

@@ -85,13 +85,22 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
     requestBody: VALUE,
     responses: {
       200: { description: 'The reply.', headers: CALL_HEADERS, content: BYTES },
-      202: unanswered('The message is stored, and has no reply yet.'),
+      422: {
+        description: 'The step has refused the call. The body is its reply.',
+        headers: CALL_HEADERS,
+        content: BYTES,
+      },
       423: unanswered('GROUP_BLOCKED: the message is stored, but its group is parked or paused.'),
       424: unanswered(
         'No reply will come. NO_REPLY: the message is settled without one. ' +
           'UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: that was deleted after the message was stored.',
       ),
       ...refusals(SEND_REFUSALS),
+      504: {
+        description:
+          'No reply came in time. With a receipt, the message is stored; repeat the call with the same key.',
+        content: { 'application/json': { schema: { anyOf: [schema('Unanswered'), schema('Refusal')] } } },
+      },
     },
   },
   state: {
@@ -111,7 +120,7 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
     responses: {
       200: {
         description:
-          'Server-sent events, whose ids are positions. The data is JSON: a MessageEvent, a GapEvent for the event gap, or a Refusal for the event error, which ends the stream. With notices, the event reset has a ResetEvent, and the event position an empty object.',
+          'Server-sent events, whose ids are positions. The data is JSON: a MessageEvent, a GapEvent for the event gap, a ResetEvent for reset, an empty object for position, or a Refusal for error, which ends the stream.',
         content: { 'text/event-stream': { schema: TEXT } },
       },
       ...refusals(REFUSALS),
@@ -146,8 +155,8 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   },
   notices: {
     in: 'query',
-    description: 'With true, the stream has the events position and reset, and each block has data.',
-    schema: { type: 'boolean' },
+    description: 'It can only be true: each stream has the events position and reset.',
+    schema: { type: 'boolean', default: true },
   },
   lastEventId: { in: 'query', description: 'Like Last-Event-ID, if that header is missing.', schema: TEXT },
   'Idempotency-Key': {

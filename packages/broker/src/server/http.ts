@@ -1,5 +1,11 @@
 import { once } from 'node:events';
-import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { CLUSTER_HEADER, type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
@@ -141,7 +147,6 @@ export class HttpServer {
     try {
       if (isPage) return await this.#page(path, request, response);
       const caller = await this.#identify(request, response, action);
-      if (!this.#options.guard.secured) requireKnownName(request, this.#hostNames);
       this.#requireSpare(socket, SPARE_PARTS[match?.name ?? action]);
       if (name !== null) await this.#api().serve(name, caller, request, response);
       else if (match !== null) await this.#api().serveRoute(match, caller, request, response);
@@ -185,6 +190,7 @@ export class HttpServer {
     response.once('close', () => this.#table.ended(socket));
     const forget = caller.onRevoked(() => response.destroy());
     response.once('close', forget);
+    if (!this.#options.guard.secured) requireKnownName(headers, this.#hostNames);
     return caller;
   }
 
@@ -248,9 +254,9 @@ function requestClass(guard: Guard): typeof IncomingMessage {
 
 /**
  * Any web site can point its own name at this machine (DNS rebinding). Its pages could then call a
- * node that asks for no credentials.
+ * node that asks for no credentials, or read its metrics.
  */
-function requireKnownName({ headers }: IncomingMessage, names: ReadonlySet<string>): void {
+function requireKnownName(headers: IncomingHttpHeaders, names: ReadonlySet<string>): void {
   const host = (headers.host ?? '').replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
   if (names.has(host.toLowerCase()) || isIP(host) !== 0) return;
   throw new RefusalError(

@@ -3,17 +3,12 @@ import { once } from 'node:events';
 import { get, type IncomingMessage, request, Server } from 'node:http';
 import { connect } from 'node:net';
 import {
-  CANCEL_RESULT_CANCELLED,
-  CANCEL_RESULT_UNKNOWN,
   type ErrorCode,
   encodeFetchResponse,
   encodeGroupField,
   encodeMessage,
   encodeOrderedProduceResponse,
   type FetchRequest,
-  MESSAGE_STATUS_NOT_APPLIED,
-  MESSAGE_STATUS_STORED,
-  MESSAGE_STATUS_UNKNOWN,
   messageSize,
   type Outcome,
   RefusalError,
@@ -193,6 +188,18 @@ test('a node without credentials answers only to its names, and names the settin
     expect(await sendAs(host)).toEqual({ status: 403, text: expect.stringContaining('httpHostNames') });
 });
 
+test('a node without credentials gives its metrics only under its names', async () => {
+  const { url } = await serve({});
+  const statusOf = async (path: string, host: string) => {
+    const [response] = await once(get(url + path, { headers: { host }, agent: false }), 'response');
+    return response.resume().statusCode;
+  };
+  for (const host of ['seriatim-1:7301', '10.0.0.1:7301']) expect(await statusOf('/metrics', host)).toBe(200);
+  expect([await statusOf('/metrics', 'other.example'), await statusOf('/livez', 'other.example')]).toEqual([
+    403, 200,
+  ]);
+});
+
 test('an idle connection stays for longer than the 60 s of a balancer', async () => {
   const { send } = await serve({ produce: failing([]) });
   expect((await send()).headers.get('keep-alive')).toBe('timeout=75');
@@ -264,7 +271,7 @@ test('a call without a key is repeated under one id, and is no duplicate', async
   const answer = failing([refusal('NOT_COMMITTED', 'unknown')], late);
   const { post } = await serve({ answer });
   const { status, text } = await post('/v1/topics/t/subscriptions/s/call?group=g&timeout=2s');
-  expect([status, JSON.parse(text).receipt.duplicate]).toEqual([202, false]);
+  expect([status, JSON.parse(text).receipt.duplicate]).toEqual([504, false]);
   const [first, second] = answer.mock.calls.map((given) => given[2] as { id: string; timeoutMs: number });
   expect([first?.timeoutMs, second]).toMatchObject([2_000, { id: first?.id, timeoutMs: 1_975 }]);
 });
@@ -382,121 +389,81 @@ test.each(['/api/Call', '/v1/topics/t/subscriptions/s/call?group=g'])(
 
 describe('/api/OrderedProduce with a key', () => {
   const key = { 'idempotency-key': 'k' };
-  const messages = ['a', 'b', 'a'].map((messageGroup) => ({ messageGroup }));
+  const messagesOf = (groups: string) => [...groups].map((messageGroup) => ({ messageGroup }));
+  const messages = messagesOf('aab');
 
-  test.each([
-    { featureLevel: 8, fields: {} },
-    { featureLevel: 9, fields: { producerId: 5, runLengths: [3] } },
-  ])('stays as it is at level $featureLevel with $fields', async ({ featureLevel, fields }) => {
-    const produce = failing([]);
-    const { post } = await serve({ produce, hasFeatureLevel: async () => featureLevel === 9 });
-    for (const headers of [key, {}])
-      await post('/api/OrderedProduce', headers, JSON.stringify({ ...fields, messages }));
-    const [withKey, without] = produce.mock.calls.map((given) => given[2]);
-    expect([produce.mock.calls.length, withKey]).toEqual([2, without]);
-  });
-
-  test('names a failed message by its index in the given request', async () => {
-    const failure = { statuses: [0, 0, 2], partitionErrors: [{ code: 'NO_LEADER', messageIndexes: [2] }] };
-    const produce = failing([], encodeOrderedProduceResponse(failure));
-    const { post } = await serve({ produce, hasFeatureLevel: async () => true });
-    const { text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
-    expect(JSON.parse(text)).toMatchObject({
-      statuses: [0, 2, 0],
-      partitionErrors: [{ messageIndexes: [1] }],
-    });
-  });
-
-  const timers = ['b', 'a'].map((group) => ({ group, name: 'n', cancel: true }));
-  /** The node sends the groups as a, a, b. Only b has room for its id. */
-  const PARTLY_FULL = encodeOrderedProduceResponse({
-    partitionResponses: [{ partition: 1, messages: 1, baseOffset: 10 }],
-    partitionErrors: [{ partition: 1, code: 'TOO_MANY_IDS', notApplied: true, messageIndexes: [0, 1] }],
-    totalMessages: 3,
-    successfulMessages: 1,
-    statuses: [MESSAGE_STATUS_NOT_APPLIED, MESSAGE_STATUS_NOT_APPLIED, MESSAGE_STATUS_STORED],
-    partitions: [1, 1, 1],
-    offsets: [0, 0, 10],
-    sequences: [0, 0, 1],
-    routeEpochs: [0, 0, 4],
-  });
-  const encoded = (request: object) => requestFromJson('OrderedProduce', JSON.stringify(request));
-
-  /** The node gets these two answers, or refusals. */
-  async function postAnsweredBy(...answers: (Buffer | RefusalError)[]) {
-    const produce = vi.fn(async (..._given: unknown[]) => {
-      const next = answers.shift();
-      if (next instanceof RefusalError) throw next;
-      return next;
-    });
-    const { post } = await serve({ produce, hasFeatureLevel: async () => true });
-    const { status, headers, text } = await post(
-      '/api/OrderedProduce',
-      key,
-      JSON.stringify({ messages, timers }),
-    );
-    return {
-      status,
-      headers,
-      body: JSON.parse(text),
-      resent: produce.mock.calls.slice(1).map((given) => given[2]),
-    };
-  }
-
-  test.each([
-    { groups: 'no group', answers: [STORED], header: null },
-    { groups: 'one group', answers: [PARTLY_FULL, STORED], header: 'true' },
-    { groups: 'each group', answers: [refusal('TOO_MANY_IDS'), STORED], header: 'true' },
-    {
-      groups: 'a failed send',
-      answers: [refusal('TOO_MANY_IDS'), refusal('NOT_COMMITTED', 'unknown')],
-      header: 'true',
+  test.each([{}, { producerId: 5, runLengths: [2, 1], runSequences: [1, 1] }])(
+    'gives the key to the run of each group, with %j',
+    async (fields) => {
+      const produce = failing([]);
+      const { post } = await serve({ produce });
+      await post('/api/OrderedProduce', key, JSON.stringify({ ...fields, messages }));
+      const wanted = { ...fields, messages, runLengths: [2, 1], runIds: ['k', 'k'] };
+      expect(produce.mock.calls.map((given) => given[2])).toEqual([
+        requestFromJson('OrderedProduce', JSON.stringify(wanted)),
+      ]);
     },
-  ])('says in a header whether the key is ignored, for $groups', async ({ answers, header }) => {
-    const { headers } = await postAnsweredBy(...answers);
-    expect(headers.get('seriatim-key-ignored')).toBe(header);
+  );
+
+  test.each([
+    [key, { messages: messagesOf('aba') }, 'adjacent'],
+    [key, { messages, runIds: ['a', 'b'] }, 'give only one'],
+    [key, { messages, partIds: ['a'] }, 'give only one'],
+    [key, { messages, timers: [{ group: 'c' }] }, 'only timers'],
+    [{ 'idempotency-key': '' }, { messages }, '1 to 256'],
+  ])('refuses %j for %j', async (headers, body, words) => {
+    const produce = failing([]);
+    const { post } = await serve({ produce });
+    const answer = await post('/api/OrderedProduce', headers, JSON.stringify(body));
+    expect(answer).toMatchObject({ status: 400, text: expect.stringContaining(words) });
+    expect(produce).not.toHaveBeenCalled();
   });
 
-  test('is stored without ids if no group has room for one', async () => {
-    const { status, resent } = await postAnsweredBy(refusal('TOO_MANY_IDS'), STORED);
-    expect([status, resent]).toEqual([200, [encoded({ messages, timers })]]);
+  test('is not stored without its id at a limit', async () => {
+    const produce = failing([refusal('TOO_MANY_IDS')]);
+    const { post } = await serve({ produce });
+    const { status } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
+    expect([status, produce.mock.calls.length]).toEqual([429, 1]);
   });
+});
 
-  test('sends only the groups without room again, with their timers', async () => {
-    const second = encodeOrderedProduceResponse({
-      partitionResponses: [{ partition: 1, messages: 2, baseOffset: 11 }],
-      successfulMessages: 2,
-      statuses: [MESSAGE_STATUS_STORED, MESSAGE_STATUS_STORED],
-      partitions: [1, 1],
-      offsets: [11, 12],
-      sequences: [8, 9],
-      routeEpochs: [3, 3],
-      cancelResults: [CANCEL_RESULT_CANCELLED],
-    });
-    const { body, resent } = await postAnsweredBy(PARTLY_FULL, second);
-    expect(resent).toEqual([encoded({ messages: [messages[0], messages[2]], timers: [timers[1]] })]);
-    expect(body).toMatchObject({
-      partitionResponses: [{ partition: 1, messages: 3, baseOffset: 10 }],
-      partitionErrors: [],
-      totalMessages: 3,
-      successfulMessages: 3,
-      statuses: Array(3).fill(MESSAGE_STATUS_STORED),
-      offsets: [11, 10, 12],
-      sequences: [8, 1, 9],
-      routeEpochs: [3, 4, 3],
-      cancelResults: [CANCEL_RESULT_UNKNOWN, CANCEL_RESULT_CANCELLED],
-    });
-  });
+test.each(['Fetch', 'ListTimers', 'ListSubscriptionActions', 'PauseSubscription', 'ResumeSubscription'])(
+  '/api/%s covers all groups only if the request does not mention a group',
+  async (name) => {
+    async function* stream() {}
+    const { post } = await serve({ answers: () => true, answer: async () => ({}), stream });
+    const statusOf = async (body: object, query = '') =>
+      (await post(`/api/${name}${query}`, {}, JSON.stringify(body))).status;
+    for (const body of [{ group: '' }, { group: null }, { groupId: 'g' }])
+      expect(await statusOf(body)).toBe(400);
+    expect(await statusOf({}, '?group=g')).toBe(400);
+    expect([await statusOf({}), await statusOf({ group: 'g' })]).toEqual([200, 200]);
+  },
+);
 
-  test('keeps the receipts of the other groups if that part fails', async () => {
-    const { body } = await postAnsweredBy(PARTLY_FULL, refusal('NOT_COMMITTED', 'unknown'));
-    expect(body).toMatchObject({
-      partitionErrors: [{ partition: 1, code: 'NOT_COMMITTED', notApplied: false, messageIndexes: [0, 2] }],
-      successfulMessages: 1,
-      statuses: [MESSAGE_STATUS_UNKNOWN, MESSAGE_STATUS_STORED, MESSAGE_STATUS_UNKNOWN],
-      offsets: [0, 10, 0],
-    });
-  });
+test('/api/ListWaitingGroups lists retrying groups unless it is told not to', async () => {
+  const answer = failing([], {});
+  const { post } = await serve({ answers: () => true, answer });
+  for (const body of [{}, { withRetrying: false }])
+    await post('/api/ListWaitingGroups', {}, JSON.stringify(body));
+  expect(answer.mock.calls.map((given) => given[2])).toMatchObject([
+    { withRetrying: true },
+    { withRetrying: false },
+  ]);
+});
+
+test.each([
+  [{ code: '' }, 200],
+  [{ code: '', refused: true }, 422],
+  [{ code: 'DEADLINE' }, 504],
+  [{ code: 'GROUP_BLOCKED' }, 423],
+  [{ code: 'NO_REPLY' }, 424],
+])('a call that ends with %j has the status %i on both routes', async (fields, status) => {
+  const answer = { reply: Buffer.from('why'), ...fields };
+  const { post } = await serve({ answers: () => true, answer: async () => ({ receipt: {}, answer }) });
+  const plain = await post('/v1/topics/t/subscriptions/s/call?group=g');
+  expect([plain.status, plain.text === 'why']).toEqual([status, fields.code === '']);
+  expect((await post('/api/Call', {}, '{}')).status).toBe(status);
 });
 
 describe('an event stream', () => {
@@ -504,7 +471,7 @@ describe('an event stream', () => {
     const { clock, open } = await serve({ stream: quiet });
     const stream = await open();
     clock.advance(44_999);
-    await expect.poll(() => stream.text).toBe('retry: 1000\n\n:\n\n:\n\n');
+    await expect.poll(() => stream.text).toBe('retry: 1000\n:\n:\n');
     stream.response.destroy();
     await expect.poll(() => clock.timers).toBe(0);
   });
@@ -529,15 +496,15 @@ describe('an event stream', () => {
     const requests: FetchRequest[] = [];
     const { clock, open } = await serve({
       async *stream(_name: string, _caller: unknown, request: FetchRequest) {
-        if (requests.push(request) <= 2) yield fetched(request.afterSequence + 1, 'v');
+        if (requests.push(request) <= 2) yield fetched(requests.length, 'v');
         throw refusal('NO_LEADER');
       },
     });
     const stream = await open();
     await clock.pass(11_000);
     await expect.poll(() => stream.response.complete).toBe(true);
-    expect(stream.text.match(/^(?:id|event): .*/gm)).toEqual(['id: 2:1', 'id: 2:2', 'event: error']);
-    expect(requests.at(-1)).toMatchObject({ routeEpoch: 2, afterSequence: 2 });
+    expect(stream.text.match(/^(?:id|event): .*/gm)).toEqual(['id: 2:1:1', 'id: 2:2:1', 'event: error']);
+    expect(requests.at(-1)).toMatchObject({ position: '2:2:1' });
   });
 
   test('reads no faster than its reader, and ends if that blocks the memory', async () => {
@@ -574,13 +541,9 @@ describe('an event stream', () => {
     expect((await open()).response.statusCode).toBe(503);
     const stream = await open({ accept: 'text/event-stream' });
     expect(stream.response.statusCode).toBe(200);
-    await expect
-      .poll(() => stream.text)
-      .toMatch(/^retry: 1000\n\nevent: error\ndata: .*SHUTTING_DOWN.*\n\n$/);
+    await expect.poll(() => stream.text).toMatch(/^retry: 1000\nevent: error\ndata: .*SHUTTING_DOWN.*\n\n$/);
   });
-});
 
-describe('an event stream with notices', () => {
   test('has data in each block, and continues at its last position', async () => {
     const requests: FetchRequest[] = [];
     const { clock, open } = await serve({
@@ -593,7 +556,7 @@ describe('an event stream with notices', () => {
         throw refusal('NO_LEADER');
       },
     });
-    const stream = await open({}, '&last=0&notices=true');
+    const stream = await open({}, '&last=0');
     await clock.pass(31_000);
     await expect
       .poll(() => stream.text.split('\n\n'))
@@ -605,7 +568,7 @@ describe('an event stream with notices', () => {
         ':\n:\n',
       ]);
     expect(requests).toMatchObject([
-      { notices: true, position: '' },
+      { notices: true, lastMessages: 0 },
       { notices: true, position: '2:3:1' },
     ]);
   });

@@ -1,4 +1,10 @@
-import type { MessagePosition, ReadOptions, StartOptions, SubscriptionStart } from '@seriatim/client';
+import {
+  type MessagePosition,
+  type ReadReset,
+  SeriatimError,
+  type StartOptions,
+  type SubscriptionStart,
+} from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
@@ -19,26 +25,37 @@ export interface ReadCommandOptions extends TopicOptions {
   readonly limit?: number;
 }
 
+const GO_ON = 'with --notices, the read reports this in a line and goes on';
+
 /** `read`: prints stored messages as NDJSON, one per line. */
 export async function read(terminal: Terminal, options: ReadCommandOptions): Promise<void> {
-  const { topic, partition, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
-  const group = options.group || undefined;
+  const { topic, group, partition, notices, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
   const start = startOf(options);
-  if (options.group === '') note(terminal, '--group is empty, so this reads the messages of all groups');
-  const onRemoved = (removed: number): void =>
-    note(terminal, `left out ${count(removed, 'message')} that the topic no longer stores`);
-  const onReset: ReadOptions['onReset'] = options.notices
-    ? ({ reason, ...place }) => write(terminal.stdout, `${JSON.stringify({ reset: reason, ...place })}\n`)
-    : undefined;
+  /** True while the read takes the oldest stored message from some point on, whichever it is. */
+  let beginsAtStored = isBeginning(start.after) && start.last !== 0 && start.from !== 'latest';
+  const writeLine = async (notice: object): Promise<void> =>
+    write(terminal.stdout, `${JSON.stringify(notice)}\n`);
+  const onRemoved = async (removed: number): Promise<void> => {
+    const text = `${count(removed, 'message')} that the topic no longer stores`;
+    if (beginsAtStored) note(terminal, `left out ${text}`);
+    else if (notices) await writeLine({ removed });
+    else throw new SeriatimError('OFFSET_OUT_OF_RANGE', `the read would miss ${text}; ${GO_ON}`);
+  };
+  const onReset = async ({ reason, ...place }: ReadReset): Promise<void> => {
+    const problem = `the stored messages don't continue those that were read (${reason})`;
+    if (!notices) throw new SeriatimError('READ_RESET', `${problem}; ${GO_ON}`);
+    beginsAtStored = true;
+    await writeLine({ reset: reason, ...place });
+  };
   await readingCluster(terminal, options, async (cluster, call) => {
-    const reader = cluster.reader();
-    const batches = reader.readBatches({
+    const batches = cluster.reader().readBatches({
       topic,
       partition,
-      group,
+      ...(group !== undefined && { group }),
+      ...(group !== undefined && partition === undefined && { onRemoved }),
+      // The reader itself says that an offset is beyond the end.
+      ...((notices || typeof start.from !== 'number') && { onReset }),
       untilEnd,
-      onRemoved,
-      onReset,
       ...start,
       ...call,
     });
@@ -53,18 +70,22 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
             lineOf(message, {
               ...(options.withEpoch && { routeEpoch: message.routeEpoch }),
               ...(options.withId && { messageId: message.messageId }),
-              ...(options.notices && { position: message.position }),
+              ...(notices && { position: message.position }),
             }),
           )
           .join(''),
       );
       isEmpty = false;
+      beginsAtStored = false;
       left -= batch.length;
       if (left <= 0) break;
     }
     if (isEmpty) note(terminal, group === undefined ? 'no messages' : `no messages of group ${group}`);
   });
 }
+
+const isBeginning = (after: StartOptions['after']): boolean =>
+  typeof after === 'object' ? after.sequence === 0 : /^0(?:$|:0:)/.test(`${after ?? 0}`);
 
 function startOf({ from, after, last, group, partition }: ReadCommandOptions): StartOptions {
   if (typeof after === 'string' && partition !== undefined) {
@@ -74,7 +95,6 @@ function startOf({ from, after, last, group, partition }: ReadCommandOptions): S
   if (typeof after === 'string' && after.startsWith('p'))
     throw new UsageError('this --after needs --partition');
   if (after !== undefined || last !== undefined) {
-    if (group === '') throw new UsageError('--group is empty; give the name of a group');
     if (group !== undefined && partition === undefined) return { after, last };
     throw new UsageError(`--${last === undefined ? 'after' : 'last'} needs --group, and no --partition`);
   }

@@ -14,7 +14,7 @@ export interface StoredMessage {
    * need a message that you build yourself. The type {@link Identified} requires it.
    */
   readonly messageId?: string | undefined;
-  /** Only in a read with `onReset`. Pass it as `after` to continue after this message. */
+  /** Each message of a reader has it. Pass it as `after` to continue after this message. */
   readonly position?: string | undefined;
   readonly topic: string;
   readonly partition: number;

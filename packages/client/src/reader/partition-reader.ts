@@ -4,24 +4,16 @@ import {
   type DecodedFetchResponse,
   decodeFetchResponse,
   type FetchRequest,
-  missedBetween,
   parsePosition,
-  positionText,
   RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import type { NodeLink } from '../connection/node-link.ts';
-import {
-  isRetryable,
-  replacedCluster,
-  SeriatimError,
-  toSeriatimError,
-  UnreachableError,
-} from '../contracts/error.ts';
+import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
 import type { IncomingStream } from '../contracts/ports.ts';
 import { messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
-import { beginsAtStored, type PositionedStart, type ReadStart, startAt, startFields } from './read-start.ts';
+import { beginsAtStored, type PositionedStart, startFields } from './read-start.ts';
+import type { TopicProgress } from './topic-progress.ts';
 
 /** What to read of one partition. */
 export interface PartitionRead extends PositionedStart {
@@ -30,8 +22,8 @@ export interface PartitionRead extends PositionedStart {
   readonly partition: number | undefined;
   /** Empty: all groups. */
   readonly group: string;
-  /** Asks the node for positions and resets. */
-  readonly notices: boolean;
+  /** Set if the partition is read as a part of its whole topic. */
+  readonly topicProgress: TopicProgress | null;
   readonly untilEnd: boolean;
   readonly responseBytes: number;
   /** The read fails if retries bring no response for this long. */
@@ -43,6 +35,8 @@ export interface ReadProgress {
   readonly batch: readonly StoredMessage[];
   /** So many messages of a followed group are missing before the batch. */
   readonly removed: number;
+  /** True if the read has not asked for these: it takes whatever is still stored. */
+  readonly wereRemovedEarlier: boolean;
   /** Set if the response is a notice. Its batch is then empty. */
   readonly position?: string | undefined;
   readonly resetReason?: string | undefined;
@@ -50,11 +44,10 @@ export interface ReadProgress {
 
 type Sink = (progress: ReadProgress) => Promise<void>;
 
-/**
- * How long OFFSET_OUT_OF_RANGE is retried. A new leader knows the end of its log only after its
- * first commit, so it may refuse an offset that is valid a moment later.
- */
-const BEHIND_MILLISECONDS = 5000;
+/** How long a read tries again if retention overtakes it, and it can go on. */
+const OVERTAKEN_MILLISECONDS = 5000;
+/** The pause before a held stream asks again. */
+const REPEAT_MILLISECONDS = 1000;
 /**
  * A read that follows new messages waits at least this long for its stream to open. A thousand
  * reads whose node is slow to answer need 4 s to pass the line of their connection.
@@ -70,65 +63,50 @@ export class PartitionReader {
   readonly #read: PartitionRead;
   #stream: IncomingStream<unknown> | null = null;
   #closed = false;
-  /** Where the read begins while {@link #next} is not known. */
-  #from: ReadStart;
   /** The partition that is read now; undefined until it is known. */
   #partition: number | undefined;
-  /** Epoch of the group's route to that partition; 0 if no group is followed. */
-  #routeEpoch = 0;
-  /** The next offset to read; undefined until it is known. */
-  #next: number | undefined;
-  /** The last sequence that the read has given or passed over. It must report each later gap. */
-  #lastSequence: number | undefined;
-  /** True from a node's refusal of `afterSequence` until the next response. */
-  #omitsSequence = false;
-  /** True from the first message on that is not before the read's start time. */
-  #hasReachedTime = false;
-  /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
-  #generation: number | undefined;
-  /** Where a stream with notices continues. */
+  /** Where a new stream continues; undefined: at the start of the read. */
   #position: string | undefined;
-  /** The node that has just refused notices. It gets the next request, which does without them. */
-  #olderNode: NodeLink | null = null;
+  /** True while the read takes the oldest stored message from some point on, whichever it is. */
+  #beginsAtStored: boolean;
+  /** Earlier messages are left out. It is 0 from the first later message on. */
+  #startTime: number;
 
   constructor(cluster: ClusterConnection, read: PartitionRead) {
+    const { from } = read;
     this.#cluster = cluster;
     this.#read = read;
-    this.#from = read.from;
     this.#position = read.position;
     this.#partition = read.partition;
-    this.#next = typeof read.from === 'number' ? read.from : undefined;
+    this.#beginsAtStored = beginsAtStored(from);
+    this.#startTime = typeof from === 'object' && 'time' in from ? from.time : 0;
   }
 
   /**
-   * Gives batches to `sink`, one after the other, until the end or `close`. Rejects with a
-   * SeriatimError.
+   * Gives batches to `sink`, one after the other, until the end or `close`. `sink` must fix a
+   * batch's place among those of other partitions before it returns. Rejects with a SeriatimError.
    */
   async run(sink: Sink): Promise<void> {
-    const { clock, view, identity, backoff: config } = this.#cluster;
+    const { clock, view, backoff: config } = this.#cluster;
     const { topic, timeoutMilliseconds } = this.#read;
     const backoff = new Backoff(config, clock);
     let progressAt = clock.now();
     while (!this.#closed) {
       if (this.#cluster.closed) throw new SeriatimError('CLOSED', 'the client is closed');
-      const { generation } = identity;
-      // With notices, the new cluster says whether the position holds.
-      if (!this.#asksForNotices && generation !== (this.#generation ?? generation))
-        throw replacedCluster('not-applied');
       const partition = this.#partition;
-      const link =
-        this.#olderNode ??
-        this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
-      const before = this.#next;
+      const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
+      let hasResponded = false;
       try {
         const left = progressAt + timeoutMilliseconds - clock.now();
-        const isOver = await this.#drain(link.connection.fetch(this.#request()), left, sink, () => {
-          this.#generation = generation;
+        const outcome = await this.#drain(link.connection.fetch(this.#request()), left, sink, () => {
+          hasResponded = true;
           link.succeeded();
           backoff.succeeded();
           progressAt = clock.now();
         });
-        if (isOver) return;
+        if (outcome === 'end') return;
+        await this.#cluster.sleep(REPEAT_MILLISECONDS);
+        progressAt = clock.now();
       } catch (error) {
         if (this.#closed) return;
         if (!(error instanceof RefusalError)) throw toSeriatimError(error, { topic, partition });
@@ -137,20 +115,13 @@ export class PartitionReader {
         // failure.
         if (backoff.failures === 0) progressAt = clock.now();
         const pause = backoff.failed();
-        if (error.code === 'INVALID_REQUEST' && this.#avoidNewStart(error, link)) continue;
-        this.#olderNode = null;
-        const isOutOfRange = error.code === 'OFFSET_OUT_OF_RANGE';
-        // Retention has removed the start of the log. The read begins at the new start.
-        const beginsAgain = isOutOfRange && beginsAtStored(this.#from) && this.#lastSequence === undefined;
-        if (beginsAgain) this.#next = undefined;
-        // For a group, progress in the broken stream is enough for a retry, because a new stream
-        // passes over removed messages.
-        const reached = this.#read.partition === undefined ? this.#next : before;
-        const patience =
-          beginsAgain || (isOutOfRange && reached !== undefined && reached !== this.#read.from);
-        const limit = patience ? BEHIND_MILLISECONDS : timeoutMilliseconds;
+        // A new stream checks the position. For a group, it passes over removed messages.
+        const mayPass = hasResponded || this.#beginsAtStored || this.#read.partition === undefined;
+        const isOvertaken = error.code === 'OFFSET_OUT_OF_RANGE' && mayPass;
+        if (isOvertaken && this.#startTime > 0) this.#position = undefined;
+        const limit = isOvertaken ? OVERTAKEN_MILLISECONDS : timeoutMilliseconds;
         const over = clock.now() + pause - progressAt > limit;
-        if (over || !(patience || isRetryable(error.code))) throw this.#failed(error);
+        if (over || !(isOvertaken || isRetryable(error.code))) throw this.#failed(this.#explained(error));
         if (error.leaderAddress === undefined || partition === undefined) void this.#cluster.refresh(topic);
         else view.learnLeader(topic, partition, error.leaderAddress);
         if (error instanceof UnreachableError && partition !== undefined)
@@ -165,38 +136,35 @@ export class PartitionReader {
     this.#stream?.cancel();
   }
 
-  /** With notices, a group can't continue at the offset that an older node has given. */
-  get #asksForNotices(): boolean {
-    const { notices, partition } = this.#read;
-    if (!notices || this.#olderNode !== null) return false;
-    return partition !== undefined || this.#position !== undefined || this.#next === undefined;
-  }
-
-  /**
-   * Reads a stream. `leftMilliseconds` is what remains of the read's timeout. Returns false if a
-   * stream with notices can now replace this one.
-   */
+  /** Reads a stream. `leftMilliseconds` is what remains of the read's timeout. */
   async #drain(
     stream: IncomingStream<Buffer>,
     leftMilliseconds: number,
     sink: Sink,
     onResponse: () => void,
-  ): Promise<boolean> {
-    const hasNotices = this.#asksForNotices;
+  ): Promise<'end' | 'repeat'> {
+    const { partition, topicProgress, untilEnd } = this.#read;
     this.#stream = stream;
     try {
       for (let isFirst = true; ; isFirst = false) {
-        const bytes = await (isFirst && !this.#read.untilEnd
+        const bytes = await (isFirst && !untilEnd
           ? this.#firstResponse(stream, leftMilliseconds)
           : this.#inTime(stream));
-        if (bytes === null || this.#closed) return true;
+        if (bytes === null || this.#closed) return 'end';
         onResponse();
         // All values are views of these bytes. A transfer to a thread would empty them.
         markAsUntransferable(bytes.buffer);
         const response = decodeFetchResponse(bytes);
-        const progress = response.position ? this.#passNotice(response) : this.#passMessages(response);
-        if (progress.batch.length > 0 || progress.removed > 0 || response.position) await sink(progress);
-        if (!hasNotices && this.#asksForNotices) return false;
+        if (topicProgress !== null && response.afterPartitions?.length) {
+          const outcome = await topicProgress.hold(response);
+          if (outcome !== 'pass') return outcome;
+        }
+        const taken = sink(response.position ? this.#passNotice(response) : this.#passMessages(response));
+        topicProgress?.advance(partition as number, {
+          offset: response.baseOffset + response.messageStarts.length,
+          history: response.history || parsePosition(response.position ?? '')?.history,
+        });
+        await taken;
       }
     } finally {
       stream.cancel();
@@ -205,82 +173,35 @@ export class PartitionReader {
   }
 
   #passMessages(response: DecodedFetchResponse): ReadProgress {
-    const batch = messagesOf(this.#read.topic, response);
-    const last = batch.at(-1);
+    const all = messagesOf(this.#read.topic, response);
+    addPositions(all, this.#read.partition, response.history ?? '');
     this.#partition = response.partition;
-    this.#routeEpoch = response.routeEpoch;
-    // The first response of a stream from `latest` has no messages. It tells where the stream
-    // begins.
-    this.#next = last === undefined ? response.baseOffset : last.offset + 1;
-    const removed = Math.max(response.removedMessages, this.#missedBefore(batch));
-    this.#lastSequence = last?.sequence ?? (response.passedSequence || this.#lastSequence);
-    this.#omitsSequence = false;
-    if (this.#read.notices) this.#notePositions(batch, response);
-    return { batch: this.#fromStartTime(batch), removed };
+    this.#position = all.at(-1)?.position ?? this.#position;
+    const batch = this.#fromStartTime(all);
+    if (batch.length > 0) this.#beginsAtStored = false;
+    return { batch, removed: 0, wereRemovedEarlier: false };
   }
 
-  #notePositions(batch: readonly StoredMessage[], response: DecodedFetchResponse): void {
-    const { partition } = this.#read;
-    const { history, passedSequence } = response;
-    // Only a node without notices reports a gap or a start in this way.
-    if (passedSequence > 0 && (response.removedMessages > 0 || this.#position === undefined))
-      this.#position = positionText({ routeEpoch: response.routeEpoch, passed: passedSequence });
-    for (const message of batch) {
-      const { routeEpoch, timestamp } = message;
-      const passed = partition === undefined ? message.sequence : message.offset + 1;
-      this.#position = positionText({ partition, routeEpoch, passed, timestamp, history });
-      Object.assign(message, { position: this.#position });
-    }
-  }
-
-  /** Also moves the plain start, because the next node may be of an earlier release. */
-  #passNotice({ position = '', removedMessages, resetReason }: DecodedFetchResponse): ReadProgress {
-    const parsed = parsePosition(position);
-    if (parsed === null) throw new RangeError(`the node sent the unknown position "${position}"`);
+  #passNotice({ position, removedMessages: removed, resetReason }: DecodedFetchResponse): ReadProgress {
     this.#position = position;
-    this.#from = startAt(parsed);
-    this.#next = typeof this.#from === 'number' ? this.#from : undefined;
-    this.#routeEpoch = 0;
-    this.#lastSequence = undefined;
-    return { batch: [], removed: removedMessages, position, resetReason };
+    if (resetReason) this.#beginsAtStored = true;
+    return { batch: [], removed, wereRemovedEarlier: this.#beginsAtStored, position, resetReason };
   }
 
-  /** A node of an earlier release counts no gaps, so the reader counts too. */
-  #missedBefore([first]: readonly StoredMessage[]): number {
-    const isFollowed = this.#read.partition === undefined;
-    if (!isFollowed || first === undefined || this.#lastSequence === undefined) return 0;
-    return missedBetween(this.#lastSequence, first.sequence);
-  }
-
-  /** A node gives earlier messages too if the start time is in the future, or the node is old. */
+  /** A node gives earlier messages too if the start time is in the future. */
   #fromStartTime(batch: readonly StoredMessage[]): readonly StoredMessage[] {
-    const { from } = this.#read;
-    if (typeof from !== 'object' || !('time' in from) || this.#hasReachedTime) return batch;
-    const first = batch.findIndex(({ timestamp }) => timestamp >= from.time);
-    this.#hasReachedTime = first >= 0;
-    return first < 0 ? [] : batch.slice(first);
+    if (this.#startTime === 0) return batch;
+    const first = batch.findIndex(({ timestamp }) => timestamp >= this.#startTime);
+    if (first < 0) return [];
+    this.#startTime = 0;
+    return batch.slice(first);
   }
 
-  /**
-   * Handles a node of an earlier release, which knows only offsets, `earliest` and `latest`.
-   * Returns true if the read can do without the start that the node has refused.
-   */
-  #avoidNewStart(error: RefusalError, link: NodeLink): boolean {
-    if (this.#asksForNotices) {
-      this.#olderNode = link;
-      return true;
-    }
-    if (this.#next !== undefined && this.#request().afterSequence !== 0) {
-      this.#omitsSequence = true;
-      return true;
-    }
-    if (this.#next !== undefined || typeof this.#from !== 'object') return false;
-    if ('time' in this.#from) {
-      this.#from = 'earliest';
-      return true;
-    }
-    const message = `the node does not know "after" and "last"; upgrade all nodes (${error.message})`;
-    throw this.#failed(new RefusalError('UNSUPPORTED', message));
+  /** The reader has checked its request, so only a node that lacks a field finds it invalid. */
+  #explained(error: RefusalError): RefusalError {
+    if (error.code !== 'INVALID_REQUEST') return error;
+    const message = `the node does not know this kind of read; upgrade all nodes (${error.message})`;
+    return new RefusalError('UNSUPPORTED', message);
   }
 
   /**
@@ -327,14 +248,19 @@ export class PartitionReader {
   }
 
   #request(): FetchRequest {
-    const { topic, group, untilEnd, responseBytes } = this.#read;
-    const followGroup = this.#read.partition === undefined;
-    const partition = this.#partition ?? 0;
-    const start = startFields(this.#next ?? this.#from, this.#routeEpoch);
-    const continues = followGroup && this.#next !== undefined && !this.#omitsSequence;
-    const position = continues ? { ...start, afterSequence: this.#lastSequence ?? 0 } : start;
-    const request = { topic, partition, group, untilEnd, responseBytes, followGroup, ...position };
-    return this.#asksForNotices ? { ...request, notices: true, position: this.#position ?? '' } : request;
+    const { from, group, partition, responseBytes, topic, topicProgress, untilEnd } = this.#read;
+    return {
+      topic,
+      partition: partition ?? 0,
+      group,
+      followGroup: partition === undefined,
+      wholeTopic: topicProgress !== null,
+      untilEnd,
+      responseBytes,
+      notices: true,
+      position: this.#position ?? '',
+      ...startFields(from),
+    };
   }
 
   #failed(error: RefusalError): SeriatimError {
@@ -342,8 +268,25 @@ export class PartitionReader {
     const partition = this.#partition;
     return new SeriatimError(error.code, `read of ${topic}/${partition ?? group}: ${error.message}`, {
       outcome: error.outcome,
-      details: { topic, partition, offset: this.#next },
+      details: { topic, partition, position: this.#position },
       cause: error,
     });
+  }
+}
+
+/** Builds each position as `FetchResponse.history` says. Most neighbours share all but a number. */
+function addPositions(batch: readonly StoredMessage[], partition: number | undefined, history: string): void {
+  let [timestamp, routeEpoch, head, tail] = [Number.NaN, Number.NaN, `p${partition}:`, ''];
+  for (const message of batch) {
+    if (message.timestamp !== timestamp) {
+      ({ timestamp } = message);
+      tail = `:${timestamp}:${history}`;
+    }
+    if (partition === undefined && message.routeEpoch !== routeEpoch) {
+      ({ routeEpoch } = message);
+      head = `${routeEpoch}:`;
+    }
+    const passed = partition === undefined ? message.sequence : message.offset + 1;
+    (message as { position?: string }).position = `${head}${passed}${tail}`;
   }
 }

@@ -15,6 +15,7 @@ import {
   accepting,
   type Checks,
   invalidArgument,
+  nested,
   object,
   optional,
   orDigits,
@@ -30,10 +31,7 @@ export interface MessagePosition {
   readonly sequence: number;
 }
 
-/**
- * Where a read begins. `from` takes precedence over `after`, and `after` over `last`. The read
- * ignores an invalid `after` or `last`, with a warning.
- */
+/** Where a read begins. Give at most one of these options. */
 export interface StartOptions {
   /**
    * An offset needs a partition. `{ time }` means the first message whose time stamp is at least
@@ -42,15 +40,11 @@ export interface StartOptions {
    */
   readonly from?: ReadFrom | { readonly time: Date | number } | undefined;
   /**
-   * Begin after this message of `group`. A group that has ended begins at sequence 1 again. With a
-   * position, the read then gives all its new messages. With a plain sequence, it does so only
-   * while the group is below that sequence. A text is a sequence, or a position as `'5:17'`.
+   * Begin after a message of `group` or of `partition`. Pass its `position`, or a text that
+   * `onPosition` got. If the stored messages don't continue that position, the read gets a reset.
    *
-   * If the group has not reached a position with a route epoch, the read fails with
-   * OFFSET_OUT_OF_RANGE, unless it has `onReset`.
-   *
-   * With `onReset`, pass a message's `position`, or the text that `onPosition` got. Only these
-   * always show a restore. They also continue the read of a `partition`.
+   * For a group, a message, a sequence and a text such as `'5:17'` work too. With the last two, the
+   * node can't always tell that the group was restored, or has ended and begun again.
    */
   readonly after?: number | string | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */
@@ -73,6 +67,9 @@ export interface PositionedStart {
 const POSITION_TEXT = /^(?<routeEpoch>\d+):(?<sequence>\d+)$/;
 const count = orDigits(wholeNumber());
 const time = accepting<number>('a date, or milliseconds since 1970', (value) => isWhole(value));
+const atTime = nested<{ readonly time: number }>({
+  time: (value, field) => time(isDate(value) ? value.getTime() : value, field),
+});
 const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 const plainSequence = orDigits(
   accepting<number>("a sequence (a whole number from 0 on) or a position such as '7:3'", isWhole),
@@ -85,8 +82,7 @@ const place = accepting<ReadFrom>(
 export const START_CHECKS: Checks<StartOptions> = {
   from: optional<NonNullable<StartOptions['from']>>((value, field) => {
     if (typeof value !== 'object' || value === null || !('time' in value)) return place(value, field);
-    const given = value.time;
-    return { time: time(isDate(given) ? given.getTime() : given, `${field}.time`) };
+    return atTime(value, field);
   }),
   after: optional<number | string | MessagePosition>((value, field) => {
     const inText = typeof value === 'string' ? POSITION_TEXT.exec(value)?.groups : undefined;
@@ -123,7 +119,10 @@ export function startOf(
     if (chosen !== null) throw invalidArgument(name, `"${chosen}" is given too`);
     else if (fits[name]) chosen = name;
     else if (name === 'after' && position?.partition !== undefined)
-      throw invalidArgument(name, 'it is a position in another partition');
+      throw invalidArgument(
+        name,
+        `it is a position in a partition, so it needs partition: ${position.partition}`,
+      );
     else throw invalidArgument(name, 'it needs a group, and no partition');
   }
   if (chosen === 'after' && position !== null) return { from: startAt(position), position: String(after) };
@@ -135,24 +134,26 @@ export function startOf(
   return { from: typeof from === 'object' ? { time: Number(from.time) } : from };
 }
 
-/** Where a read without notices continues after a position. */
-export function startAt({ partition, routeEpoch, passed }: ReadPosition): ReadStart {
+/** The start that a position stands for. */
+function startAt({ partition, routeEpoch, passed }: ReadPosition): ReadStart {
   if (partition !== undefined) return passed;
   return passed === 0 ? 'earliest' : { after: { routeEpoch, sequence: passed } };
 }
 
 /** True if the start means the first message that retention has left, from some point on. */
-export const beginsAtStored = (start: ReadStart): boolean =>
-  start === 'earliest' || (typeof start === 'object' && 'time' in start);
+export function beginsAtStored(start: ReadStart): boolean {
+  if (typeof start !== 'object') return start === 'earliest';
+  if ('time' in start) return true;
+  return 'last' in start ? start.last > 0 : start.after.sequence === 0;
+}
 
 type StartFields = Pick<
   FetchRequest,
   'from' | 'offset' | 'routeEpoch' | 'timeMs' | 'afterSequence' | 'lastMessages'
 >;
 
-/** `routeEpoch` belongs to an offset. Fields that are 0 are not sent, for older nodes. */
-export function startFields(start: ReadStart, routeEpoch: number): StartFields {
-  const none = { offset: 0, routeEpoch, timeMs: 0, afterSequence: 0, lastMessages: 0 };
+export function startFields(start: ReadStart): StartFields {
+  const none = { offset: 0, routeEpoch: 0, timeMs: 0, afterSequence: 0, lastMessages: 0 };
   if (typeof start === 'number') return { ...none, from: FETCH_FROM_OFFSET, offset: start };
   if (start === 'earliest') return { ...none, from: FETCH_FROM_EARLIEST };
   if (start === 'latest') return { ...none, from: FETCH_FROM_LATEST };

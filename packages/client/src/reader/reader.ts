@@ -1,15 +1,17 @@
+import { count } from '@seriatim/protocol/words';
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { timeoutIn } from '../connection/cluster-connection.ts';
 import { refreshWithin } from '../connection/request-sender.ts';
 import { callback, type Duration, fields, flag, invalidArgument, optional } from '../contracts/arguments.ts';
-import { SeriatimError } from '../contracts/error.ts';
+import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
 import { interruptible } from '../runtime/interruptible.ts';
 import { MergeQueue } from './merge-queue.ts';
 import { PartitionLookups } from './partition-lookups.ts';
-import { PartitionReader, type ReadProgress } from './partition-reader.ts';
-import { START_CHECKS, type StartOptions, startOf } from './read-start.ts';
+import { type PartitionRead, PartitionReader, type ReadProgress } from './partition-reader.ts';
+import { type PositionedStart, START_CHECKS, type StartOptions, startOf } from './read-start.ts';
+import { TopicProgress } from './topic-progress.ts';
 
 /** Says that the messages which a reader has are not the stored history any more. */
 export interface ReadReset {
@@ -30,44 +32,43 @@ export interface ReadReset {
 export interface ReadOptions extends StartOptions {
   readonly topic: string;
   /**
-   * Only this partition. A read of all partitions keeps the order within each partition, but not
-   * that of a group that has moved: use `group` for that. Unless `untilEnd` is set, it finds an
-   * added partition within about 5 s, and reads it from its first message.
+   * Only this partition. A read of all partitions gives each group in its order, also if it has
+   * moved. Unless `untilEnd` is set, it finds an added partition within about 5 s, and reads it
+   * from its first message.
    * @defaultValue all partitions, merged as their messages arrive
    */
   readonly partition?: number | undefined;
   /**
    * Only messages of this group, in the order of their sequences. Without `partition`, the read
-   * follows the group to each partition that it moves to. `''` and `null` read **all groups**, with
-   * a warning.
+   * follows the group to each partition that it moves to. To read all groups, leave the key out:
+   * `''`, `null` and `undefined` fail with INVALID_ARGUMENT.
    *
    * If the group does not exist, the read waits for it. With `untilEnd`, it ends without a message.
    * @defaultValue messages of all groups
    */
-  readonly group?: string | undefined;
+  readonly group?: string;
   /**
-   * With `group` and without `partition`: called before the read leaves out messages that are not
-   * stored any more, with their number. The read waits for a promise that it returns. If it throws
-   * or rejects, the read fails.
+   * Lets the read of a group go on without messages that are not stored any more, and gets their
+   * number first. It needs `group`, and no `partition`. The read waits for a promise that it
+   * returns. If it throws or rejects, the read fails.
    *
    * A read does not report the removal of messages that it has already returned, or that the group
    * had before it ended. If a read begins at a time or at `'latest'`, it counts from its first
    * message on, or from sequence 1 if the group has no route yet.
-   * @defaultValue none
+   * @defaultValue the read fails with OFFSET_OUT_OF_RANGE, except for the messages before its first
+   * one if it begins with the oldest message, with `last` or at a time
    */
   readonly onRemoved?: ((count: number) => unknown) | undefined;
   /**
    * Called when the read's position stops being valid. Drop the messages that you have: the read
    * continues with the oldest stored one. A read of partitions gets only the reason `replaced`.
    * The read waits for a promise that it returns. If it throws or rejects, the read fails.
-   *
-   * With this option, each message has a `position`. Nodes of earlier releases report no reset.
-   * @defaultValue none
+   * @defaultValue the read fails with READ_RESET
    */
   readonly onReset?: ((reset: ReadReset) => unknown) | undefined;
   /**
-   * With `onReset`: called with each position that comes without a message. That happens when the
-   * read begins or reconnects, and after `onReset` and `onRemoved`. The read waits for a promise.
+   * Called with each position that comes without a message. That happens when the read begins or
+   * reconnects, and after `onReset` and `onRemoved`. The read waits for a promise.
    * @defaultValue none
    */
   readonly onPosition?: ((position: string) => unknown) | undefined;
@@ -113,10 +114,10 @@ const READ = fields<ReadOptions>({
 function readOptions(given: unknown): ReadOptions {
   const options = READ(given, 'options');
   // An empty group is often a missing id, and the read shows the data of all other groups.
-  if (!options.group && (given as ReadOptions).group !== undefined)
+  if (!options.group && 'group' in (given as object))
     throw invalidArgument('group', 'it is empty; leave the option out to read all groups');
-  if (options.onPosition !== undefined && options.onReset === undefined)
-    throw invalidArgument('onPosition', 'it needs "onReset"');
+  if (options.onRemoved !== undefined && (options.group === undefined || options.partition !== undefined))
+    throw invalidArgument('onRemoved', 'it needs a group, and no partition');
   startOf(options);
   return options;
 }
@@ -132,7 +133,8 @@ type Item =
  * Reads stored messages. After a fail-over it continues after the last message.
  *
  * It needs the `read` right. A read does not wake a sleeping group. If retention removes messages
- * before a read of a topic or a partition reaches them, the read fails with OFFSET_OUT_OF_RANGE.
+ * before the read reaches them, it fails with OFFSET_OUT_OF_RANGE, unless it has `onRemoved`. After
+ * a deletion or a restore, it fails with READ_RESET, unless it has `onReset`.
  *
  * @example
  * ```ts
@@ -173,7 +175,14 @@ export class Reader extends ClusterClient {
     const isWholeTopic = partition === undefined && group === '';
     const places = await this.#places(options, isWholeTopic, stopped);
     if (stopped.aborted) return;
-    const readers = places.map((place) => this.#open(options, place, queue));
+    const partitionsEnd = options.untilEnd ? places.length : Number.POSITIVE_INFINITY;
+    const topicProgress = isWholeTopic ? new TopicProgress(partitionsEnd) : null;
+    const open = (place: number | undefined, start: PositionedStart): PartitionReader =>
+      this.#open(options, { ...start, partition: place, topicProgress }, queue);
+    const start = startOf(options);
+    const readers = places.map((place) => open(place, start));
+    /** An offset says nothing of messages that the caller has, until the node has accepted it. */
+    let isAtOffset = typeof options.from === 'number';
     const stopWatching = isWholeTopic && options.untilEnd !== true ? this.#watch(options, queue) : undefined;
     const abort = (): void => {
       const error = new SeriatimError('CANCELLED', 'cancelled by its signal', { cause: signal?.reason });
@@ -188,22 +197,21 @@ export class Reader extends ClusterClient {
         if (item.type === 'stop') return;
         if (item.type === 'end') ended++;
         else if (item.type === 'batch') {
-          const { batch, removed, position = '', resetReason: reason } = item.progress;
-          if (reason) await options.onReset?.({ reason, position, partition: item.partition });
-          if (removed > 0) await options.onRemoved?.(removed);
-          if (position !== '') await options.onPosition?.(position);
+          const { batch, position } = item.progress;
+          if (position !== undefined) await report(options, item.partition, item.progress, isAtOffset);
+          isAtOffset = false;
           if (batch.length > 0) yield batch;
         } else {
           // All messages of an added partition are later than the start of this read.
-          const added =
-            typeof options.from === 'object' ? options : { ...options, from: 'earliest' as const };
-          while (readers.length < item.partitions) readers.push(this.#open(added, readers.length, queue));
+          const from = typeof start.from === 'object' ? start.from : 'earliest';
+          while (readers.length < item.partitions) readers.push(open(readers.length, { from }));
         }
       }
     } finally {
       signal?.removeEventListener('abort', abort);
       stopWatching?.();
       queue.close();
+      topicProgress?.close();
       for (const reader of readers) reader.close();
     }
   }
@@ -234,13 +242,16 @@ export class Reader extends ClusterClient {
     }
   }
 
-  #open(options: ReadOptions, partition: number | undefined, queue: MergeQueue<Item>): PartitionReader {
+  #open(
+    options: ReadOptions,
+    place: Pick<PartitionRead, 'from' | 'position' | 'partition' | 'topicProgress'>,
+    queue: MergeQueue<Item>,
+  ): PartitionReader {
+    const { partition, topicProgress } = place;
     const reader = new PartitionReader(this.cluster, {
       topic: options.topic,
-      partition,
       group: options.group ?? '',
-      ...startOf(options),
-      notices: options.onReset !== undefined,
+      ...place,
       untilEnd: options.untilEnd ?? false,
       responseBytes: RESPONSE_BYTES,
       timeoutMilliseconds: timeoutIn(options),
@@ -248,7 +259,10 @@ export class Reader extends ClusterClient {
     reader
       .run((progress) => queue.put({ type: 'batch', progress, partition }))
       .then(
-        () => queue.put({ type: 'end' }),
+        () => {
+          topicProgress?.end(partition as number);
+          return queue.put({ type: 'end' });
+        },
         (error: unknown) => queue.put({ type: 'error', error }),
       );
     return reader;
@@ -276,6 +290,38 @@ export class Reader extends ClusterClient {
       cancel();
     };
   }
+}
+
+/** Gives a notice to the caller's listeners. Throws if it reports a break that has no listener. */
+async function report(
+  { from, group, onPosition, onRemoved, onReset, topic }: ReadOptions,
+  partition: number | undefined,
+  { position = '', removed, resetReason: reason, wereRemovedEarlier }: ReadProgress,
+  isAtOffset: boolean,
+): Promise<void> {
+  const failure = (code: SeriatimErrorCode, problem: string, facts: object): SeriatimError =>
+    new SeriatimError(code, `read of ${topic}/${partition ?? group}: ${problem}`, {
+      details: { topic, group, partition, ...facts },
+    });
+  if (reason) {
+    if (onReset !== undefined) await onReset({ reason, position, partition });
+    else if (isAtOffset) throw failure('OFFSET_OUT_OF_RANGE', `offset ${from} is beyond the end`, {});
+    else {
+      const problem = `the stored messages don't continue those that you have (${reason})`;
+      throw failure('READ_RESET', `${problem}; drop them and read again, or pass onReset`, {
+        reason,
+        position,
+      });
+    }
+  }
+  if (removed > 0) {
+    if (onRemoved !== undefined) await onRemoved(removed);
+    else if (!wereRemovedEarlier) {
+      const problem = `the topic no longer stores ${count(removed, 'unread message')}`;
+      throw failure('OFFSET_OUT_OF_RANGE', `${problem}; pass onRemoved to go on`, { removed, position });
+    }
+  }
+  await onPosition?.(position);
 }
 
 async function* oneByOne<T>(batches: AsyncIterable<readonly T[]>): AsyncGenerator<T, void, void> {

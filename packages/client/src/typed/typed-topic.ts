@@ -246,7 +246,8 @@ export class TypedTopic<Input, Output = Input> {
    */
   read(options: Omit<ReadOptions, 'topic'> = {}): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
     return beginNow(() => {
-      object(options ?? {}, 'options');
+      const { topic = this.name } = object(options ?? {}, 'options');
+      if (topic !== this.name) throw invalidArgument('topic', `this object reads only topic "${this.name}"`);
       const messages = new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name });
       return interruptible(this.#parsed(messages), () => messages.return());
     });

@@ -1,16 +1,17 @@
 import { parsePosition } from '@seriatim/protocol';
 import { eventBlock, valueField } from '@seriatim/protocol/event-stream';
-import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
+import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import type { Identified, StoredMessage } from '../contracts/record.ts';
 import type { Reader, ReadOptions } from '../reader/reader.ts';
 import type { EventResponse } from './event-response.ts';
 
 type EventData = (message: Identified<StoredMessage>) => unknown;
-type GroupRead = Pick<ReadOptions, 'topic' | 'group' | 'last'> & { readonly after?: string | undefined };
+type GroupRead = Pick<ReadOptions, 'topic' | 'last'> & {
+  readonly group: string;
+  readonly after?: string | undefined;
+};
 
 const BEGINNING = '0:0';
-/** A position is void, but no node says so: the topic is gone, or the node knows no resets. */
-const VOID_POSITION: readonly SeriatimErrorCode[] = ['UNKNOWN_TOPIC', 'OFFSET_OUT_OF_RANGE', 'WRONG_CLUSTER'];
 
 const storedData: EventData = ({ sequence, routeEpoch, timestamp, value }) => ({
   sequence,
@@ -49,8 +50,8 @@ export class GroupEvents {
         return await this.#follow({ topic, group, ...(after === undefined ? { last } : { after }) });
       } catch (error) {
         const hasHistory = (this.#sentId ?? after ?? BEGINNING) !== BEGINNING;
-        if (!(hasHistory && error instanceof SeriatimError && VOID_POSITION.includes(error.code)))
-          throw error;
+        // No node reports a reset while the topic is gone.
+        if (!(hasHistory && error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC')) throw error;
       }
     }
     await this.#send('reset', BEGINNING, { reason: 'replaced' });
@@ -72,8 +73,6 @@ export class GroupEvents {
     });
     for await (const message of messages) {
       if (!this.#response.isOpen) return;
-      // A node of an earlier release gives no position after a gap.
-      await this.#sendGap(null);
       await this.#sendMessage(message as Identified<StoredMessage>);
     }
   }
@@ -93,7 +92,7 @@ export class GroupEvents {
     }
   }
 
-  async #sendGap(id: string | null): Promise<void> {
+  async #sendGap(id: string): Promise<void> {
     const removedMessages = this.#removedMessages;
     this.#removedMessages = 0;
     if (removedMessages > 0) await this.#send('gap', id, { removedMessages });

@@ -74,7 +74,7 @@ const OPTIONS = fields<ServeEventsOptions>({
 
 /**
  * Answers a request of `node:http` or Express with a group's messages, as server-sent events. The
- * events are those of the node's HTTP route with `notices=true`, and `skipped`.
+ * events are those of the node's HTTP route, and `skipped`.
  *
  * The stream continues after the header `Last-Event-ID`, or else the query parameter `lastEventId`.
  * If that position is malformed or stops being valid, the visitor gets the event `reset`, and then
@@ -106,7 +106,7 @@ export async function serveEvents(
   if (!events.isOpen) return;
   const report = errorReporter('serveEvents', onError);
   try {
-    // A read without a group would show all groups.
+    // Checked first, because a visitor's malformed position gets its reset before the read begins.
     if (nameText(group, 'group') === '') throw invalidArgument('group', 'it is empty');
     await new GroupEvents(new Reader({ cluster }), events, (error) => void report(error), data).serve({
       topic,

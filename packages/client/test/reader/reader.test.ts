@@ -1,5 +1,5 @@
-import { FETCH_FROM_EARLIEST, RefusalError } from '@seriatim/protocol';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { FETCH_FROM_TIME, RefusalError } from '@seriatim/protocol';
+import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import { SeriatimError } from '../../src/contracts/error.ts';
 import type { StoredMessage } from '../../src/contracts/record.ts';
@@ -43,73 +43,20 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   );
 
 describe('Reader', () => {
-  it('does without a start at a time on an older node, and names the starts that it lacks', async () => {
-    const { all, broker } = await setUp();
-    const log = broker.log.bind(broker);
-    broker.log = (request) => {
-      if (request.from > 2) throw new RefusalError('INVALID_REQUEST', 'unknown field');
-      return log(request);
+  it('fails with UNSUPPORTED at a node that does not know the read of a whole topic', async () => {
+    const { all, broker, transport } = await setUp();
+    broker.log = () => {
+      throw new RefusalError('INVALID_REQUEST', 'unknown field');
     };
-    const messages = await all({ group: 'g1' });
-    expect(await all({ group: 'g1', from: { time: messages[4]?.timestamp } })).toEqual(messages.slice(4));
-    expect(await failure(all({ group: 'g1', last: 2 }))).toMatchObject({ code: 'UNSUPPORTED' });
-  });
-
-  it('does without notices on an older node, and asks for them again after a break', async () => {
-    const { all, broker, transport } = await setUp(60, 1);
-    const log = broker.log.bind(broker);
-    broker.log = (request) => {
-      if (request.notices) throw new RefusalError('INVALID_REQUEST', 'unknown field');
-      return log(request);
-    };
-    transport.breakFetchAfter = () => 1;
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const messages = await all({ group: 'g0', onReset: () => expect.unreachable() });
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('can miss a deletion'), 'SeriatimWarning']]);
-    expect(messages).toHaveLength(60);
-    const { routeEpoch, timestamp, position } = messages[59];
-    expect(position).toBe(`${routeEpoch}:60:${timestamp}`);
-    expect(transport.fetches.slice(-2).map(({ request }) => request.position)).toEqual([position, undefined]);
-  });
-
-  it('does without notices only on the node that refused them, or until it has a position', async () => {
-    const { broker, clock, producer, reader, transport } = await setUp(1, 1);
-    const log = broker.log.bind(broker);
-    broker.log = (request) => {
-      if (transport.fetches.length === 1) throw new RefusalError('INVALID_REQUEST', 'unknown field');
-      return log(request);
-    };
-    transport.breakFetchAfter = () => (transport.fetches.length === 2 ? 1 : Number.POSITIVE_INFINITY);
-    const messages = reader.read({ topic: 't', group: 'g0', from: 'latest', onReset: () => {} });
-    const first = messages.next();
-    await clock.until(clock.sleep(1_000));
-    await clock.until(producer.send('t', { group: 'g0', value: 'new' }));
-    const { position } = (await clock.until(first)).value;
-    await clock.until(clock.sleep(100));
-    await messages.return();
-    const { fetches } = transport;
-    expect(fetches[1].address).toBe(fetches[0].address);
-    expect(fetches.map(({ request }) => request.position)).toEqual(['', undefined, undefined, position]);
-  });
-
-  it('names its last sequence after a break, and does without it on an older node', async () => {
-    const { all, broker, transport } = await setUp(60, 1);
-    const log = broker.log.bind(broker);
-    broker.log = (request) => {
-      if (request.afterSequence) throw new RefusalError('INVALID_REQUEST', 'unknown field');
-      return log(request);
-    };
-    transport.breakFetchAfter = () => 1;
-    expect(await all({ group: 'g0' })).toHaveLength(60);
-    expect(transport.fetches.slice(-2).map(({ request }) => request.afterSequence)).toEqual([60, 0]);
+    expect(await failure(all({}))).toMatchObject({ code: 'UNSUPPORTED' });
+    expect(transport.fetches.map(({ request }) => request.wholeTopic)).toEqual([true, true, true]);
   });
 
   it("continues a group's read if retention overtakes its first stream", async () => {
     const { all, broker, transport } = await setUp(60, 1);
     const log = broker.log.bind(broker);
     broker.log = (request) => {
-      if (transport.fetched > 0 && request.from === FETCH_FROM_EARLIEST)
+      if (transport.fetched > 0 && transport.fetches.length === 1)
         throw new RefusalError('OFFSET_OUT_OF_RANGE', 'removed');
       return log(request);
     };
@@ -150,7 +97,7 @@ describe('Reader', () => {
       Array.from({ length: 60 }, (_, index) => index),
     );
     expect(transport.fetches.length).toBeGreaterThan(9);
-    expect(transport.fetches.some(({ request }) => request.from === 0 && request.offset > 0)).toBe(true);
+    expect(transport.fetches.some(({ request }) => /^p\d:[1-9]/.test(request.position))).toBe(true);
   });
 
   it('goes to another node when one is down', async () => {
@@ -287,7 +234,7 @@ describe('Reader', () => {
     transport.breakFetchAfter = () => 100;
     await clock.pass(2000);
     expect(seen).toEqual(['between']);
-    expect(transport.fetches.filter(({ request }) => request.from === 2)).toHaveLength(3);
+    expect(transport.fetches.filter(({ request }) => request.position === '')).toHaveLength(3);
     controller.abort();
     await clock.until(failure(reading));
   });
@@ -380,18 +327,19 @@ describe('Reader', () => {
     expect(await all({ group: 'g0' })).toHaveLength(6);
   });
 
-  it('asks for the earliest message again if retention passes the place where it waits', async () => {
+  it('asks for its start time again if retention passes the place where it waits', async () => {
     const { clock, reader, transport } = await setUp(0);
     transport.breakFetchAfter = () => {
-      if (transport.fetches.at(-1)?.request.from === FETCH_FROM_EARLIEST) return 1;
+      if (transport.fetches.at(-1)?.request.position === '') return 1;
       throw new RefusalError('OFFSET_OUT_OF_RANGE', 'offset 0 is not stored');
     };
     const stop = new AbortController();
-    const read = failure(collect(reader.read({ topic: 't', partition: 0, signal: stop.signal })));
+    const options = { topic: 't', partition: 0, from: { time: 1 }, signal: stop.signal };
+    const read = failure(collect(reader.read(options)));
     await clock.pass(6_000);
     stop.abort();
     expect(await clock.until(read)).toMatchObject({ code: 'CANCELLED' });
-    expect(transport.fetches[2]?.request.from).toBe(FETCH_FROM_EARLIEST);
+    expect(transport.fetches[2]?.request).toMatchObject({ from: FETCH_FROM_TIME, position: '' });
   });
 
   it('refuses at once what no retry changes, and in time what does not get better', async () => {

@@ -414,6 +414,7 @@ export class FakeBroker {
         runTimestampsMs: rest.map((record) => 1_700_000_000_000 + record.offset),
         runOffsets: group === '' ? [] : rest.map((record) => record.offset),
         routeEpoch: request.followGroup ? head.routeEpoch : 0,
+        history: 'a',
       },
       rest.map((record) => record.bytes),
     );

@@ -4,6 +4,7 @@ import {
   encodeFetchResponse,
   type FetchRequest,
   type ListRoutesRequest,
+  parsePosition,
   RefusalError,
 } from '@seriatim/protocol';
 import { UnreachableError } from '../../src/contracts/error.ts';
@@ -183,11 +184,9 @@ export class FakeTransport implements BrokerTransport {
 
   #fetch(address: string, request: FetchRequest): IncomingStream<Buffer> {
     this.fetches.push({ address, request });
-    const start = request.from === 0 ? request.offset : request.from === 1 ? 0 : undefined;
-    // Position in what is read. It is an offset unless a group is followed.
-    let offset = request.followGroup && request.from === 0 ? undefined : start;
+    /** The index of the next record. It is an offset unless a group is followed. */
+    let offset: number | undefined;
     let left = this.breakFetchAfter();
-    let pins = !request.untilEnd;
     let cancelled = false;
     let end: number | undefined;
     const next = async (): Promise<Buffer | null> => {
@@ -198,15 +197,12 @@ export class FakeTransport implements BrokerTransport {
         if (this.silent) await this.#clock.sleep(60_000);
         if (left-- <= 0) throw new UnreachableError('PEER_UNREACHABLE', 'broken', { outcome: 'unknown' });
         const records = this.#broker.log(request);
-        offset ??= start === undefined ? records.length : positionIn(records, request);
-        const isEmpty = start === undefined || this.#broker.fetch(request, offset) === null;
-        if (pins && isEmpty) {
-          pins = false;
-          const last = records.at(-1);
-          if (!request.followGroup) return emptyResponse({ ...request, routeEpoch: 0 }, offset);
-          return last === undefined ? emptyResponse(request, 0) : emptyResponse(last, last.offset + 1);
-        }
         end ??= records.length;
+        if (offset === undefined) {
+          offset = startIn(records, request);
+          if (offset > records.length) throw new RefusalError('OFFSET_OUT_OF_RANGE', `offset ${offset}`);
+          return firstNotice(request, offset);
+        }
         const response = this.#broker.fetch(request, offset);
         if (request.untilEnd && (response === null || offset >= end)) return null;
         if (response !== null) {
@@ -249,17 +245,13 @@ export class FakeTransport implements BrokerTransport {
   }
 }
 
-/** Where a stream that follows a group goes on. */
-function positionIn(records: readonly StoredRecord[], { routeEpoch, offset }: FetchRequest): number {
-  const at = records.findIndex(
-    (record) =>
-      record.routeEpoch > routeEpoch || (record.routeEpoch === routeEpoch && record.offset >= offset),
-  );
-  return at < 0 ? records.length : at;
+/** A group has no gaps here, so its sequences count its records, as offsets do. */
+function startIn({ length }: readonly StoredRecord[], { from, offset, position = '' }: FetchRequest): number {
+  return parsePosition(position)?.passed ?? [offset, 0, length][from] ?? 0;
 }
 
-/** Says where a stream stands, and gives nothing. */
-const emptyResponse = (
-  { partition, routeEpoch }: Pick<StoredRecord, 'partition' | 'routeEpoch'>,
-  baseOffset: number,
-): Buffer => encodeFetchResponse({ partition, baseOffset, highWatermark: baseOffset, routeEpoch }, []);
+function firstNotice({ followGroup, partition }: FetchRequest, passed: number): Buffer {
+  const isBeginning = followGroup || passed === 0;
+  const position = `${isBeginning ? 0 : `p${partition}`}:${passed}:0:a`;
+  return encodeFetchResponse({ partition, baseOffset: passed, position }, []);
+}

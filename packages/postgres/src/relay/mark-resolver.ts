@@ -63,7 +63,9 @@ export class MarkResolver {
 
   /** In a restored cluster, the count might be that of an earlier topic or group of this name. */
   async #search({ topic, group }: Batch, { before }: Mark, rows: readonly RowKey[]): Promise<RowKey[]> {
-    const read = { topic, group, after: before.all, untilEnd: true, signal: this.#signal };
+    // The search is for one id, so it goes on in whatever is stored.
+    const goOn = { onReset: (): void => {}, onRemoved: (): void => {} };
+    const read = { topic, group, after: before.all, untilEnd: true, signal: this.#signal, ...goOn };
     let searched = 0;
     try {
       for await (const message of this.#cluster.reader().read(read)) {

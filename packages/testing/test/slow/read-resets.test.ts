@@ -26,7 +26,9 @@ async function setUp(partitions = 2) {
     await admin.routes.move('t', ['g'], partition);
   };
   const follow = async (options: Partial<ReadOptions> = {}) => {
-    const reading = readEvents(cluster, { topic: 't', group: 'g', ...options });
+    // A `group` that is undefined stands for all groups here.
+    const { group, ...others } = { group: 'g', ...options };
+    const reading = readEvents(cluster, { topic: 't', ...(group && { group }), ...others });
     await broker.advance('1s');
     return reading;
   };
@@ -192,7 +194,7 @@ it('a typed message has a position, and a read begins after it or at its time', 
   const { cluster, send, read } = await setUp();
   await send('3');
   await send('4');
-  const messages = cluster.topic('t', { schema: ANY }).read({ group: 'g', last: 2, onReset: () => {} });
+  const messages = cluster.topic('t', { schema: ANY }).read({ group: 'g', last: 2 });
   const { value: message } = await messages.next();
   await messages.return();
   expect(await read({ after: message.position })).toEqual(['4']);

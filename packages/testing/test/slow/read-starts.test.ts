@@ -71,7 +71,7 @@ describe('a read of a group that has moved', () => {
       { routeEpoch, sequence: 7 },
       { routeEpoch: routeEpoch + 1, sequence: 2 },
     ])
-      await expect(read({ after })).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
+      await expect(read({ after })).rejects.toMatchObject({ code: 'READ_RESET' });
   });
 
   it('gives typed values', async () => {
@@ -96,48 +96,63 @@ describe('a read of a group that has moved', () => {
     for (const start of [{ after: 4 }, { last: 3 }, {}, { after: 7 }])
       expect(await sequences(start)).toEqual([8]);
     expect(removed).toEqual([5, 3, 2, 7]);
+    for (const start of [{}, { after: 0 }, { last: 3 }, { from: { time: 0 } }, { after: 7 }])
+      expect(await sequences({ ...start, onRemoved: undefined })).toEqual([8]);
+    await expect(sequences({ after: 4, onRemoved: undefined })).rejects.toMatchObject({
+      code: 'OFFSET_OUT_OF_RANGE',
+      details: { removed: 3 },
+    });
   });
 });
 
 it('a read of a whole topic begins at a time', async () => {
-  const { read } = await setUp();
+  const { cluster, read } = await setUp();
   const time = (await read({}))[4]?.timestamp ?? 0;
-  const messages = await read({ group: undefined, from: { time } });
+  const messages = [];
+  for await (const one of cluster.reader().read({ topic: 't', from: { time }, untilEnd: true }))
+    messages.push(one);
   expect(messages.filter(({ group }) => group === 'g').map(({ sequence }) => sequence)).toEqual([5, 6]);
   expect(messages.length).toBeLessThanOrEqual(4);
 });
 
-it('a sequence that a group does not have gives all its messages, before and after it begins', async () => {
+it('a sequence that a group does not have gives a reset, before and after the group begins', async () => {
   const { broker, producer, follow, sequences } = await setUp();
-  const early = follow({ group: 'new', after: 17 });
+  const onReset = vi.fn();
+  const early = follow({ group: 'new', after: 17, onReset });
   await broker.advance('1s');
   for (const value of ['1', '2']) await producer.send('t', { group: 'new', value });
   await broker.advance('1s');
-  expect([early, await sequences({ group: 'new', after: 17 })]).toEqual([
+  expect([early, await sequences({ group: 'new', after: 17, onReset })]).toEqual([
     [1, 2],
     [1, 2],
   ]);
+  expect(onReset.mock.calls).toMatchObject([[{ reason: 'ended' }], [{ reason: 'replaced' }]]);
 });
 
 describe('a read of a deleted group that has moved', () => {
-  it('gives only later messages, and counts the deleted ones that it was asked for', async () => {
+  it('gives only later messages, and fails if the reader has deleted ones', async () => {
     const { admin, producer, read, sequences, removed } = await setUp();
     const [, second] = await read({});
-    const starts = [{ after: 2 }, { after: second }, { after: 6 }, { last: 3 }, { last: 50 }, {}];
-    const fromEach = async () => {
-      const results = [];
-      for (const start of [...starts, { from: { time: 0 } }])
-        results.push([await sequences(start), removed.splice(0)]);
-      return results;
+    const starts = [{ last: 3 }, { last: 50 }, {}, { from: { time: 0 } }];
+    const check = async (given: number[], counts: number[]) => {
+      for (const [at, start] of starts.entries()) {
+        expect([await sequences(start), removed.splice(0)]).toEqual([given, counts[at] ? [counts[at]] : []]);
+        expect(await sequences({ ...start, onRemoved: undefined })).toEqual(given);
+      }
+      for (const after of [2, second, second.position, 6]) {
+        await expect(read({ after })).rejects.toMatchObject({
+          code: 'READ_RESET',
+          details: { reason: 'deleted' },
+        });
+        expect(await sequences({ after, onRemoved: undefined, onReset: () => {} })).toEqual(given);
+      }
     };
-    const wanted = (given: number[], counts: number[]) =>
-      counts.map((count) => [given, count === 0 ? [] : [count]]);
     await admin.groups.delete('t', 'g');
-    expect(await fromEach()).toEqual(wanted([], [4, 4, 0, 3, 6, 6, 0]));
+    await check([], [3, 6, 6, 0]);
     const { partition } = await producer.send('t', { group: 'g', value: '7' });
     await admin.routes.move('t', ['g'], 1 - partition);
     await producer.send('t', { group: 'g', value: '8' });
-    expect(await fromEach()).toEqual(wanted([7, 8], [4, 4, 0, 1, 6, 6, 0]));
+    await check([7, 8], [1, 6, 6, 0]);
     expect([await sequences({ last: 1 }), await sequences({ after: 7 }), removed]).toEqual([[8], [8], []]);
   });
 
@@ -153,7 +168,7 @@ describe('a read of a deleted group that has moved', () => {
   });
 
   it.each([{}, { after: 2 }].flatMap((start) => [true, false].map((untilEnd) => ({ ...start, untilEnd }))))(
-    'counts the rest at once, and only once, if the deletion overtakes a slow read with %j',
+    'gets one reset at once if the deletion overtakes a slow read with %j',
     async (options: Partial<ReadOptions>) => {
       const { broker, cluster, admin, producer } = await setUp();
       const value = 'x'.repeat(10_000);
@@ -161,19 +176,18 @@ describe('a read of a deleted group that has moved', () => {
         't',
         Array.from({ length: 194 }, () => ({ group: 'g', value })),
       );
-      const onRemoved = vi.fn();
-      const messages = cluster.reader().read({ topic: 't', group: 'g', onRemoved, ...options });
+      const onReset = vi.fn();
+      const messages = cluster.reader().read({ topic: 't', group: 'g', onReset, ...options });
       const seen = [(await messages.next()).value?.sequence];
       await admin.groups.delete('t', 'g');
       const reading = (async () => {
         for await (const { sequence } of messages) seen.push(sequence);
       })();
       await broker.advance('1s');
-      const rest = 200 - Number(seen.at(-1));
-      expect(onRemoved.mock.calls).toEqual([[rest]]);
+      expect(onReset.mock.calls).toMatchObject([[{ reason: 'deleted' }]]);
       await producer.send('t', { group: 'g', value });
       await broker.advance('1s');
-      expect([seen.includes(201), onRemoved.mock.calls]).toEqual([!options.untilEnd, [[rest]]]);
+      expect([seen.includes(201), onReset.mock.calls.length]).toEqual([!options.untilEnd, 1]);
       await messages.return();
       await reading;
     },
@@ -196,43 +210,70 @@ describe('a read of a deleted group that has moved', () => {
     expect(await admin.groups.delete('t', 'g', { timeout: '5s', why: 'x' })).toMatchObject({ existed: true });
   });
 
-  it('goes on if it is live, and counts each deleted message once', async () => {
-    const { broker, admin, producer, follow, removed } = await setUp();
-    const live = follow({ last: 2 });
+  it('fails at once if it is live, unless it has onReset', async () => {
+    const { broker, cluster, admin, producer, follow, removed } = await setUp();
+    const live = follow({ last: 2, onReset: () => {} });
+    const failure = cluster
+      .reader()
+      .read({ topic: 't', group: 'g', from: 'latest' })
+      .next()
+      .catch(({ code }) => code);
     await broker.advance('1s');
     await admin.groups.delete('t', 'g');
-    const late = follow({ after: 4 });
-    await broker.advance('1s');
+    expect(await failure).toBe('READ_RESET');
     await producer.send('t', { group: 'g', value: '7' });
     await broker.advance('1s');
-    expect([live, late, removed]).toEqual([[5, 6, 7], [7], [2]]);
+    expect([live, removed]).toEqual([[5, 6, 7], []]);
   });
 });
 
-it('a read ignores fields of the program that it cannot use, with a warning', async () => {
-  const { cluster, read, sequences } = await setUp();
-  const all = [1, 2, 3, 4, 5, 6];
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  for (const [options, ignored] of [
-    [{ from: 'earliest', since: Date.now() }, 'since'],
-    [{ from: 'earliest', after: 3 }, 'after'],
-    [{ after: 0, last: 1 }, 'last'],
-    [{ after: new Date() }, 'after'],
-    [{ last: true }, 'last'],
-    [{ onRemoved: 'skip' }, 'onRemoved'],
-  ] as const) {
-    warn.mockClear();
-    expect(await sequences(options as Partial<ReadOptions>)).toEqual(all);
-    expect(`${warn.mock.calls[0]?.[0]}`).toContain(`option "${ignored}" is ignored`);
+it('a read refuses each option that it would have to ignore', async () => {
+  const { broker, cluster } = await setUp();
+  const typed = cluster.topic('t', { schema: ANY });
+  const group = 'g';
+  const onRemoved = () => {};
+  for (const [options, field] of [
+    [{ group: '' }, 'group'],
+    [{ group: null }, 'group'],
+    [{ group: undefined }, 'group'],
+    [{ groupId: undefined }, 'groupId'],
+    [{ group, since: 1 }, 'since'],
+    [{ group, from: 'earliest', after: 3 }, 'after'],
+    [{ group, from: { time: 0, zone: 'UTC' } }, 'from.zone'],
+    [{ group, after: 0, last: 1 }, 'last'],
+    [{ group, after: 'lunch' }, 'after'],
+    [{ group, after: 'p0:1:1:a' }, 'after'],
+    [{ group, last: true }, 'last'],
+    [{ group, onRemoved: 'skip' }, 'onRemoved'],
+    [{ last: 1 }, 'last'],
+    [{ partition: 0, after: 5 }, 'after'],
+    [{ onRemoved }, 'onRemoved'],
+    [{ group, partition: 0, onRemoved }, 'onRemoved'],
+  ] as [object, string][]) {
+    for (const read of [() => cluster.reader().read({ topic: 't', ...options }), () => typed.read(options)])
+      await expect(read().next()).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', details: { field } });
   }
-  expect(await read({ group: undefined, last: 1 })).toHaveLength(12);
-  expect(await read({ partition: 0, after: 5 })).toEqual(await read({ partition: 0 }));
-  const typed = cluster
-    .topic('t', { schema: ANY })
-    .read({ group: 'g', after: 'lunch', since: '2026-01-01' } as never);
-  expect((await typed.next()).value).toMatchObject({ value: 1 });
-  await typed.return();
+  await expect(typed.read({ topic: 'other' } as never).next()).rejects.toMatchObject({
+    details: { field: 'topic' },
+  });
+  for (const empty of ['', null, undefined])
+    await expect(broker.messages('t', empty as string)).rejects.toMatchObject({
+      details: { field: 'group' },
+    });
+});
+
+it('each message has a position, and onPosition needs no other option', async () => {
+  const { read, sequences } = await setUp();
+  const onPosition = vi.fn();
+  await read({ last: 2, onPosition });
+  expect(await sequences({ after: onPosition.mock.calls[0]?.[0] })).toEqual([5, 6]);
+  expect(await sequences({ after: (await read({}))[4]?.position })).toEqual([6]);
+});
+
+it('a read from an offset beyond the end fails', async () => {
+  const { read } = await setUp();
+  const options = { partition: 0, from: 99, onRemoved: undefined };
+  await expect(read(options)).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
 });
 
 it.each([
@@ -245,18 +286,6 @@ it.each([
     code: 'INVALID_ARGUMENT',
     details: { field },
   });
-});
-
-it('an empty group reads all groups with a warning', async () => {
-  const { read } = await setUp();
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
-  for (const group of ['', null, undefined] as (string | undefined)[]) {
-    expect(await read({ group })).toHaveLength(12);
-  }
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    'the option "group" is ignored, because it is empty; the read gives the messages of all groups',
-  ]);
 });
 
 it.each(['messages', 'batches', 'typed values'])('a quiet follower of %s can be ended', async (kind) => {

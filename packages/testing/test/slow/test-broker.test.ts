@@ -36,8 +36,8 @@ async function setUp(settings: Partial<NewSubscription> = {}, options: TestBroke
     });
     return Object.assign(consumer, { running });
   };
-  const stored = async (group?: string) =>
-    (await broker.messages('orders', group)).map(({ value }) => `${value}`);
+  const stored = async (...group: [string?]) =>
+    (await broker.messages('orders', ...group)).map(({ value }) => `${value}`);
   return { broker, admin, producer, send, work, seen, stored };
 }
 

@@ -76,7 +76,9 @@ class Follower {
     const onRemoved = (count: number): void => {
       this.#removed += count;
     };
-    const options = { topic: ORDERS, group: this.#group, signal: this.#stopping.signal, onRemoved };
+    // A group can end and begin again. The ledger checks what follows a reset.
+    const onReset = (): void => {};
+    const options = { topic: ORDERS, group: this.#group, signal: this.#stopping.signal, onRemoved, onReset };
     this.#removed = 0;
     for await (const message of clients.cluster.reader().read({ ...options, ...start })) {
       this.#check(message);

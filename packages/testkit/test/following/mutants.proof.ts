@@ -54,11 +54,11 @@ const mutants = [
     replace: 'null',
   },
   {
-    name: 'a position is only a sequence',
+    name: 'a position does not show that its group has ended',
     scenario: 'followLives',
-    file: 'api/fetch/group-start.ts',
-    find: 'if (hasBegunAgain) return 0;',
-    replace: '',
+    file: 'api/fetch/notices/position-check.ts',
+    find: 'stays.every((stay) => stay.routeEpoch > routeEpoch)',
+    replace: 'false',
   },
   {
     name: 'a start is searched only in the present stay',

@@ -1,6 +1,6 @@
 /** Followers of single groups on three whole nodes. Each scenario throws if a check fails. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
-import { Cluster, type ReadOptions, type StoredMessage } from '@seriatim/client';
+import { Cluster, type ReadOptions, type ReadReset, type StoredMessage } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { PARTITIONS, TOPIC, TopicCluster } from '../../src/nodes/topic-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
@@ -16,6 +16,8 @@ interface Follower {
   /** How many of the group's messages come before its start. */
   readonly skipped: number;
   removed: number;
+  /** The reason of each reset. */
+  readonly resets: string[];
   error?: unknown;
 }
 
@@ -44,13 +46,14 @@ class Scene extends TopicCluster {
   }
 
   follow(group: string, start: Partial<ReadOptions> = {}, skipped = 0): Follower {
-    const follower: Follower = { group, messages: [], skipped, removed: 0 };
+    const follower: Follower = { group, messages: [], skipped, removed: 0, resets: [] };
     const onRemoved = (count: number): void => {
       follower.removed += count;
     };
+    const onReset = ({ reason }: ReadReset): void => void follower.resets.push(reason);
+    const options = { topic: TOPIC, group, onRemoved, onReset, ...start };
     const read = async (): Promise<void> => {
-      for await (const message of this.#client.reader().read({ topic: TOPIC, group, onRemoved, ...start }))
-        follower.messages.push(message);
+      for await (const message of this.#client.reader().read(options)) follower.messages.push(message);
     };
     read().catch((error: unknown) => {
       follower.error = error;
@@ -156,7 +159,7 @@ export const followThroughFaults = (seed: number): Promise<void> =>
       await beginFollowers(random.pick(groups));
     }
     ok(scene.followers.length > groups.length);
-    ok(scene.followers.every(({ removed }) => removed === 0));
+    ok(scene.followers.every(({ removed, resets }) => removed === 0 && resets.length === 0));
   });
 
 /** Idle followers cause no reads, and no questions but the renewals. Each still hears at once. */
@@ -223,7 +226,8 @@ export const followLives = (seed: number): Promise<void> =>
     await admin.topics.alter(TOPIC, { retention: 0 });
     await admin.routes.pin(TOPIC, 'g', (partition + 1) % PARTITIONS);
     for (let left = 5; left > 0; left--) await scene.send('g');
-    scene.follow('g', { after: first.messages[3] }, 4);
+    const late = scene.follow('g', { after: first.messages[3] }, 4);
     await scene.check(PROMPT_MILLISECONDS);
+    deepStrictEqual([first.resets, late.resets], [['ended'], ['ended']]);
     strictEqual(first.messages[4]?.sequence, 1);
   });

@@ -599,8 +599,8 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'client/src/reader/read-start.ts',
-      ', afterSequence, routeEpoch: epoch',
-      ', afterSequence: afterSequence + 1, routeEpoch: epoch',
+      'position: String(after)',
+      "position: position.routeEpoch + ':' + (position.passed + 1)",
     ),
   },
   {

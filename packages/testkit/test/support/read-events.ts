@@ -15,7 +15,8 @@ export function readEvents(cluster: Cluster, options: ReadOptions): Reading {
   };
   const messages = cluster.reader().read({
     onReset: ({ reason }) => events.push(`reset ${reason}`),
-    onRemoved: (count) => events.push(`removed ${count}`),
+    ...('group' in options &&
+      !('partition' in options) && { onRemoved: (count) => events.push(`removed ${count}`) }),
     onPosition,
     ...options,
   });

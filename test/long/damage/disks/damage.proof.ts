@@ -50,7 +50,8 @@ async function closedSegments(): Promise<string[]> {
 async function read(group?: string): Promise<string[]> {
   const reader = new Reader({ cluster: cluster.cluster });
   const values: string[] = [];
-  for await (const { value } of reader.read({ topic, group, untilEnd: true })) values.push(value.toString());
+  for await (const { value } of reader.read({ topic, ...(group && { group }), untilEnd: true }))
+    values.push(value.toString());
   return values;
 }
 

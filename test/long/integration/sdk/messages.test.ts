@@ -10,7 +10,7 @@ async function readAll(
 ): Promise<{ group: string; sequence: number; value: string }[]> {
   const found: { group: string; sequence: number; value: string }[] = [];
   const reader = new Reader({ cluster: target.cluster });
-  for await (const message of reader.read({ topic, group, untilEnd: true })) {
+  for await (const message of reader.read({ topic, ...(group && { group }), untilEnd: true })) {
     found.push({ group: message.group, sequence: message.sequence, value: message.value.toString() });
   }
   return found;

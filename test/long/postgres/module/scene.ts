@@ -74,7 +74,7 @@ export async function newScene(config: pg.PoolConfig = {}) {
     },
     drained: (left = 0, box = events) => eventually(async () => (await box.status()).waiting === left),
     values: async (group?: string, topic = 'orders') =>
-      (await broker.messages(topic, group)).map(({ value }) => `${value}`),
+      (await broker.messages(topic, ...(group === undefined ? [] : [group]))).map(({ value }) => `${value}`),
     expireLease: () => pool.query("update seriatim_outbox_relay set expires_at = '-infinity'"),
     /** Runs a relay up to that point. It gives a function that lets it go on, and closes it. */
     async pausedRelay(point: PausePoint, cluster?: Cluster) {

@@ -33,7 +33,7 @@ afterAll(async () => {
 const urlsOf = (group: string) => ({
   send: `${origin}/v1/topics/t/messages?group=${group}`,
   call: `${origin}/v1/topics/t/subscriptions/s/call?group=${group}`,
-  events: `${origin}/v1/topics/t/events?group=${group}&notices=true`,
+  events: `${origin}/v1/topics/t/events?group=${group}`,
 });
 const here = (file: string): string => join(import.meta.dirname, file);
 const java = (...args: string[]): Promise<string> =>

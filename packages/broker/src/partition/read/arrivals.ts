@@ -36,7 +36,7 @@ export async function arrivalsIn(
     if (names.has(number)) addAwake(number);
     else asleep.push(number);
   }
-  if (asleep.length > 0 && hasSleepingArrivals(state)) {
+  if (asleep.length > 0 && mayHaveSleepingArrivals(state)) {
     await sleeping.byNumbers(asleep, (found) => {
       for (const [at, number] of asleep.entries()) {
         const record = found.get(at);
@@ -48,8 +48,9 @@ export async function arrivalsIn(
   return arrivals.sort((a, b) => a.offset - b.offset);
 }
 
-function hasSleepingArrivals({ sleep }: PartitionState): boolean {
-  for (const command of sleep.lasting.commands.values())
-    if (command.earlierPartitions.length > 0) return true;
+/** `earlierPartitions` leaves out the stays that their groups have left again. */
+function mayHaveSleepingArrivals({ sleep: { lasting } }: PartitionState): boolean {
+  if (lasting.sums.former > 0) return true;
+  for (const command of lasting.commands.values()) if (command.earlierPartitions.length > 0) return true;
   return false;
 }

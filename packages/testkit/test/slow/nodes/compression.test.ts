@@ -18,7 +18,7 @@ test('compressed messages outlast power loss, damage and a lost disk, and count 
     const shard = await world.call(async ({ state }) => state.topic('packed')?.partitions[0]?.shard ?? 0);
     const read = async (topic: string, group?: string): Promise<number[]> => {
       const places: number[] = [];
-      for await (const { value } of cluster.reader().read({ topic, group, untilEnd: true }))
+      for await (const { value } of cluster.reader().read({ topic, ...(group && { group }), untilEnd: true }))
         places.push(VALUES.indexOf(`${value}`));
       return places;
     };

@@ -95,6 +95,12 @@ it('holds a stream for groups that sleep', () =>
       await sleep(120_000);
       expect((await admin.routes.get('t', 'a')).asleep).toBe(true);
       await expectRead({ partition: 1 }, ['b1 b2', 'p0:2 a3']);
+      // Only a stay that its group has left again sleeps in this partition.
+      await sendIn(2, 'a4');
+      await sendIn(0, 'a5');
+      await admin.routes.pin('t', 'a', null);
+      await sleep(120_000);
+      await expectRead({ partition: 2 }, ['p0:2 p1:3 a4']);
     },
     { groupTtl: '1s', cleanupInterval: '1s' },
   ));
