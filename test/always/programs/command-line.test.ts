@@ -276,7 +276,7 @@ describe('seriatim subscription', () => {
       '--max-deliveries',
       '3',
     );
-    expect(made).toMatchObject({ name: 'audit', start: 'earliest', holdMilliseconds: 5_000, ready: true });
+    expect(made).toMatchObject({ name: 'audit', start: 'earliest', leaseMilliseconds: 5_000, ready: true });
     expect(
       await json('subscription', 'create', 'changes', 'audit', '--lease', '5s', '--max-deliveries', '3'),
     ).toEqual(made);
@@ -285,7 +285,7 @@ describe('seriatim subscription', () => {
     expect(other.stderr).toContain('seriatim subscription alter changes audit --lease 7s');
     expect(await json('subscription', 'alter', 'changes', 'audit', '--lease', '7s')).toEqual({
       ...made,
-      holdMilliseconds: 7_000,
+      leaseMilliseconds: 7_000,
     });
     expect((await run('subscription', 'create', 'changes', 'audit', '--from', 'latest')).stderr).toContain(
       'SUBSCRIPTION_EXISTS',

@@ -57,11 +57,6 @@ function systemUser(): string {
   }
 }
 
-/** A group as `--json` shows it: its route's epoch is called `life`. */
-function printed({ routeEpoch, ...others }: { readonly routeEpoch: number }): object {
-  return { ...others, life: routeEpoch };
-}
-
 const PLACE = { topic: 't', name: 's' };
 const WHOLE = { ...PLACE, group: '', who: 'me', why: '' };
 
@@ -70,7 +65,7 @@ describe('seriatim subscription', () => {
     const { code, json } = await seriatim('subscription', 'create', 't', 's', '--json');
     expect(code).toBe(0);
     expect(json).toMatchObject([
-      { name: 's', start: 'earliest', poisonPolicy: 'park', holdMilliseconds: 30_000 },
+      { name: 's', start: 'earliest', poisonPolicy: 'park', leaseMilliseconds: 30_000 },
     ]);
     await seriatim(
       ...[
@@ -389,7 +384,7 @@ describe('seriatim group', () => {
     expect(out).toMatch(/^Progress\t3 of 9 messages settled$/m);
     expect(out).toMatch(/^Held by\tc1, which has it up to message 7$/m);
     expect((await seriatim('group', 'explain', 't', 's', 'g', '--json')).json).toEqual([
-      { ...printed(EXPLAINED), state: 'held' },
+      { ...EXPLAINED, state: 'held' },
     ]);
   });
 
@@ -469,7 +464,7 @@ describe('seriatim group', () => {
     expect(err).toContain('2 groups: "bad"');
     expect(out).toMatch(/^tab\\u0009group\t[\d,]+ days ago\t3\t2\t5\tbad\nsecond\t/m);
     const { json } = await seriatim('group', 'parked', 't', 's', '--json');
-    expect(json).toEqual([printed(PARKED), { ...printed(PARKED), group: 'second' }]);
+    expect(json).toEqual([PARKED, { ...PARKED, group: 'second' }]);
   });
 
   it('rewinds', async () => {
