@@ -33,7 +33,7 @@ import { admitWorker } from './consume/worker-admission.ts';
 import { slotsOf, type WorkerHeaders } from './consume/worker-headers.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
-import { hasFeatureLevel, learnLevel, mayMissLevel } from './feature-level.ts';
+import { learnLevel, mayMissLevel } from './feature-level.ts';
 import { callerOf, FORWARDED_LIST, FORWARDED_PRODUCE, forward, forwardingTarget } from './forwarding.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
@@ -135,11 +135,6 @@ export class Api {
   /** True for the calls of {@link stream}. */
   streams(name: string): name is StreamName {
     return Object.hasOwn(this.#streams, name);
-  }
-
-  /** See {@link hasFeatureLevel}. */
-  hasFeatureLevel(level: number, deadline: number): Promise<boolean> {
-    return hasFeatureLevel(this.#context, level, deadline);
   }
 
   /** Answers a call that has one request and one response. */

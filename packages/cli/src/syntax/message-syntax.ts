@@ -118,7 +118,10 @@ export function addMessageCommands(line: CommandLine): void {
     )
     .option('--with-epoch', 'add routeEpoch to each line, for --after')
     .option('--with-id', 'add messageId to each line')
-    .option('--notices', 'add a position for --after to each line, and print each reset')
+    .option(
+      '--notices',
+      'add a position for --after to each line, and print resets and gaps instead of failing',
+    )
     .option('--until-end', 'stop at the end instead of waiting for more', false)
     .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/read-command.ts'), 'read'));
