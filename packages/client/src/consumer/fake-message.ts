@@ -9,7 +9,7 @@ import {
   TIMER_HEADER,
   WireWriter,
 } from '@seriatim/protocol';
-import { fields, nested, optional, text, wholeNumber } from '../contracts/arguments.ts';
+import { accepting, fields, nested, optional, wholeNumber } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
@@ -42,17 +42,18 @@ export interface FakeMessage extends OrderedMessage {
   readonly timestamp?: number | undefined;
 }
 
+const name = accepting<string>('a name', (value) => typeof value === 'string' && value !== '');
 const number = optional(wholeNumber());
 const PLACE = fields<Omit<FakeMessage, keyof MessageContent>>(
   {
-    group: text,
-    topic: optional(text),
+    group: name,
+    topic: optional(name),
     partition: number,
     offset: number,
     sequence: number,
     attempt: number,
     timestamp: number,
-    timer: optional(nested<{ name: string; due: number }>({ name: text, due: wholeNumber() })),
+    timer: optional(nested<{ name: string; due: number }>({ name, due: wholeNumber() })),
   },
   ['key', 'value', 'headers', 'producerTimestamp'],
 );

@@ -310,8 +310,10 @@ export class HandlerPool {
 
   #call(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
     // A remote worker's handler runs in another process, so the node has no call to find.
-    const run = step === null || this.#intake.isRemote ? outsideStep : runStep;
-    const result = run(this.#handler, task, step);
+    const result =
+      step === null || this.#intake.isRemote
+        ? outsideStep(this.#handler, task, step)
+        : runStep(this.#handler, task, step);
     if (isPromise(result)) return Promise.resolve(result);
     throwIfError(result);
     return null;

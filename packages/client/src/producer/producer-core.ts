@@ -141,9 +141,10 @@ export class ProducerCore {
   }
 
   resumeGroup(topic: string, group: string): boolean {
+    checkGroup(text(group, 'group'), 0, this.#config.groupBytesMax, 'group');
     // Messages that still linger must fail first. Otherwise they would overtake the refused one.
-    this.loop.gatherer.flush(text(topic, 'topic'));
-    return this.loop.lanes.resumeGroup(topic, text(group, 'group'));
+    this.loop.gatherer.flush(topicName(topic, 'topic'));
+    return this.loop.lanes.resumeGroup(topic, group);
   }
 
   async flush(): Promise<void> {

@@ -173,7 +173,7 @@ it('refuses the other wrong arguments by their names', async () => {
     ['expectedSequence', () => producer.send('t', message, { expectedSequence: null as never })],
     ['groups', () => producer.positions('t', 'g' as never)],
     ['groups[0]', () => typed.positions([5 as never])],
-    ['timeout', () => producer.close({ timeout: '5s' as never })],
+    ['timeout', () => producer.close({ timeout: '5' })],
     ['partition', () => plain.send('t', -1, [message])],
     ['partition', () => plain.send('t', 0.5, [message])],
   ];

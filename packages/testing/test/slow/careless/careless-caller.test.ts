@@ -17,7 +17,7 @@ const ROUNDS = 20;
 const DOUBTS = 2;
 const REFUSALS = ['INVALID_ARGUMENT', 'INVALID_MESSAGE', 'INVALID_GROUP'];
 /** Arguments whose fields the application chooses. */
-const USERS_OWN = ['value'];
+const USERS_OWN = ['value', 'handlers'];
 const NAMES = ['topic', 'subscription', 'name', 'group', 'groups', 'producerName', 'id'];
 /** Protected methods, and those that only the library itself calls. */
 const INTERNAL = [
@@ -130,7 +130,8 @@ describe('a value of a wrong type fails its call alone, and the error names the 
 });
 
 describe('an unknown option fails its call, and the error names it', () => {
-  it.for(WITH_ARGUMENTS)('$title', async (one) => {
+  // `parse` takes a stored message, and has no options.
+  it.for(WITH_ARGUMENTS.filter(({ method }) => method !== 'parse'))('$title', async (one) => {
     await using scene = await Scene.start();
     const receiver = await one.make(scene);
     const faults: string[] = [];
