@@ -16,7 +16,7 @@ func (a adminCaller) Call(ctx context.Context, method rpc.Method, request, respo
 	if method.Repeatable {
 		rule = repeatAlways
 	}
-	return a.retry(withoutMetadata(ctx), rule, func(ctx context.Context, l *link) error {
+	return a.retry(ctx, rule, func(ctx context.Context, l *link) error {
 		return l.Invoke(ctx, method.Name, request, response)
 	})
 }

@@ -2,18 +2,17 @@ package seriatim
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
-	"slices"
 )
 
-// ReplyError says that the message of a call is stored, but the caller has no reply. Don't send it
+// ReplyError says that the message of a call is stored, but the call has failed. Don't send it
 // again under another id. Repeat the call with the same id, or pass Stored to [Steps.AwaitReply].
 //
 // Its code says what becomes of the message:
 //   - [ErrDeadline], [ErrGroupBlocked], [ErrCanceled], [ErrClosed]: it can still be handled.
 //   - [ErrNoReply]: it is settled, and has no reply. See [ReplyError.StepOutcome].
 //   - [ErrDecode]: it was handled, but its reply can't be decoded.
+//   - [ErrRefused]: its step has refused it, and [ReplyError.Refusal] says why.
 type ReplyError struct {
 	Stored SendResult
 	Err    *Error
@@ -32,18 +31,25 @@ func (e *ReplyError) Unwrap() error { return e.Err }
 // if the client has no right to explain the group.
 func (e *ReplyError) Reason() string { return e.Err.answer.GetReason() }
 
+// Refusal gives the reply with which a step has refused the call, such as an entity's envelope with
+// its field `refusal`. It is nil unless the code is [ErrRefused].
+func (e *ReplyError) Refusal() []byte { return e.Err.answer.GetReply() }
+
 // StepOutcome says whether the step of a message has taken effect.
 type StepOutcome string
 
 // The outcomes of a step.
 const (
-	StepCommitted    StepOutcome = "committed"     // It gave no reply, or the reply has expired.
+	StepCommitted    StepOutcome = "committed"     // It refused, gave no reply, or the reply has expired.
 	StepNotCommitted StepOutcome = "not-committed" // For example, the message was skipped.
 	StepUnknown      StepOutcome = "unknown"
 )
 
-// StepOutcome is for [ErrNoReply]. With any other code, it gives [StepUnknown].
+// StepOutcome is for [ErrNoReply] and [ErrRefused]. With any other code, it gives [StepUnknown].
 func (e *ReplyError) StepOutcome() StepOutcome {
+	if e.Err.Code == ErrRefused {
+		return StepCommitted
+	}
 	outcome := StepOutcome(e.Err.answer.GetStepOutcome())
 	if outcome == StepCommitted || outcome == StepNotCommitted {
 		return outcome
@@ -52,15 +58,14 @@ func (e *ReplyError) StepOutcome() StepOutcome {
 }
 
 // Call sends a message, and waits for the reply of its step. It takes at most 30 s if the context
-// has no deadline. The message keeps its order with the topic's other sends.
+// has no deadline. A call fails alone and never halts its group, so strangers can share a client.
+// To keep its order with other pending sends, pass [Ordered].
 //
 // If the context ends before the message has left, the call is not applied. To repeat a call whose
 // outcome is unknown, give it [WithID]: your own id, or the error's CallID. A repeat stores
-// nothing, and gets the first reply. If the message is stored, the error is a [*ReplyError]. A call
-// never halts its group. If it is not applied, the sends behind it fail with [ErrEarlierFailed].
-// In a server, pass [Independent], so that one visitor's call can't fail those of the others.
+// nothing, and gets the first reply. If the message is stored, the error is a [*ReplyError].
 //
-// Inside a step, use [Topic.Emit]. A call with the context of a running step logs a warning.
+// A call with the context of a running step fails with [ErrInvalidArgument]. Use [Topic.Emit].
 func (s *Steps[T, S, R]) Call(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (reply R, err error) {
@@ -84,22 +89,22 @@ func (s *Steps[T, S, R]) Call(
 	return reply, nil
 }
 
-// EnqueueCall is the first half of [Steps.Call], for many calls in a certain order. It checks that
-// the subscription can reply, and enqueues the message. Pass the future's result to
-// [Steps.AwaitReply]. The context covers the send, so keep it until the future is done.
+// EnqueueCall is the first half of [Steps.Call], for many calls at once. It checks that the
+// subscription can reply, and enqueues the message. Pass the future's result to [Steps.AwaitReply].
+// The context covers the send, so keep it until the future is done.
 func (s *Steps[T, S, R]) EnqueueCall(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (*Future, error) {
-	if client := s.topic.client; isInStep(ctx) && !client.warnedOfCallInStep.Swap(true) {
-		client.log.Warn("seriatim: a call from inside a step is not part of the step: "+
-			"each retry of the step calls again, and groups that call each other wait until they time out; "+
-			"use Topic.Emit to send the message with the step",
-			"topic", s.topic.name, "subscription", s.name)
+	if isInStep(ctx) {
+		return nil, refusal(ErrInvalidArgument, "a step can't make a call, because each of its attempts "+
+			"would call again; use Topic.Emit to send the message with the step")
+	}
+	if err := s.checkNames(); err != nil {
+		return nil, err
 	}
 	if err := s.replyWaits().check(ctx); err != nil {
 		return nil, err
 	}
-	options = slices.Concat([]SendOption{WithID(rand.Text())}, options) // The caller's id replaces it.
 	return s.topic.submitValues(ctx, formCall, group, []T{value}, options)
 }
 
@@ -122,6 +127,9 @@ func (s *Steps[T, S, R]) AwaitReply(ctx context.Context, stored SendResult) (rep
 
 func (s *Steps[T, S, R]) awaitReply(ctx context.Context, stored SendResult) (R, *Error) {
 	var reply R
+	if err := s.checkNames(); err != nil {
+		return reply, asError(err)
+	}
 	data, err := s.replyWaits().wait(ctx, stored)
 	if err == nil {
 		reply, err = decode(s.replies, "reply", data)

@@ -35,7 +35,7 @@ func TestAClientDoesNotRememberEachSubscriptionThatItHasCalled(t *testing.T) {
 	}
 }
 
-func TestARefusedCallHaltsNothing(t *testing.T) {
+func TestACallThatANodeRefusesHaltsNothing(t *testing.T) {
 	n := startNode(t, atLevel9)
 	steps := checkedCounter(n)
 	for range 2 {
@@ -50,7 +50,7 @@ func TestACallThatEndsIsWithdrawnOrGivesItsID(t *testing.T) {
 	steps := checkedCounter(n)
 	call := func(value int) (*Future, context.CancelFunc) {
 		ctx, cancel := context.WithCancel(t.Context())
-		f, err := steps.EnqueueCall(ctx, "a", value)
+		f, err := steps.EnqueueCall(ctx, "a", value, Ordered())
 		must(t, err)
 		return f, cancel
 	}
@@ -123,7 +123,7 @@ func TestSendsKeepWaitingBehindACallThatMayBeStored(t *testing.T) {
 	steps := checkedCounter(n)
 	for _, isStored := range []bool{true, false} {
 		ctx, cancel := context.WithCancel(t.Context())
-		call, err := steps.EnqueueCall(ctx, "a", 1)
+		call, err := steps.EnqueueCall(ctx, "a", 1, Ordered())
 		must(t, err)
 		request := n.expect("1")
 		behind, err := steps.topic.Enqueue(t.Context(), "a", 2)
@@ -240,7 +240,34 @@ func TestAFlushGivesNoFirstReceipt(t *testing.T) {
 	equal(t, asError(errorOf(t, reused)).FirstReceipt, &SendResult{"a", 1, 2, 3, 4, false})
 }
 
-func TestOnlyACallFromARunningStepWarnsAndOnlyOnce(t *testing.T) {
+func TestACallFailsAlone(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := checkedCounter(n)
+	reused, err := steps.EnqueueCall(t.Context(), "a", 1, WithID("key"))
+	must(t, err)
+	request := n.expect("1")
+	behind, err := steps.EnqueueCall(t.Context(), "a", 2)
+	must(t, err)
+	request.refuse(codes.AlreadyExists, ErrIDReused)
+	n.expect("2").store()
+	failsWith(t, errorOf(t, reused), ErrIDReused, NotApplied)
+	must(t, errorOf(t, behind))
+}
+
+func TestARefusalIsAnErrorWithItsReply(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := checkedCounter(n)
+	called := inBackground(func() (float64, error) { return steps.Call(t.Context(), "a", 1) })
+	n.expect("1").store()
+	_, call := next[*pb.AwaitRepliesRequest](n)
+	answerFirst(call, &pb.CallAnswer{Reply: []byte(`{"refusal":"no money"}`), Refused: true})
+	err := receive(t, called).err
+	equal(t, failsWith(t, err, ErrRefused, Unknown).Retryable(), false)
+	equal(t, err.(*ReplyError).StepOutcome(), StepCommitted)
+	equal(t, string(err.(*ReplyError).Refusal()), `{"refusal":"no money"}`)
+}
+
+func TestOnlyACallFromARunningStepFails(t *testing.T) {
 	n := startNode(t, atLevel9)
 	n.serve(func(request *produceCall) { request.store() })
 	steps := checkedCounter(n)
@@ -268,9 +295,11 @@ func TestOnlyACallFromARunningStepWarnsAndOnlyOnce(t *testing.T) {
 	during(false, call)
 	ended := during(true, func(context.Context) { call(t.Context()) })
 	call(ended)
-	equal(t, len(n.log), 0)
-	during(true, call)
-	n.logged("inside a step", "Topic.Emit")
-	during(true, call)
-	equal(t, len(n.log), 0)
+	during(true, func(ctx context.Context) {
+		for range 2 {
+			_, err := steps.Call(context.WithoutCancel(ctx), "b", 1)
+			equal(t, strings.Contains(failsWith(t, err, ErrInvalidArgument, NotApplied).Message, "Emit"), true)
+			ctx.Value(handlerKey{}).(*handlerContext).end() // A lost step still runs.
+		}
+	})
 }

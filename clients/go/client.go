@@ -10,10 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
-	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
 // Client belongs to the first cluster that answers. Many goroutines can share it, and all that it
@@ -23,15 +21,17 @@ type Client struct {
 	admin  *seriatimadmin.Client
 	tracer Tracer // Nil: none.
 
-	losses             *unseenLosses
-	warnedOfCallInStep atomic.Bool
-	findings           loggedFindings
+	losses   *unseenLosses
+	findings loggedFindings
+
+	working context.Context // Ends when Close begins.
+	endWork context.CancelFunc
 
 	sharedMu contextLock // Held while a goroutine creates the shared producer.
 
 	partsMu       sync.Mutex // Guards the fields below.
 	shared        *Producer  // For topics without a producer of their own.
-	closing       bool       // Shutdown has listed the producers.
+	closing       bool       // The client has listed the producers to close.
 	producersMade uint64
 	producers     map[*Producer]struct{}
 	workers       map[*Worker]struct{}
@@ -44,13 +44,19 @@ func Open(config Config, options ...ClientOption) (*Client, error) {
 		return nil, refusal(ErrInvalidArgument, "give at least one endpoint")
 	}
 	for _, endpoint := range config.Endpoints {
-		if _, port, _ := net.SplitHostPort(endpoint); port == "" || strings.Contains(endpoint, " ") {
+		_, port, _ := net.SplitHostPort(endpoint)
+		if number, _ := net.LookupPort("tcp", port); number == 0 || strings.Contains(endpoint, " ") {
 			return nil, refusal(ErrInvalidArgument, "the endpoint %q is not host:port", endpoint)
 		}
 	}
 	var chosen clientOptions
 	for _, option := range options {
-		option(&chosen)
+		if option == nil {
+			return nil, refusal(ErrInvalidArgument, "an option of Open is nil")
+		}
+		if err := option(&chosen); err != nil {
+			return nil, err
+		}
 	}
 	log := cmp.Or(config.Logger, slog.Default())
 	security, err := newSecurity(config, chosen, log)
@@ -58,20 +64,20 @@ func Open(config Config, options ...ClientOption) (*Client, error) {
 		return nil, err
 	}
 	t := newTransport(slices.Clone(config.Endpoints), security, log)
+	working, endWork := context.WithCancel(t.ctx)
 	return &Client{
 		transport: t,
 		admin:     seriatimadmin.New(adminCaller{t}),
 		tracer:    chosen.tracer,
 		losses:    newUnseenLosses(),
+		working:   working,
+		endWork:   endWork,
 		sharedMu:  newContextLock(),
 		producers: map[*Producer]struct{}{},
 		workers:   map[*Worker]struct{}{},
 		replies:   map[subscriptionKey]*replyWaits{},
 	}, nil
 }
-
-// NewClient is the first release's name for [Open], and takes no options.
-func NewClient(config Config) (*Client, error) { return Open(config) }
 
 // Admin gives all administrative calls. They use this client's connection and credentials.
 func (c *Client) Admin() *seriatimadmin.Client { return c.admin }
@@ -86,32 +92,25 @@ func (c *Client) Flush(ctx context.Context) error {
 //
 // It waits for all handlers, so a handler must call it in a new goroutine.
 func (c *Client) Shutdown(ctx context.Context) error {
-	defer c.Close()
 	workersErr := inParallel(ctx, snapshot(&c.partsMu, c.workers), (*Worker).Shutdown)
+	return errors.Join(workersErr, c.closeProducers(ctx))
+}
+
+// Close ends the workers at once, waits for the pending sends, and then ends all other calls with
+// [ErrClosed]. It returns a [*LossError] if sends were lost. [Client.Shutdown] lets the handlers
+// finish first, and has a time limit.
+func (c *Client) Close() error {
+	c.endWork()
+	return c.closeProducers(context.Background())
+}
+
+// closeProducers ends the client when its sends are done.
+func (c *Client) closeProducers(ctx context.Context) error {
+	defer c.cancel()
 	c.partsMu.Lock()
 	c.closing = true
 	c.partsMu.Unlock()
-	producersErr := c.shutDownProducers(ctx, lossScope{}, snapshot(&c.partsMu, c.producers))
-	return errors.Join(workersErr, producersErr)
-}
-
-// Close ends all calls, producers and workers at once, with [ErrClosed]. [Client.Shutdown] lets
-// them finish.
-func (c *Client) Close() { c.cancel() }
-
-// CreateTopic creates a topic. A topic that exists stays as it is.
-//
-// Deprecated: Use [Topic.Create], which needs no protobuf types.
-func (c *Client) CreateTopic(ctx context.Context, topic *pb.CreateTopicRequest) error {
-	return c.invoke(ctx, pb.Broker_CreateTopic_FullMethodName, topic, &pb.CreateTopicResponse{})
-}
-
-// CreateSubscription creates a subscription. By default, it starts at the earliest message.
-//
-// Deprecated: Use [Subscription.Create], which needs no protobuf types.
-func (c *Client) CreateSubscription(ctx context.Context, s *pb.CreateSubscriptionRequest) error {
-	return c.invoke(ctx, pb.Subscriptions_CreateSubscription_FullMethodName, s,
-		&pb.CreateSubscriptionResponse{})
+	return c.shutDownProducers(ctx, lossScope{}, snapshot(&c.partsMu, c.producers))
 }
 
 // sharedProducer creates the producer of the topics at its first use.
@@ -119,7 +118,7 @@ func (c *Client) sharedProducer(ctx context.Context) (*Producer, error) {
 	if p := c.existingShared(); p != nil {
 		return p, nil
 	}
-	ctx, cancel := withDefaultTimeout(withoutMetadata(ctx))
+	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	if !c.sharedMu.lock(ctx) {
 		return nil, contextError(ctx, NotApplied, "no node has answered before the send")

@@ -11,17 +11,16 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
-	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-// NewClient dials nothing, so these hosts get no call.
-func TestNewClientChecksTheConfiguration(t *testing.T) {
+// Open dials nothing, so these hosts get no call.
+func TestOpenChecksTheConfiguration(t *testing.T) {
 	remote := []string{"node.invalid:7101"}
 	for _, config := range []Config{
 		{}, {Endpoints: []string{""}}, {Endpoints: []string{"node"}}, {Endpoints: []string{" node:1"}},
 		{Endpoints: []string{"localhost:1"}, Token: "two words"}, {Endpoints: remote, Token: "t"},
 	} {
-		_, err := NewClient(config)
+		_, err := Open(config)
 		failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
 	}
 	for _, config := range []Config{
@@ -30,7 +29,7 @@ func TestNewClientChecksTheConfiguration(t *testing.T) {
 			Endpoints: remote, Token: "t", AllowPlainToken: true,
 		},
 	} {
-		_, err := NewClient(config)
+		_, err := Open(config)
 		must(t, err)
 	}
 }
@@ -52,7 +51,7 @@ func TestACallFailsOverAndNamesItsClusterAndToken(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	must(t, n.client(broken.Addr().String()).CreateTopic(t.Context(), &pb.CreateTopicRequest{}))
+	must(t, createTopic(t.Context(), n.client(broken.Addr().String())))
 	md := receive(t, headers)
 	equal(t, append(md["seriatim-cluster"], md["authorization"]...), []string{"ours", "Bearer secret"})
 }
@@ -67,23 +66,23 @@ func TestAnUnknownAttemptMakesTheFinalOutcomeUnknown(t *testing.T) {
 			return refuse(ctx, codes.AlreadyExists, "TOPIC_EXISTS")
 		}
 	}).client()
-	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), "TOPIC_EXISTS", Unknown)
-	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), "TOPIC_EXISTS", NotApplied)
+	failsWith(t, createTopic(t.Context(), client), "TOPIC_EXISTS", Unknown)
+	failsWith(t, createTopic(t.Context(), client), "TOPIC_EXISTS", NotApplied)
 }
 
 func TestAnEndedContextOrClientEndsACall(t *testing.T) {
 	client := startNode(t).client()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	err := client.CreateTopic(ctx, &pb.CreateTopicRequest{})
+	err := createTopic(ctx, client)
 	failsWith(t, err, "CANCELLED", NotApplied)
 	equal(t, errors.Is(err, context.Canceled), true)
 	client.Close()
-	failsWith(t, client.CreateTopic(t.Context(), &pb.CreateTopicRequest{}), ErrClosed, NotApplied)
+	failsWith(t, createTopic(t.Context(), client), ErrClosed, NotApplied)
 }
 
 func TestACallThatTheNodeLacksIsUnsupported(t *testing.T) {
-	err := startNode(t).client().CreateSubscription(t.Context(), &pb.CreateSubscriptionRequest{})
+	err := numbers(startNode(t)).Subscription("s").Create(t.Context(), SubscriptionConfig{})
 	failsWith(t, err, "UNSUPPORTED", Unknown)
 	equal(t, status.Code(err), codes.Unimplemented)
 }
@@ -96,9 +95,9 @@ func TestANameThatIsNotUTF8IsRefused(t *testing.T) {
 	client := startNode(t).client()
 	ctx, cancel := context.WithTimeout(t.Context(), hangTime)
 	defer cancel()
-	failsWith(t, client.CreateTopic(ctx, &pb.CreateTopicRequest{Name: "\xff"}), "INVALID_ARGUMENT",
+	failsWith(t, NewTopic(client, "\xff", Text()).Create(ctx, TopicConfig{}), "INVALID_ARGUMENT",
 		NotApplied)
-	err := client.Work(ctx, WorkerConfig{Subscription: "\xff"}, func(context.Context, *Task) error {
+	err := client.Work(ctx, WorkerConfig{Topic: "t", Subscription: "\xff"}, func(context.Context, *Task) error {
 		return nil
 	})
 	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)

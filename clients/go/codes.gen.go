@@ -214,8 +214,12 @@ const (
 	// A bug; the node's log has the details.
 	ErrInternal Code = "INTERNAL"
 
-	// A deprecated name of `LEASE_LOST`; no node sends it.
-	ErrHoldLost Code = "HOLD_LOST"
+	// The step has refused the call. Its reply says why.
+	ErrRefused Code = "REFUSED"
+
+	// The messages that a reader has are no longer the stored history, for example after a deletion
+	// or a restore. Drop them, and read again from the oldest message.
+	ErrReadReset Code = "READ_RESET"
 )
 
 var retryableCodes = []Code{

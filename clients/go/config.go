@@ -29,7 +29,7 @@ func (c Config) GoString() string { return "seriatim.Config" + c.String() }
 func (c Config) LogValue() slog.Value { return slog.StringValue(c.String()) }
 
 // ClientOption is an option of [Open].
-type ClientOption func(*clientOptions)
+type ClientOption func(*clientOptions) error
 
 type clientOptions struct {
 	tokenSource func(context.Context) (string, error)
@@ -42,17 +42,35 @@ type clientOptions struct {
 // source, the client retries until the call's time is over. The call's error then wraps the
 // source's error, but does not have its text.
 func WithTokenSource(source func(ctx context.Context) (string, error)) ClientOption {
-	return func(o *clientOptions) { o.tokenSource = source }
+	return func(o *clientOptions) error {
+		if source == nil || o.tokenSource != nil {
+			return refusal(ErrInvalidArgument, "give WithTokenSource once, with a function")
+		}
+		o.tokenSource = source
+		return nil
+	}
 }
 
 // WithTLSFiles turns TLS on, and reads the files again for each new connection. While a file is
 // missing or invalid, the client keeps the last good ones. Other settings come from Config.TLS.
 func WithTLSFiles(files TLSFiles) ClientOption {
-	return func(o *clientOptions) { o.tlsFiles = &files }
+	return func(o *clientOptions) error {
+		if o.tlsFiles != nil {
+			return refusal(ErrInvalidArgument, "give WithTLSFiles once, with all files")
+		}
+		o.tlsFiles = &files
+		return nil
+	}
 }
 
 // WithTracer reports sends, calls and handlers to a tracer, such as that of the module
 // seriatimotel.
 func WithTracer(tracer Tracer) ClientOption {
-	return func(o *clientOptions) { o.tracer = tracer }
+	return func(o *clientOptions) error {
+		if tracer == nil || o.tracer != nil {
+			return refusal(ErrInvalidArgument, "give WithTracer once, with a tracer")
+		}
+		o.tracer = tracer
+		return nil
+	}
 }

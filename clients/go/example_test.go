@@ -224,7 +224,7 @@ func ExampleSubscription_Resolve() {
 }
 
 func ExampleClient_Admin() {
-	request := seriatimadmin.PauseSubscriptionRequest{Topic: "orders", Name: "billing"}
+	request := seriatimadmin.PauseSubscriptionRequest{Topic: "orders", Name: "billing", AllGroups: true}
 	if _, err := client.Admin().PauseSubscription(ctx, request); err != nil {
 		log.Fatal(err)
 	}
@@ -278,7 +278,7 @@ func ExampleTopic_MessageID() {
 	}
 	handle := func(ctx context.Context, m *seriatim.Delivery[Order]) error {
 		if partner.IsRateLimited() {
-			return seriatim.Postpone(5 * time.Second).KeepFailures()
+			return seriatim.Postpone(5 * time.Second)
 		}
 		return partner.Charge(ctx, orders.MessageID(m.Record), m.Value.Cents)
 	}

@@ -18,7 +18,7 @@ func (n *fakeNode) open(options ...ClientOption) *Client {
 	client, err := Open(Config{Endpoints: []string{n.address},
 		Logger: slog.New(slog.NewTextHandler(n.log, nil))}, options...)
 	must(n.t, err)
-	n.t.Cleanup(client.Close)
+	n.t.Cleanup(client.cancel)
 	return client
 }
 
@@ -93,13 +93,31 @@ func (n *fakeNode) DeleteTopic(
 	return relayUnary[*pb.DeleteTopicResponse](ctx, n, r)
 }
 
-func (n *fakeNode) CreateSubscription(
-	ctx context.Context, r *pb.CreateSubscriptionRequest,
-) (*pb.CreateSubscriptionResponse, error) {
+func (n *fakeNode) DeclareSubscription(
+	ctx context.Context, r *pb.DeclareSubscriptionRequest,
+) (*pb.DeclareSubscriptionResponse, error) {
 	if !n.subscribes {
-		return n.UnimplementedSubscriptionsServer.CreateSubscription(ctx, r)
+		return n.UnimplementedSubscriptionsServer.DeclareSubscription(ctx, r)
 	}
-	return relayUnary[*pb.CreateSubscriptionResponse](ctx, n, r)
+	return relayUnary[*pb.DeclareSubscriptionResponse](ctx, n, r)
+}
+
+func (n *fakeNode) ListWaitingGroups(
+	ctx context.Context, r *pb.ListWaitingGroupsRequest,
+) (*pb.ListWaitingGroupsResponse, error) {
+	return relayUnary[*pb.ListWaitingGroupsResponse](ctx, n, r)
+}
+
+func (n *fakeNode) ResolveGroup(
+	ctx context.Context, r *pb.ResolveGroupRequest,
+) (*pb.ResolveGroupResponse, error) {
+	return relayUnary[*pb.ResolveGroupResponse](ctx, n, r)
+}
+
+func (n *fakeNode) PauseSubscription(
+	ctx context.Context, r *pb.PauseSubscriptionRequest,
+) (*pb.PauseSubscriptionResponse, error) {
+	return relayUnary[*pb.PauseSubscriptionResponse](ctx, n, r)
 }
 
 func (n *fakeNode) ListStates(ctx context.Context, r *pb.ListStatesRequest) (*pb.ListStatesResponse, error) {

@@ -40,7 +40,7 @@ type fakeNode struct {
 	server      []grpc.ServerOption
 	level       uint32 // The feature level.
 	others      chan *otherCall
-	subscribes  bool // False: it lacks CreateSubscription.
+	subscribes  bool // False: it lacks DeclareSubscription.
 }
 
 func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
@@ -74,10 +74,10 @@ func (n *fakeNode) client(before ...string) *Client {
 		Token:     "secret",
 		Logger:    slog.New(slog.NewTextHandler(n.log, nil)),
 	}
-	client, err := NewClient(config)
+	client, err := Open(config)
 	must(n.t, err)
 	client.current = 0 // In place of a random one.
-	n.t.Cleanup(client.Close)
+	n.t.Cleanup(client.cancel)
 	return client
 }
 
@@ -112,11 +112,20 @@ func (n *fakeNode) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListT
 	return &pb.ListTopicsResponse{Topics: []*pb.TopicInfo{n.topic}}, nil
 }
 
-func (n *fakeNode) CreateTopic(
-	ctx context.Context, _ *pb.CreateTopicRequest,
-) (*pb.CreateTopicResponse, error) {
-	return &pb.CreateTopicResponse{}, n.createTopic(ctx)
+func (n *fakeNode) DeclareTopic(
+	ctx context.Context, r *pb.DeclareTopicRequest,
+) (*pb.DeclareTopicResponse, error) {
+	if n.createTopic == nil {
+		return relayUnary[*pb.DeclareTopicResponse](ctx, n, r)
+	}
+	return &pb.DeclareTopicResponse{}, n.createTopic(ctx)
 }
+
+func createTopic(ctx context.Context, client *Client) error {
+	return NewTopic(client, "t", Text()).Create(ctx, TopicConfig{})
+}
+
+var anyWorker = WorkerConfig{Topic: "t", Subscription: "s"}
 
 // refuse gives the error of a node, with its trailers.
 func refuse(ctx context.Context, grpcCode codes.Code, code Code) error {

@@ -1,7 +1,6 @@
 package seriatim
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,44 +25,49 @@ const (
 // fetched is a message with its place, or a notice, which has no message.
 type fetched struct {
 	*pb.Message
-	partition                            uint32
-	offset, sequence, routeEpoch, missed uint64
-	timestampMs                          int64
+	partition                    uint32
+	offset, sequence, routeEpoch uint64
+	timestampMs                  int64
+	history                      string
 
 	// Only in a read of events.
 	position string
 	reset    ResetReason
+	missed   uint64
+}
+
+// fetchedPart is what one response gives.
+type fetchedPart struct {
+	batch      []fetched // For the application. It can be empty.
+	nextOffset uint64    // How far the stream of a partition is after it.
+
+	// As in the response.
+	afterPartitions []uint32
+	afterOffsets    []uint64
 }
 
 // fetcher reads one partition, or follows one group over the partitions. After each break it
-// continues after the last message.
+// continues at its last position.
 type fetcher struct {
 	transport    *transport
 	topic, group string
-	follows      bool
-	from         StartPosition
-
-	hasPlace     bool // A response has said where the stream is, so from does not count any more.
 	partition    uint32
-	routeEpoch   uint64
-	nextOffset   uint64
-	lastSequence uint64 // The last one that the read has given or passed over; 0 until it is known.
-	hasYielded   bool
-	missed       uint64 // Removed messages that no record has reported yet.
-	filtersTime  bool   // The node does not know a start at a time.
+	from         StartPosition
+	follows      bool
+	merges       bool // The read has other partitions too.
+	givesEvents  bool // Otherwise a reset or a gap ends the read.
 
-	// With notices, the position replaces the place. A node of an earlier release refuses them.
-	givesEvents, asksNotices bool
-	position                 string // After the last response that had one.
-	isAtOlderNode            bool   // From a refusal of notices until the next break.
+	position   string // Empty until the first response.
+	hasYielded bool   // The application has got a message.
 }
 
 // run gives nil at the end of the read, or when yield returns false.
-func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
+func (f *fetcher) run(ctx context.Context, yield func(fetchedPart) bool) error {
 	retry := streamRetry{security: f.transport.security, endless: f.follows}
 	patience := quietTime
 	for {
-		wasQuiet, turnsToNotices := false, false
+		wasQuiet := false
+		var broken error
 		err := f.transport.useQuiet(ctx, func(ctx context.Context, l *link) error {
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
@@ -76,13 +80,9 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 				defer quiet.Reset(patience)
 				retry.progressed()
 				f.transport.outage.succeeded()
-				batch := f.advance(m.(*pb.FetchResponse))
-				if len(batch) > 0 && !yield(batch) {
-					return false
-				}
-				// This node was not asked for notices, because the read had no position.
-				turnsToNotices = !f.asksNotices && !f.isAtOlderNode && f.position != ""
-				return !turnsToNotices
+				response := m.(*pb.FetchResponse)
+				broken = f.checkContinues(response)
+				return broken == nil && yield(f.advance(response))
 			})
 			wasQuiet = err != nil && !quiet.Stop()
 			if wasQuiet {
@@ -91,20 +91,18 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 			return err
 		})
 		switch {
+		case broken != nil:
+			return broken
 		case wasQuiet && !f.follows && patience == quietTimeMax:
 			return refusal(ErrDeadline, "the node answers, but has sent no message for minutes")
 		case wasQuiet:
 			patience = min(2*patience, quietTimeMax)
-			f.askAgain()
-			continue
-		case turnsToNotices:
-			f.askAgain()
 			continue
 		case err == nil:
 			return nil
 		case hasEnded(ctx):
 			return contextError(ctx, NotApplied, "the context has ended")
-		case f.hasLostCluster(err, retry.failingSince):
+		case hasLostCluster(err, retry.failingSince):
 			return err.with(NotApplied)
 		}
 		if err := retry.pause(ctx, f.interpret(err, retry.failingSince)); err != nil {
@@ -113,10 +111,10 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 	}
 }
 
-// hasLostCluster keeps a read of events from waiting for a cluster that a restore has replaced.
-func (f *fetcher) hasLostCluster(err *Error, failingSince time.Time) bool {
+// hasLostCluster keeps a read from waiting for a cluster that a restore has replaced.
+func hasLostCluster(err *Error, failingSince time.Time) bool {
 	isOther := err.Code == ErrNewCluster || err.Code == ErrWrongCluster
-	return f.givesEvents && isOther && !failingSince.IsZero() && time.Since(failingSince) >= otherClusterMax
+	return isOther && !failingSince.IsZero() && time.Since(failingSince) >= otherClusterMax
 }
 
 func (f *fetcher) request() *pb.FetchRequest {
@@ -126,129 +124,94 @@ func (f *fetcher) request() *pb.FetchRequest {
 		Group:       f.group,
 		FollowGroup: f.group != "",
 		UntilEnd:    !f.follows,
+		WholeTopic:  f.merges,
+		Notices:     true,
+		Position:    f.position,
 	}
-	if f.asksNotices {
-		request.Notices, request.Position = true, cmp.Or(f.position, f.from.text)
-	}
-	switch {
-	case request.Position != "":
-	case f.hasPlace:
-		request.Offset, request.RouteEpoch = f.nextOffset, f.routeEpoch
-	case f.position != "":
-		FromPosition(f.position).applyToFetch(request)
-	case f.filtersTime:
-		FromStart().applyToFetch(request)
-	default:
+	if f.position == "" {
 		f.from.applyToFetch(request)
 	}
 	return request
 }
 
-// askAgain prepares for the next node. It might know notices, but takes no place with them.
-func (f *fetcher) askAgain() {
-	f.asksNotices = f.givesEvents && (f.position != "" || !f.hasPlace)
-	f.isAtOlderNode = false
-}
+// hasNothing tells whether the reader has no message and no place that a change could break.
+func (f *fetcher) hasNothing() bool { return !f.hasYielded && f.from.takesWhatIsStored() }
 
 // interpret makes an error retryable if the next request can avoid it.
 func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 	err = err.with(NotApplied)
-	kind := f.from.kind
-	if err.Code != ErrInvalidRequest {
-		f.askAgain()
-	}
 	switch {
-	case err.Code == ErrInvalidRequest && f.asksNotices:
-		f.asksNotices, f.isAtOlderNode, err.transient = false, true, true
-	case err.Code == ErrOffsetOutOfRange:
-		if !f.hasYielded && f.missed == 0 && (kind == startEarliest || kind == startTime) {
-			f.hasPlace, f.position = false, "" // Retention has moved the start.
-		} else if !f.hasPlace && f.position == "" {
-			return err
+	case err.Code == ErrInvalidRequest && f.merges:
+		return refusal(ErrUnsupported, "a read of several partitions needs nodes of 0.3.0 (%s)", err.Message)
+	case err.Code == ErrOffsetOutOfRange && (f.hasNothing() || f.position != ""):
+		if f.hasNothing() {
+			f.position = "" // Retention has moved the start.
 		}
 		err.transient = failingSince.IsZero() || time.Since(failingSince) < leaderBehindMax
-	case err.Code != ErrInvalidRequest || f.hasPlace:
-	case kind == startTime && !f.filtersTime:
-		f.filtersTime, err.transient = true, true
-	case kind == startAfter || kind == startLast:
-		return refusal(ErrUnsupported, "the node does not know this start; upgrade it (%s)", err.Message)
 	}
 	return err
 }
 
-// advance notes the place after a response, and gives the messages for the application.
-func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
-	if f.isAtOlderNode && !f.transport.warnedOfResets.Swap(true) {
-		f.transport.log.Warn("seriatim: a node gives no resets, so reads miss deletions; upgrade it")
+// checkContinues fails at a reset or a gap of which the application would not hear.
+func (f *fetcher) checkContinues(response *pb.FetchResponse) error {
+	switch {
+	case f.givesEvents || f.hasNothing():
+		return nil
+	case response.ResetReason != "":
+		return refusal(ErrReadReset, "the stored messages don't continue the read (%.100q); "+
+			"drop what you have read, and read again from the start", response.ResetReason)
+	case response.RemovedMessages > 0:
+		return refusal(ErrOffsetOutOfRange, "%d unread messages of the group %q are removed; "+
+			"read again from the start", response.RemovedMessages, f.group)
 	}
+	return nil
+}
+
+// advance notes the position after a response.
+func (f *fetcher) advance(response *pb.FetchResponse) fetchedPart {
+	part := fetchedPart{afterPartitions: response.AfterPartitions, afterOffsets: response.AfterOffsets}
 	batch := messagesOfResponse(response)
-	if f.asksNotices {
-		f.hasPlace, f.lastSequence, f.missed = false, 0, 0
-	} else {
-		f.notePlace(response, batch)
-	}
-	if response.Position != "" {
-		f.position = response.Position
-		return []fetched{{
-			partition: response.Partition,
-			missed:    response.RemovedMessages,
-			position:  response.Position,
-			reset:     ResetReason(response.ResetReason),
-		}}
-	}
-	if f.givesEvents {
-		for i := range batch {
-			f.position = f.positionOf(batch[i], response.History)
-			batch[i].position = f.position
-		}
-	}
-	return f.dropEarly(batch)
-}
-
-func (f *fetcher) positionOf(m fetched, history string) string {
-	if history != "" {
-		history = ":" + history
-	}
-	if f.group == "" {
-		return fmt.Sprintf("p%d:%d:%d%s", m.partition, m.offset+1, m.timestampMs, history)
-	}
-	return fmt.Sprintf("%d:%d:%d%s", m.routeEpoch, m.sequence, m.timestampMs, history)
-}
-
-// notePlace also tells the first message how many before it are removed.
-func (f *fetcher) notePlace(response *pb.FetchResponse, batch []fetched) {
-	f.hasPlace, f.partition, f.routeEpoch = true, response.Partition, response.RouteEpoch
 	if len(batch) == 0 {
-		f.missed += response.RemovedMessages
-		if response.PassedSequence > 0 {
-			f.lastSequence = response.PassedSequence
+		f.position, part.nextOffset = response.Position, response.BaseOffset
+		if f.givesEvents {
+			part.batch = []fetched{{
+				partition: response.Partition,
+				position:  response.Position,
+				reset:     ResetReason(response.ResetReason),
+				missed:    response.RemovedMessages,
+			}}
 		}
-		f.nextOffset = response.BaseOffset
-		return
+		return part
 	}
-	first, last := &batch[0], batch[len(batch)-1]
-	first.missed = f.missed + response.RemovedMessages
-	// A new stream does not know the last message of the broken one.
-	if f.group != "" && f.lastSequence > 0 && first.sequence > f.lastSequence {
-		first.missed = max(first.missed, f.missed+first.sequence-f.lastSequence-1)
+	last := batch[len(batch)-1]
+	f.position, part.nextOffset = f.positionOf(last), last.offset+1
+	part.batch = f.dropEarly(batch)
+	f.hasYielded = f.hasYielded || len(part.batch) > 0
+	if f.givesEvents {
+		for i, m := range part.batch {
+			part.batch[i].position = f.positionOf(m)
+		}
 	}
-	f.nextOffset, f.lastSequence, f.missed = last.offset+1, last.sequence, 0
+	return part
 }
 
-// dropEarly drops the messages before the start's time. A node gives them if the time is in the
-// future, or if the node is old.
-func (f *fetcher) dropEarly(batch []fetched) []fetched {
-	if f.from.kind == startTime && !f.hasYielded {
-		at := slices.IndexFunc(batch, func(m fetched) bool {
-			return m.timestampMs >= f.from.time.UnixMilli()
-		})
-		if at < 0 {
-			return nil
-		}
-		batch = batch[at:]
+func (f *fetcher) positionOf(m fetched) string {
+	if f.group == "" {
+		return fmt.Sprintf("p%d:%d:%d:%s", m.partition, m.offset+1, m.timestampMs, m.history)
 	}
-	f.hasYielded = f.hasYielded || len(batch) > 0
-	return batch
+	return fmt.Sprintf("%d:%d:%d:%s", m.routeEpoch, m.sequence, m.timestampMs, m.history)
+}
+
+// dropEarly drops the messages before the start's time. A node gives them if that is in the future.
+func (f *fetcher) dropEarly(batch []fetched) []fetched {
+	if f.from.kind != startTime || f.hasYielded {
+		return batch
+	}
+	at := slices.IndexFunc(batch, func(m fetched) bool { return m.timestampMs >= f.from.time.UnixMilli() })
+	if at < 0 {
+		return nil
+	}
+	return batch[at:]
 }
 
 func messagesOfResponse(response *pb.FetchResponse) []fetched {
@@ -267,6 +230,7 @@ func messagesOfResponse(response *pb.FetchResponse) []fetched {
 				sequence:    sequence,
 				routeEpoch:  valueAt(response.RunRouteEpochs, run),
 				timestampMs: valueAt(response.RunTimestampsMs, run),
+				history:     response.History,
 			})
 			offset++
 			if sequence > 0 { // Messages without a group have none.

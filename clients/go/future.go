@@ -29,7 +29,9 @@ type SendResult struct {
 }
 
 // Position gives the message's place in its group.
-func (r SendResult) Position() Position { return Position{r.RouteEpoch, r.Sequence} }
+func (r SendResult) Position() Position {
+	return Position{RouteEpoch: r.RouteEpoch, Sequence: r.Sequence}
+}
 
 // Future is the result of one send. Many goroutines can wait for it.
 type Future struct {

@@ -3,6 +3,7 @@ package seriatim
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -11,6 +12,8 @@ import (
 type handlerContext struct {
 	parent  context.Context // It never ends, and never derives from the stream's context.
 	handled handledMessages // Set before the call.
+
+	returned atomic.Bool // A handler can outlast the end of its context.
 
 	mu     sync.Mutex
 	ended  bool
@@ -38,7 +41,7 @@ type handlerKey struct{}
 // isInStep tells whether the context derives from that of a step that still runs.
 func isInStep(ctx context.Context) bool {
 	c, ok := ctx.Value(handlerKey{}).(*handlerContext)
-	return ok && c.handled.task.CanPark && c.Err() == nil // Only a step can park.
+	return ok && c.handled.task.CanPark && !c.returned.Load() // Only a step can park.
 }
 
 // String keeps a format from reading the fields without the lock.

@@ -48,7 +48,7 @@ func TestALossOutlastsAFlushThatGivesUpAndItsProducer(t *testing.T) {
 	n.expect("b1")
 	failsWith(t, p.Flush(endedContext()), ErrCanceled, Unknown)
 	p.expire(time.Now().Add(time.Hour))
-	p.Close()
+	p.cancel()
 	loss, _ := errors.AsType[*LossError](p.client.Shutdown(t.Context()))
 	equal(t, []int{loss.Sends, loss.Messages, loss.UnknownMessages}, []int{2, 2, 1})
 }
@@ -68,6 +68,22 @@ func TestShutdownLeavesOutASendWhoseCallerGetsTheError(t *testing.T) {
 	call.refuse(codes.NotFound, ErrUnknownTopic)
 	equal(t, failsWith(t, receive(t, sent).err, ErrUnknownTopic, NotApplied).Halted, true)
 	must(t, receive(t, ended))
+}
+
+func TestCloseWaitsForThePendingSendsAndReportsTheLostOnes(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	stored := send(t, p, "a1")
+	first := n.expect("a1")
+	send(t, p, "b1")
+	second := n.expect("b1")
+	closed := errorInBackground(p.client.Close)
+	eventually(t, p, func() bool { return p.closedWith != nil })
+	first.store()
+	second.refuse(codes.NotFound, ErrUnknownTopic)
+	equal(t, lostSends(receive(t, closed)), 1)
+	must(t, errorOf(t, stored))
+	must(t, p.client.Close())
 }
 
 func TestCloseLogsHowManyFailuresHaveNoLine(t *testing.T) {
@@ -122,7 +138,7 @@ func TestClosingTheClientLogsHowManyFailuresHaveNoLine(t *testing.T) {
 	p.failureLog = rateLimit{interval: time.Hour, burst: 1}
 	send(t, p, "a1")
 	send(t, p, "a2")
-	p.client.Close()
+	p.client.Shutdown(endedContext())
 	n.logged("a send failed")
 	n.logged("further sends failed", "count=1")
 }
@@ -134,7 +150,7 @@ func TestTheLossesOfForgottenProducersShareOneCount(t *testing.T) {
 		p, err := client.NewProducer(t.Context(), ProducerConfig{})
 		must(t, err)
 		lose(n, NewTopic(client, "t", Text()).Via(p), "a")
-		p.Close()
+		p.cancel()
 	}
 	for began, counts := time.Now(), 3; counts > 1; runtime.GC() {
 		equal(t, time.Since(began) < hangTime, true)

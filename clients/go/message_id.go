@@ -5,11 +5,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"runtime"
 	"strconv"
 	"strings"
-	"sync"
-	"weak"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
@@ -21,50 +18,39 @@ const idMarkHeader = "seriatim-id-mark"
 
 // MessageID gives 32 hexadecimal digits that identify a message of this topic, also among topics.
 // They are the same at each delivery, after a rewind and after a restore. Use them to recognize a
-// repeat. Take the id before you serialize a record or change its headers: that of a timer needs
-// what the broker has sent.
-func (t *Topic[T]) MessageID(record Record[T]) string {
-	kept, _ := keptTimerParts.Load(weak.Make(record.Timer))
-	runtime.KeepAlive(record.Timer)
-	timer, ok := kept.([]string)
-	if !ok {
-		timer = []string{record.Headers[idMarkHeader]}
-	}
-	return record.messageID(t.name, timer)
-}
+// repeat. Take the id before you serialize a record: that of a timer needs what the node has sent.
+func (t *Topic[T]) MessageID(record Record[T]) string { return record.messageID(t.name) }
 
-func (r Record[T]) messageID(topic string, timer []string) string {
+func (r Record[T]) messageID(topic string) string {
 	stamp := strconv.FormatInt(r.Timestamp.UnixMilli(), 10)
-	switch mark := r.idMark(timer); {
+	switch {
 	case r.Group == "":
 		return hashParts("p", topic, decimal(uint64(r.Partition)), decimal(r.Offset), stamp)
-	case mark != "":
-		return hashParts("t", topic, r.Group, decimal(r.Sequence), mark)
+	case r.mark != "":
+		return hashParts("t", topic, r.Group, decimal(r.Sequence), r.mark)
 	}
 	return hashParts("g", topic, r.Group, decimal(r.Sequence), decimal(r.RouteEpoch), stamp)
 }
 
-// idMark takes the record's timerParts. It is empty unless the stored message is a timer.
-func (r Record[T]) idMark(parts []string) string {
-	epoch := decimal(r.RouteEpoch)
-	given, ok := strings.CutPrefix(parts[0], epoch+":"+decimal(r.Sequence)+":")
-	if ok && strings.Trim(given, "0123456789abcdef") == "" {
-		return given
+// markOf gives the mark of a message at the record's place. It is empty unless the stored message
+// is a timer.
+func (r Record[T]) markOf(headers map[string]string, value []byte) string {
+	if header, ok := headers[idMarkHeader]; ok {
+		given, isOwn := strings.CutPrefix(header, decimal(r.RouteEpoch)+":"+decimal(r.Sequence)+":")
+		if isOwn && strings.Trim(given, "0123456789abcdef") == "" {
+			return given
+		}
 	}
-	if len(parts) == 1 {
+	name, isTimer := headers["seriatim-timer"]
+	if !isTimer {
 		return ""
 	}
-	return hashParts(append([]string{epoch}, parts[1:]...)...)
-}
-
-// keptTimerParts has the timerParts of each record's FiredTimer, until the garbage collector frees
-// it. A field would break released programs, which compare both structs with their own literals.
-var keptTimerParts sync.Map
-
-func keepTimerParts(timer *FiredTimer, parts []string) {
-	var key any = weak.Make(timer)
-	keptTimerParts.Store(key, parts)
-	runtime.AddCleanup(timer, keptTimerParts.Delete, key)
+	digits := headers["seriatim-timer-due"]
+	due, err := strconv.ParseUint(digits, 10, 64)
+	if err != nil || len(digits) > dueDigitsMax {
+		return ""
+	}
+	return hashParts(decimal(r.RouteEpoch), decimal(due), name, string(value))
 }
 
 // MessageIDs gives the [Topic.MessageID] of each message of a [Task]. Pass the context of the
@@ -79,7 +65,8 @@ func MessageIDs(ctx context.Context) []string {
 		m := handled.task.Messages[at]
 		record := Record[[]byte]{Group: m.MessageGroup}
 		record.place(handled.task, at)
-		ids = append(ids, record.messageID(handled.topic, timerParts(decodeHeaders(m.Headers), m.Value)))
+		record.mark = record.markOf(decodeHeaders(m.Headers), m.Value)
+		ids = append(ids, record.messageID(handled.topic))
 	}
 	return ids
 }
@@ -93,17 +80,6 @@ type handledMessages struct {
 
 // handledKey finds the handledMessages in a handler's context.
 type handledKey struct{}
-
-// timerParts gives the header with the mark, and then the parts of a timer, if the message is one.
-func timerParts(headers map[string]string, value []byte) []string {
-	name, ok := headers["seriatim-timer"]
-	digits := headers["seriatim-timer-due"]
-	due, err := strconv.ParseUint(digits, 10, 64)
-	if !ok || err != nil || len(digits) > dueDigitsMax {
-		return []string{headers[idMarkHeader]}
-	}
-	return []string{headers[idMarkHeader], decimal(due), name, string(value)}
-}
 
 func hashParts(parts ...string) string {
 	var data []byte

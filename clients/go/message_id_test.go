@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"os"
-	"runtime"
 	"testing"
-	"weak"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
@@ -25,10 +23,7 @@ func TestMessageIDsMatchTheSharedSamples(t *testing.T) {
 	n, ids := startNode(t), make(chan []string, 1)
 	topic := NewTopic(n.client(), samples[0].Topic, Text())
 	go topic.Subscription("s").Worker(WorkerOptions{}, func(ctx context.Context, m *Delivery[string]) error {
-		if isReplacement := m.Timer == nil && m.Headers[idMarkHeader] != ""; !isReplacement {
-			clear(m.Headers)
-		}
-		runtime.GC()
+		clear(m.Headers)
 		ids <- append(MessageIDs(ctx), topic.MessageID(m.Record))
 		return nil
 	}).Run(t.Context())
@@ -48,18 +43,4 @@ func TestMessageIDsMatchTheSharedSamples(t *testing.T) {
 		s.result()
 	}
 	equal(t, MessageIDs(t.Context()), nil)
-}
-
-func TestThePartsOfATimerAreFreedWithIt(t *testing.T) {
-	timer, freed := new(FiredTimer), make(chan bool, 1)
-	keepTimerParts(timer, []string{"1", "name", "value"})
-	key := weak.Make(timer)
-	go func() {
-		for isKept := true; isKept && t.Context().Err() == nil; {
-			runtime.GC()
-			_, isKept = keptTimerParts.Load(key)
-		}
-		freed <- true
-	}()
-	receive(t, freed)
 }

@@ -75,10 +75,7 @@ func (c *Client) NewNamedProducer(
 	if !validName(name) {
 		return nil, refusal(ErrInvalidProducerName, "the name %.300q is not 1 to 256 bytes of UTF-8", name)
 	}
-	if err := checkUnit("SendTimeout", config.SendTimeout); err != nil {
-		return nil, err
-	}
-	return c.newProducer(withoutMetadata(ctx), config, &producerName{
+	return c.newProducer(ctx, config, &producerName{
 		name:     name,
 		instance: rand.Text(),
 		mu:       newContextLock(),
@@ -89,6 +86,12 @@ func (c *Client) NewNamedProducer(
 func (c *Client) newProducer(
 	ctx context.Context, config ProducerConfig, name *producerName,
 ) (*Producer, error) {
+	if config.SendTimeout < 0 || config.BufferBytesMax < 0 {
+		return nil, refusal(ErrInvalidArgument, "SendTimeout or BufferBytesMax is negative")
+	}
+	if err := checkUnit("SendTimeout", config.SendTimeout); err != nil {
+		return nil, err
+	}
 	config.SendTimeout = cmp.Or(config.SendTimeout, defaultTimeout)
 	config.BufferBytesMax = cmp.Or(config.BufferBytesMax, defaultBufferBytes)
 	p := &Producer{
@@ -153,13 +156,20 @@ func (p *Producer) SendOrderedMessages(
 	return f.Wait(ctx)
 }
 
-// SendMessageGroupBatch sends messages to one group, whatever their field Group says, and waits.
+// SendMessageGroupBatch sends messages to one group, and waits. Leave their field Group empty.
 func (p *Producer) SendMessageGroupBatch(
 	ctx context.Context, topic, group string, messages []Message, options ...SendOption,
 ) ([]Receipt, error) {
 	messages = slices.Clone(messages)
-	for i := range messages {
+	var err error
+	for i, m := range messages {
+		if m.Group != "" && m.Group != group {
+			err = refusal(ErrInvalidArgument, "a message for %.300q has the group %.300q", group, m.Group)
+		}
 		messages[i].Group = group
+	}
+	if err != nil {
+		return nil, p.refused(formAwait, topic, messages, options, err)
 	}
 	return p.SendOrderedMessages(ctx, topic, messages, options...)
 }

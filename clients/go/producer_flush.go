@@ -19,14 +19,9 @@ func (p *Producer) Shutdown(ctx context.Context) error {
 	return p.client.shutDownProducers(ctx, lossScope{producer: p.number}, []*Producer{p})
 }
 
-// Close refuses new sends, and waits until each pending send has a result or has timed out.
-// [Producer.Shutdown] also tells you whether sends were lost. After Close, [Client.Flush] and
-// [Client.Shutdown] do.
-func (p *Producer) Close() {
-	p.refuseSends()
-	p.awaitLogs()
-	p.cancel()
-}
+// Close is [Producer.Shutdown] without a time limit: it waits until each pending send has a result
+// or has timed out.
+func (p *Producer) Close() error { return p.Shutdown(context.Background()) }
 
 func (c *Client) flush(ctx context.Context, scope lossScope) error {
 	var pending []*Future

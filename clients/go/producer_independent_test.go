@@ -85,7 +85,7 @@ func TestEachIndependentSendGetsItsOwnTimeoutOrClose(t *testing.T) {
 	n := startNode(t)
 	for code, end := range map[Code]func(*Producer){
 		ErrDeadline: func(p *Producer) { p.expire(time.Now().Add(time.Hour)) },
-		ErrClosed:   func(p *Producer) { p.client.Close() },
+		ErrClosed:   func(p *Producer) { p.client.Shutdown(endedContext()) },
 	} {
 		p := n.producer(ProducerConfig{})
 		sent := sendAlone(t, p, "a1", "a2")
@@ -99,7 +99,7 @@ func TestEachIndependentSendGetsItsOwnTimeoutOrClose(t *testing.T) {
 		for _, f := range waiting {
 			failsWith(t, errorOf(t, f), code, NotApplied)
 		}
-		p.client.Close()
+		p.client.cancel()
 	}
 }
 

@@ -3,6 +3,7 @@ package seriatim
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"maps"
 	"slices"
 	"time"
@@ -62,6 +63,12 @@ func (p *Producer) submit(
 			continue
 		}
 		option(s.Future)
+	}
+	if form == formCall {
+		s.independent = !s.ordered
+		if s.id == "" {
+			s.id = rand.Text()
+		}
 	}
 	messages = s.decorate(messages)
 	var err error
@@ -137,7 +144,7 @@ func (s *submission) startTrace(ctx context.Context, tracer Tracer, messages []M
 			addMissingHeaders(s.timers[i].Message, added, timerHeadersMax, timerMessageBytesMax)
 		}
 	}
-	if s.timersOnly || len(s.timers) > 0 && s.timers[0].GetTimersOnly() {
+	if s.timersOnly {
 		return messages // A placeholder must have no headers.
 	}
 	for i := range traced {
@@ -221,7 +228,7 @@ func (s *submission) copyTimers(group string) {
 		change := &pb.TimerChange{}
 		proto.Merge(change, given)
 		change.Group = group
-		change.TimersOnly = change.TimersOnly || s.timersOnly
+		change.TimersOnly = s.timersOnly
 		s.timers[i] = change
 		size := proto.Size(change) + framingBytes
 		s.entries[0].size += size

@@ -27,7 +27,9 @@ func (p *Producer) Progress(ctx context.Context, topic string, groups ...string)
 	if p.name == nil {
 		return nil, refusal(ErrInvalidArgument, "only a producer from NewNamedProducer knows its progress")
 	}
-	ctx = withoutMetadata(ctx)
+	if !validName(topic) || slices.ContainsFunc(groups, func(group string) bool { return !validName(group) }) {
+		return nil, refusal(ErrInvalidArgument, "the topic and each group need 1 to 256 bytes of UTF-8")
+	}
 	halts, err := p.awaitEmptyQueues(ctx, topic, groups)
 	if err != nil {
 		return nil, err

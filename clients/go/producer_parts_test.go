@@ -157,8 +157,9 @@ func TestARunThatMightBeStoredTriesOnePartAtATime(t *testing.T) {
 }
 
 func TestACallThatGivesUpInASharedRun(t *testing.T) {
-	begin := func(t *testing.T, options ...SendOption) (*fakeNode, *produceCall, *Future) {
+	begin := func(t *testing.T, order SendOption) (*fakeNode, *produceCall, *Future) {
 		n, p, busy := startBusy(t, 10)
+		options := []SendOption{order}
 		sendParts(t, p, 1, options...)
 		ctx, cancel := context.WithCancel(t.Context())
 		call, err := p.submit(ctx, formCall, "t", messages("a2"), append(options, WithID("call")))
@@ -171,13 +172,13 @@ func TestACallThatGivesUpInASharedRun(t *testing.T) {
 		return n, request, behind
 	}
 	t.Run("stays while the run might be stored", func(t *testing.T) {
-		n, request, behind := begin(t)
+		n, request, behind := begin(t, Ordered())
 		request.end <- errProxy
 		n.expect("a1", "a2", "a3").store()
 		equal(t, resultOfPart(t, behind).Sequence, 4)
 	})
 	t.Run("is not overtaken", func(t *testing.T) {
-		n, request, behind := begin(t)
+		n, request, behind := begin(t, Ordered())
 		request.refuse(codes.InvalidArgument, ErrInvalidMessage)
 		n.expect("a1")
 		failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)

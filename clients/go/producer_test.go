@@ -229,7 +229,7 @@ func TestARunThatTimedOutStaysAheadOfLaterSends(t *testing.T) {
 func TestCloseWaitsUntilPendingSendsTimeOut(t *testing.T) {
 	p := startNode(t).producer(ProducerConfig{SendTimeout: time.Millisecond})
 	f := send(t, p, "a1")
-	p.Close()
+	equal(t, lostSends(p.Close()), 1)
 	equal(t, f.receipts[0].Err.(*Error).Code, ErrDeadline)
 	_, err := p.Send("t", messages("a2"))
 	failsWith(t, err, ErrClosed, NotApplied)
@@ -248,7 +248,7 @@ func TestAnEndedContextOrClientEndsTheWait(t *testing.T) {
 	failsWith(t, err, "CANCELLED", Unknown)
 	_, err = p.SendSingleOrderedMessage(ctx, "t", "a", nil, nil)
 	failsWith(t, err, "CANCELLED", NotApplied)
-	client.Close()
+	equal(t, lostSends(client.Shutdown(ctx)), 1)
 	failsWith(t, errorOf(t, f), ErrClosed, Unknown)
 }
 

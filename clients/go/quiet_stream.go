@@ -15,7 +15,6 @@ type watcher struct{ cancel context.CancelCauseFunc }
 
 // useQuiet runs one attempt of a quiet stream. The attempt ends if the node stops answering pings.
 func (t *transport) useQuiet(ctx context.Context, attempt attemptFunc) *Error {
-	ctx = withoutMetadata(ctx)
 	if t.cluster.Load() == nil { // That question comes before the pings, so it needs its own limit.
 		limited, cancel := context.WithTimeout(ctx, silenceMax)
 		err := t.use(limited, expectIn(callLate), func(context.Context, *link) error { return nil })

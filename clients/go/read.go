@@ -4,21 +4,14 @@ import (
 	"context"
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
-	"sync"
 	"time"
-
-	"seriatim.invalid/seriatim/seriatimadmin"
 )
 
-// A follower of a whole topic looks for new partitions this often.
-const partitionLookInterval = 5 * time.Second
-
-// ReadOptions says what to read. It needs one of Group, AllGroups and Partitions, so that a name
-// that is empty by mistake does not give everybody's messages.
+// ReadOptions says what to read. It needs exactly one of Group, AllGroups and Partitions, so that a
+// name that is empty by mistake does not give everybody's messages.
 type ReadOptions struct {
-	// Group limits the read to one group. Its messages come in their order, also after moves.
+	// Group limits the read to one group.
 	Group string
 
 	// AllGroups reads the whole topic.
@@ -32,10 +25,15 @@ type ReadOptions struct {
 }
 
 // Read gives the stored messages up to the present end. It needs no subscription, and settles
-// nothing. Without a Group, only the messages of one partition come in their order.
+// nothing. The messages of each group come in their order, also after moves.
 //
 // After a broken stream the read goes on, without a gap or a repeat. It gives up when the context
 // ends, or after 30 s of failures if the context has no deadline.
+//
+// It fails with [ErrReadReset] if the messages that you have are not the stored history any more,
+// and with [ErrOffsetOutOfRange] if messages were removed before you have read them. A read from
+// the start, a time or the last messages begins with what is still stored. [Topic.ReadEvents]
+// reports both cases of a group, and goes on.
 //
 // A message that can't be decoded comes with [ErrDecode] and without its value, and the
 // loop can go on. After any other error the read ends.
@@ -46,7 +44,8 @@ func (t *Topic[T]) Read(ctx context.Context, options ReadOptions) iter.Seq2[Reco
 // Follow is like [Topic.Read], but then waits for new messages. It waits for an unavailable cluster
 // too. Leave the loop to end it. If the context ends, the loop gets that error last.
 //
-// If you keep what you have read, use [Topic.FollowEvents], which says when to drop it.
+// A client stays with its cluster. If only another one answers, as after a restore, the read ends
+// with [ErrNewCluster] or [ErrWrongCluster]. Continue from the last position with a new client.
 func (t *Topic[T]) Follow(ctx context.Context, options ReadOptions) iter.Seq2[Record[T], error] {
 	return t.read(ctx, options, true)
 }
@@ -75,7 +74,7 @@ func (t *Topic[T]) recordOf(m fetched) (Record[T], error) {
 		Sequence:   m.sequence,
 		RouteEpoch: m.routeEpoch,
 		Timestamp:  time.UnixMilli(m.timestampMs),
-		Missed:     m.missed,
+		history:    m.history,
 	}
 	err := record.fill(t.codec, m.Message)
 	return record, err
@@ -95,8 +94,10 @@ func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
 	kind := r.From.kind
 	readsAll := r.AllGroups || len(r.Partitions) > 0
 	switch {
-	case r.Group != "" && readsAll:
-		return refusal(ErrInvalidArgument, "read one group or all groups, not both")
+	case r.topic == "":
+		return refusal(ErrInvalidArgument, "the topic has no name")
+	case r.Group != "" && readsAll, r.AllGroups && len(r.Partitions) > 0:
+		return refusal(ErrInvalidArgument, "give only one of Group, AllGroups and Partitions")
 	case r.Group == "" && !readsAll:
 		return refusal(ErrInvalidArgument, "a read needs a Group, AllGroups or Partitions")
 	case r.Group == "" && (kind == startAfter || kind == startLast):
@@ -104,11 +105,11 @@ func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
 	case kind == startOffset && len(r.Partitions) == 0:
 		return refusal(ErrInvalidArgument, "FromOffset needs partitions")
 	case kind == startMalformed:
-		return refusal(ErrInvalidArgument, "%.100q is not a position", r.From.text)
+		return refusal(ErrInvalidArgument, "a read can't begin at %.100q", r.From.text)
 	case kind == startOffset && r.From.text != "" && !r.readsPartitionOf(r.From.text):
 		return refusal(ErrInvalidArgument, "the position %s needs its partition, and no other", r.From.text)
 	case r.Group != "":
-		return r.fetcher(0, r.From).run(ctx, yield)
+		return r.fetcher(0, r.From).run(ctx, func(part fetchedPart) bool { return yield(part.batch) })
 	}
 	return r.mergePartitions(ctx, yield)
 }
@@ -126,85 +127,6 @@ func (r topicRead) fetcher(partition uint32, from StartPosition) *fetcher {
 		from:        from,
 		partition:   partition,
 		givesEvents: r.givesEvents,
-		asksNotices: r.givesEvents,
-	}
-}
-
-// mergePartitions reads each partition in a goroutine, and calls yield in the caller's.
-func (r topicRead) mergePartitions(caller context.Context, yield func([]fetched) bool) error {
-	ctx, cancel := context.WithCancel(caller)
-	defer cancel()
-	batches, failure := make(chan []fetched), make(chan error, 1)
-	var readers sync.WaitGroup
-	report := func(err error) {
-		if err == nil {
-			return
-		}
-		select {
-		case failure <- err:
-			cancel()
-		default:
-		}
-	}
-	pass := func(batch []fetched) bool {
-		select {
-		case batches <- batch:
-			return true
-		case <-ctx.Done():
-			report(contextError(ctx, NotApplied, "the context ended before the read"))
-			return false
-		}
-	}
-	go func() {
-		report(r.findPartitions(ctx, func(partition uint32, from StartPosition) {
-			readers.Go(func() { report(r.fetcher(partition, from).run(ctx, pass)) })
-		}))
-		readers.Wait()
-		close(batches)
-	}()
-	for batch := range batches {
-		if !yield(batch) {
-			return nil
-		}
-	}
-	select {
-	case err := <-failure:
-		return err
-	default:
-		return nil
-	}
-}
-
-// findPartitions calls begin for each partition. A follower also gets those that are added later.
-func (r topicRead) findPartitions(
-	ctx context.Context, begin func(partition uint32, from StartPosition),
-) error {
-	if len(r.Partitions) > 0 {
-		for _, partition := range slices.Compact(slices.Sorted(slices.Values(r.Partitions))) {
-			begin(partition, r.From)
-		}
-		return nil
-	}
-	known, from := uint32(0), r.From
-	for {
-		description, err := r.client.admin.DescribeTopic(ctx,
-			seriatimadmin.DescribeTopicRequest{Name: r.topic})
-		if err != nil && (!r.follows || !asError(err).Retryable()) {
-			return err
-		}
-		if err == nil {
-			for ; known < uint32(len(description.Partitions)); known++ {
-				begin(known, from)
-			}
-			if from.kind == startLatest {
-				from = FromStart() // All messages of a new partition are new.
-			}
-		}
-		if !r.follows {
-			return nil
-		}
-		if !sleep(ctx, partitionLookInterval) {
-			return contextError(ctx, NotApplied, "the context has ended")
-		}
+		merges:      r.AllGroups || len(r.Partitions) > 1,
 	}
 }

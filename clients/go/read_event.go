@@ -6,10 +6,9 @@ import (
 )
 
 // ReadEvent is a message, a reset, a gap, or only a position. The first event says where the read
-// has begun, unless the node is of an earlier release. Such a node reports no resets either.
+// has begun.
 type ReadEvent[T any] struct {
-	// Position lets [FromPosition] continue after this event. Keep the whole text: unlike a
-	// record's position, it lets the node recognize a restore.
+	// Position lets [FromPosition] continue after this event. Keep the whole text.
 	Position string
 
 	// Reset is empty, or says why you must drop all that you have read of the group, or without a
@@ -19,8 +18,6 @@ type ReadEvent[T any] struct {
 	Record    *Record[T] // Nil unless the event is a message.
 	Missed    uint64     // Messages of the group just before this event that are not stored any more.
 	Partition uint32
-
-	_ struct{} // A literal must name its fields, so that a release can add one.
 }
 
 // ResetReason says why a position does not continue the stored history. A later release can have
@@ -34,15 +31,12 @@ const (
 	ResetReplaced ResetReason = "replaced" // For example by a restore, or by a new topic of that name.
 )
 
-// ReadEvents is like [Topic.Read], and also reports positions, gaps and resets.
+// ReadEvents is like [Topic.Read], but reports positions, resets and a group's gaps as events.
 func (t *Topic[T]) ReadEvents(ctx context.Context, options ReadOptions) iter.Seq2[ReadEvent[T], error] {
 	return t.readEvents(ctx, options, false)
 }
 
-// FollowEvents is like [Topic.Follow], and also reports positions, gaps and resets.
-//
-// A client stays with its cluster. If only another one answers, as after a restore, the read ends
-// with [ErrNewCluster] or [ErrWrongCluster]. Continue from the last position with a new client.
+// FollowEvents is like [Topic.Follow], but reports positions, resets and a group's gaps as events.
 func (t *Topic[T]) FollowEvents(ctx context.Context, options ReadOptions) iter.Seq2[ReadEvent[T], error] {
 	return t.readEvents(ctx, options, true)
 }

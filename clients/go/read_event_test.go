@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/codes"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -31,7 +30,7 @@ func eventLines(events iter.Seq2[ReadEvent[int], error]) <-chan string {
 
 func runOfHistory(history string, sequence uint64) *pb.FetchResponse {
 	response := oneRun(10, sequence, "7")
-	response.History, response.RunRouteEpochs = history, []uint64{2}
+	response.History = history
 	return response
 }
 
@@ -59,36 +58,6 @@ func TestEventsHaveResetsAndGapsAndContinueAtTheLastPosition(t *testing.T) {
 	expectLines(t, got, "0:0:0:bb replaced/0", "2:4:0:bb /4", "2:5:5:bb 7")
 }
 
-func TestEventsContinueOnAnOldNodeAndThenAskForNoticesAgain(t *testing.T) {
-	n := startNode(t)
-	got := eventLines(numbers(n).FollowEvents(t.Context(), ReadOptions{Group: "a", From: FromEnd()}))
-	call := n.expectPosition("")
-	call.responses <- &pb.FetchResponse{Position: "2:4:4:aa"}
-	call.end <- errProxy
-	n.expectPosition("2:4:4:aa").refuse(codes.InvalidArgument, ErrInvalidRequest)
-	r, call := next[*pb.FetchRequest](n)
-	equal(t, r.Notices || r.Position != "", false)
-	equal(t, fmt.Sprint(r.From, r.RouteEpoch, r.AfterSequence), "FETCH_FROM_AFTER_SEQUENCE 2 4")
-	call.responses <- runOfHistory("", 5)
-	call.end <- errProxy
-	n.expectPosition("2:5:5")
-	expectLines(t, got, "2:4:4:aa /0", "2:5:5 7")
-}
-
-func TestEventsKeepThePlaceFromAnOldNodeUntilTheyHaveAPosition(t *testing.T) {
-	n := startNode(t)
-	got := eventLines(numbers(n).FollowEvents(t.Context(), ReadOptions{Group: "a", From: FromEnd()}))
-	n.expectPosition("").refuse(codes.InvalidArgument, ErrInvalidRequest)
-	_, call := next[*pb.FetchRequest](n)
-	call.responses <- &pb.FetchResponse{BaseOffset: 50}
-	call.end <- errProxy
-	r, call := next[*pb.FetchRequest](n)
-	equal(t, fmt.Sprint(r.Notices, r.Offset), "false 50")
-	call.responses <- runOfHistory("", 5)
-	expectLines(t, got, "2:5:5 7")
-	n.expectPosition("2:5:5")
-}
-
 func TestAPositionMustFitItsRead(t *testing.T) {
 	n := startNode(t)
 	topic := numbers(n)
@@ -109,11 +78,9 @@ func TestAPositionMustFitItsRead(t *testing.T) {
 	expectLines(t, got, "p3:11:5:aa 7", "end")
 }
 
-func TestOnlyEventsEndWhenAnotherClusterKeepsAnswering(t *testing.T) {
-	events, other := fetcher{givesEvents: true}, refusal(ErrNewCluster, "restored")
-	longAgo := time.Now().Add(-otherClusterMax)
-	equal(t, events.hasLostCluster(other, longAgo), true)
-	equal(t, events.hasLostCluster(other, time.Time{}), false)
-	equal(t, events.hasLostCluster(refusal(ErrPeerUnreachable, "down"), longAgo), false)
-	equal(t, new(fetcher).hasLostCluster(other, longAgo), false)
+func TestAReadEndsWhenAnotherClusterKeepsAnswering(t *testing.T) {
+	other, longAgo := refusal(ErrNewCluster, "restored"), time.Now().Add(-otherClusterMax)
+	equal(t, hasLostCluster(other, longAgo), true)
+	equal(t, hasLostCluster(other, time.Time{}), false)
+	equal(t, hasLostCluster(refusal(ErrPeerUnreachable, "down"), longAgo), false)
 }

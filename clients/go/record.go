@@ -3,9 +3,9 @@ package seriatim
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -24,13 +24,18 @@ type Record[T any] struct {
 	Timestamp  time.Time   // When the broker has stored it. Count a step's deadlines from here.
 	Timer      *FiredTimer // The timer that has sent it, or nil.
 
-	// Missed counts the messages just before this one that retention or a deletion has removed.
-	// Only the read of one group sets it.
-	Missed uint64
+	mark    string // A part of a timer's id.
+	history string // Only in a read. See FetchResponse.history.
 }
 
 // Position gives the message's place in its group, for [FromAfter].
-func (r Record[T]) Position() Position { return Position{r.RouteEpoch, r.Sequence} }
+func (r Record[T]) Position() Position {
+	position := Position{RouteEpoch: r.RouteEpoch, Sequence: r.Sequence}
+	if r.history != "" {
+		position.origin = ":" + strconv.FormatInt(r.Timestamp.UnixMilli(), 10) + ":" + r.history
+	}
+	return position
+}
 
 // place sets the fields that come from the task.
 func (r *Record[T]) place(task *pb.Task, at int) {
@@ -48,9 +53,7 @@ func (r *Record[T]) fill(codec Codec[T], m *pb.Message) error {
 	if len(m.Headers) > 0 {
 		r.Headers = decodeHeaders(m.Headers)
 		r.Timer = firedTimer(r.Headers)
-		if r.Timer != nil {
-			keepTimerParts(r.Timer, timerParts(r.Headers, m.Value))
-		}
+		r.mark = r.markOf(r.Headers, m.Value)
 	}
 	var err error
 	r.Value, err = decode(codec, "message", m.Value)
@@ -58,26 +61,42 @@ func (r *Record[T]) fill(codec Codec[T], m *pb.Message) error {
 }
 
 // Position is a message's place in its group. A group that has ended begins at sequence 1 again, in
-// a higher route epoch.
+// a higher route epoch. Keep the whole value, or its text: the position of a message that you have
+// read also lets the node recognize a restore.
 type Position struct {
 	RouteEpoch uint64
 	Sequence   uint64
+
+	origin string // Empty, or the rest of the text, from its second colon on.
 }
 
-// String gives a text such as "5:17", for example as the id of a server-sent event.
+// String gives a text that begins like "5:17", for example as the id of a server-sent event.
 func (p Position) String() string {
-	return strconv.FormatUint(p.RouteEpoch, 10) + ":" + strconv.FormatUint(p.Sequence, 10)
+	return decimal(p.RouteEpoch) + ":" + decimal(p.Sequence) + p.origin
 }
 
 // ParsePosition reads the text of [Position.String].
 func ParsePosition(text string) (Position, error) {
-	epochText, sequenceText, _ := strings.Cut(text, ":")
-	epoch, epochErr := strconv.ParseUint(epochText, 10, 53)
-	sequence, sequenceErr := strconv.ParseUint(sequenceText, 10, 53)
-	if epochErr != nil || sequenceErr != nil {
+	isOfPartition, position, ok := parsePosition(text)
+	if !ok || isOfPartition {
 		return Position{}, refusal(ErrInvalidArgument, "%.100q is not a position such as 5:17", text)
 	}
-	return Position{epoch, sequence}, nil
+	return position, nil
+}
+
+var positionPattern = regexp.MustCompile(`^(p?)(\d{1,16}):(\d{1,16})(:(\d{1,16})(?::[0-9a-f]{1,32})?)?$`)
+
+// parsePosition also reads the position of a partition. Its two numbers are the partition and the
+// next offset.
+func parsePosition(text string) (isOfPartition bool, position Position, ok bool) {
+	parts := positionPattern.FindStringSubmatch(text)
+	if parts == nil {
+		return false, Position{}, false
+	}
+	first, _ := strconv.ParseUint(parts[2], 10, 64)
+	second, _ := strconv.ParseUint(parts[3], 10, 64)
+	stamp, _ := strconv.ParseUint(parts[5], 10, 64) // A missing time stamp gives 0.
+	return parts[1] == "p", Position{first, second, parts[4]}, max(first, second, stamp) <= wireNumberMax
 }
 
 // MarshalText gives the text of [Position.String].

@@ -76,7 +76,7 @@ func (r *replyWaits) check(ctx context.Context) error {
 	if r.isChecked() {
 		return nil
 	}
-	ctx, cancel := withDefaultTimeout(withoutMetadata(ctx))
+	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	if !r.checkMu.lock(ctx) {
 		return contextError(ctx, NotApplied, "no node has answered before the send")
@@ -243,6 +243,11 @@ func (r *replyWaits) answer(w *replyWait, answer *pb.CallAnswer) bool {
 	if answer.Code != "" {
 		err := &Error{Code: Code(answer.Code), Outcome: Unknown, Message: answer.Message, answer: answer}
 		return r.refuse(w, err)
+	}
+	if answer.Refused {
+		const message = "the step has refused the call; ReplyError.Refusal says why"
+		w.answer <- replyAnswer{err: &Error{Code: ErrRefused, Outcome: Unknown, Message: message, answer: answer}}
+		return true
 	}
 	w.answer <- replyAnswer{reply: answer.Reply}
 	return true

@@ -36,11 +36,12 @@ func newSecurity(config Config, options clientOptions, log *slog.Logger) (*secur
 	} else if config.TLS != nil {
 		s.transport = credentials.NewTLS(config.TLS)
 	}
-	if token := strings.TrimSpace(config.Token); token != "" {
+	if config.Token != "" {
+		token := strings.TrimSpace(config.Token)
 		if s.rotates {
 			return nil, refusal(ErrInvalidArgument, "give a token or a token source, not both")
 		}
-		if !isPrintable(token) {
+		if token == "" || !isPrintable(token) {
 			return nil, refusal(ErrInvalidArgument, "a token has only printable ASCII")
 		}
 		s.tokenSource = func(context.Context) (string, error) { return token, nil }

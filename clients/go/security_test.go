@@ -85,7 +85,7 @@ func TestAWorkerTriesANewTokenOnceAfterItsOwnIsRevoked(t *testing.T) {
 	n := startNode(t)
 	client := n.open(WithTokenSource(func(context.Context) (string, error) { return "t", nil }))
 	ended := errorInBackground(func() error {
-		return client.Work(t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })
+		return client.Work(t.Context(), anyWorker, func(context.Context, *Task) error { return nil })
 	})
 	s := receive(t, n.streams)
 	s.heartbeat()

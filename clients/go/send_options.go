@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 
@@ -19,6 +20,7 @@ type sendOptions struct {
 	timers      []*pb.TimerChange
 	timersOnly  bool
 	independent bool
+	ordered     bool
 	invalid     error // Why an option can't be used.
 }
 
@@ -28,7 +30,11 @@ func (o *sendOptions) ownRun() bool { return o.expected != 0 || o.timers != nil 
 // ExpectSequence stores all messages of a send if their group has exactly n before them, else none.
 // The messages must be of one group.
 func ExpectSequence(n uint64) SendOption {
-	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
+	expected := min(n, neverSequence) + 1
+	return func(f *Future) {
+		f.refuseIf(f.expected != 0 && f.expected != expected, "two expected sequences")
+		f.expected = expected
+	}
 }
 
 // WithID names a send to one group, with 1 to 256 bytes of UTF-8. For the topic's IDWindow, a
@@ -39,15 +45,36 @@ func WithID(id string) SendOption {
 		if !validName(id) {
 			f.invalid = refusal(ErrInvalidArgument, "the id %.300q is not 1 to 256 bytes of UTF-8", id)
 		}
+		f.refuseIf(f.id != "" && f.id != id, "two ids")
 		f.id = id
 	}
 }
 
-// Independent gives a send or a call no order with the others that are pending. It fails alone,
-// halts nothing, and is sent even if its group is halted. Use it in a server, where the requests of
-// strangers share a group. The messages of the send itself keep their order.
+// Independent gives a send no order with the others that are pending. It fails alone, halts
+// nothing, and is sent even if its group is halted. Use it in a server, where the requests of
+// strangers share a group. The messages of the send itself keep their order. A call is independent
+// without this option.
 func Independent() SendOption {
-	return func(f *Future) { f.independent = true }
+	return func(f *Future) {
+		f.refuseIf(f.ordered, "Ordered and Independent")
+		f.independent = true
+	}
+}
+
+// Ordered lets a call keep its order with the pending sends and ordered calls of its group, as a
+// send does. If one of them is not applied, those behind it fail with [ErrEarlierFailed].
+func Ordered() SendOption {
+	return func(f *Future) {
+		f.refuseIf(f.independent, "Ordered and Independent")
+		f.ordered = true
+	}
+}
+
+// refuseIf fails a send whose options contradict each other.
+func (o *sendOptions) refuseIf(contradicts bool, what string) {
+	if contradicts {
+		o.invalid = refusal(ErrInvalidArgument, "a send can't have %s", what)
+	}
 }
 
 // hasIndependent is for a send that has failed before it got a future.
@@ -64,7 +91,10 @@ func hasIndependent(options []SendOption) bool {
 // WithKey gives a key to each message of the send that has none. The key is for the application,
 // and affects neither the order nor the partition.
 func WithKey(key []byte) SendOption {
-	return func(f *Future) { f.key = key }
+	return func(f *Future) {
+		f.refuseIf(f.key != nil && !bytes.Equal(f.key, key), "two keys")
+		f.key = key
+	}
 }
 
 // WithHeaders adds headers to each message of the send. A message's own headers take precedence.
@@ -87,13 +117,6 @@ func WithTimerCancel(name string) SendOption {
 // message that has only its group. [Topic.Schedule] and [Topic.CancelTimer] do this for you.
 func TimersOnly() SendOption {
 	return func(f *Future) { f.timersOnly = true }
-}
-
-// Timers changes timers in one commit with the messages of a send, which must be of one group.
-//
-// Deprecated: Use [Topic.WithTimer] and [WithTimerCancel], which need no protobuf types.
-func Timers(changes ...*pb.TimerChange) SendOption {
-	return func(f *Future) { f.timers = append(f.timers, changes...) }
 }
 
 // decorate gives the messages with the key and the headers of the options.

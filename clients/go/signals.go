@@ -25,33 +25,28 @@ func Park(reason error) error {
 	return rejection{error: cmp.Or(reason, errors.New("parked")), parks: true}
 }
 
-// Postpone is a handler's error that delays the group, by at most a day, and counts no failure. It
-// may be wrapped or joined with other errors. [Reject] and [Park] win against it.
+// Postpone is a handler's error that delays the group, by at most a day. It counts no failure, and
+// leaves the message's earlier failures as they are. All messages of a step wait together. It may
+// be wrapped or joined with other errors. [Reject] and [Park] win against it.
 type Postpone time.Duration
 
 // Error names the delay.
 func (p Postpone) Error() string { return "postponed for " + time.Duration(p).String() }
 
-// KeepFailures gives a postponement that leaves the message's failures as they are, where a plain
-// one forgets them. Use it if the handler has not tried, for example behind a circuit breaker.
-// A node of an earlier release forgets them anyway, and the worker then warns once.
-func (p Postpone) KeepFailures() error { return keptFailures{p} }
+// KeepFailures gives the postponement itself, since that keeps the message's failures.
+func (p Postpone) KeepFailures() error { return p }
 
-// keptFailures wraps a Postpone.
-type keptFailures struct{ error }
+// Whole gives the postponement itself, since that delays all messages of a step.
+func (p Postpone) Whole() error { return p }
 
-func (k keptFailures) Unwrap() error { return k.error }
+// ForgetFailures gives a postponement after which the message has no failures. Use it if the
+// handler has made progress with the message.
+func (p Postpone) ForgetFailures() error { return forgottenFailures{p} }
 
-// Whole gives a postponement for all messages of a step: they wait for the delay, and can then come
-// in one batch. After a plain one, they come again at once, one by one. A node of an earlier
-// release ignores it, and the worker then warns once. To keep the failures too, return
-// errors.Join(p.Whole(), p.KeepFailures()).
-func (p Postpone) Whole() error { return wholeStep{p} }
+// forgottenFailures wraps a Postpone.
+type forgottenFailures struct{ error }
 
-// wholeStep wraps a Postpone.
-type wholeStep struct{ error }
-
-func (w wholeStep) Unwrap() error { return w.error }
+func (f forgottenFailures) Unwrap() error { return f.error }
 
 // postponement finds a Postpone in an error. A pointer to one is an error too.
 func postponement(err error) (time.Duration, bool) {

@@ -26,8 +26,8 @@ func TestAnAttemptAtASilentNodeEndsWithoutADeadline(t *testing.T) {
 	n.createTopic = func(context.Context) error { return nil }
 	client := n.client(frozenEndpoint(t))
 	create := func(ctx context.Context, l *link) error {
-		return l.Invoke(ctx, pb.Broker_CreateTopic_FullMethodName, &pb.CreateTopicRequest{},
-			&pb.CreateTopicResponse{})
+		return l.Invoke(ctx, pb.Broker_DeclareTopic_FullMethodName, &pb.DeclareTopicRequest{},
+			&pb.DeclareTopicResponse{})
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), hangTime)
 	defer cancel()
@@ -38,7 +38,7 @@ func TestAnAttemptAtASilentNodeEndsWithoutADeadline(t *testing.T) {
 
 func TestAWorkerLeavesASilentNode(t *testing.T) {
 	n := startNode(t)
-	go n.client(frozenEndpoint(t)).Work(t.Context(), WorkerConfig{}, func(context.Context, *Task) error {
+	go n.client(frozenEndpoint(t)).Work(t.Context(), anyWorker, func(context.Context, *Task) error {
 		return nil
 	})
 	receive(t, n.streams)
@@ -101,7 +101,7 @@ func TestAProbeOutlivesItsCheck(t *testing.T) {
 func TestAnyAnswerOfTheNodeDropsTheVerdict(t *testing.T) {
 	n := startNode(t)
 	client := n.client()
-	go client.Work(t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })
+	go client.Work(t.Context(), anyWorker, func(context.Context, *Task) error { return nil })
 	stream := receive(t, n.streams)
 	silence, other, probed := client.silence, "other:1", make(chan bool)
 	silence.mu.Lock()

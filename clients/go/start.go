@@ -1,8 +1,7 @@
 package seriatim
 
 import (
-	"regexp"
-	"strconv"
+	"fmt"
 	"time"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
@@ -11,11 +10,10 @@ import (
 
 // StartPosition says where a read or a subscription begins. Its zero value is [FromStart].
 type StartPosition struct {
-	kind     startKind
-	time     time.Time
-	position Position
-	number   uint64 // An offset, or a number of messages.
-	text     string // Of FromPosition.
+	kind   startKind
+	time   time.Time
+	number uint64 // An offset, or a number of messages.
+	text   string // A position, or what is malformed.
 }
 
 type startKind int
@@ -48,13 +46,9 @@ func FromTime(t time.Time) StartPosition {
 // FromOffset begins at this offset of each partition. A read must name its partitions.
 func FromOffset(offset uint64) StartPosition { return StartPosition{kind: startOffset, number: offset} }
 
-// FromAfter begins after a message of the group that is read. If the group has ended and begun
-// again since then, the read begins at its first message.
-func FromAfter(position Position) StartPosition {
-	return StartPosition{kind: startAfter, position: position}
-}
-
-var positionPattern = regexp.MustCompile(`^(p?)(\d{1,16}):(\d{1,16})(?::(\d{1,16})(?::[0-9a-f]{1,32})?)?$`)
+// FromAfter begins after a message of the group that is read. If the stored messages don't continue
+// there, the read reports a reset.
+func FromAfter(position Position) StartPosition { return FromPosition(position.String()) }
 
 // FromPosition begins after the Position of a [ReadEvent], or the text of a [Position]. An empty
 // text means [FromStart]. A read without a Group must name the event's partition, and no other. A
@@ -63,49 +57,47 @@ func FromPosition(text string) StartPosition {
 	if text == "" {
 		return FromStart()
 	}
-	parts := positionPattern.FindStringSubmatch(text)
-	if parts == nil {
-		return StartPosition{kind: startMalformed, text: text}
-	}
-	var numbers [3]uint64
-	for i := range numbers {
-		numbers[i], _ = strconv.ParseUint(parts[2+i], 10, 64) // A missing time stamp gives 0.
-	}
-	start := FromStart()
-	switch {
-	case max(numbers[0], numbers[1], numbers[2]) > wireNumberMax:
+	start := StartPosition{text: text}
+	switch isOfPartition, position, ok := parsePosition(text); {
+	case !ok:
 		start.kind = startMalformed
-	case parts[1] == "p":
-		start = FromOffset(numbers[1])
-	case numbers[0] > 0 || numbers[1] > 0:
-		start = FromAfter(Position{numbers[0], numbers[1]})
+	case isOfPartition:
+		start.kind = startOffset
+	case position.RouteEpoch > 0 || position.Sequence > 0:
+		start.kind = startAfter
 	}
-	start.text = text
 	return start
 }
 
 // FromLast begins with the newest messages of the group that is read, at most count.
 func FromLast(count int) StartPosition {
-	if count <= 0 {
+	switch {
+	case count < 0:
+		return StartPosition{kind: startMalformed, text: fmt.Sprintf("FromLast(%d)", count)}
+	case count == 0:
 		return FromEnd()
 	}
 	return StartPosition{kind: startLast, number: min(uint64(count), wireNumberMax)}
 }
 
+// takesWhatIsStored tells whether messages that were removed before the read are no gap.
+func (s StartPosition) takesWhatIsStored() bool {
+	return s.kind == startEarliest || s.kind == startTime || s.kind == startLast
+}
+
 func (s StartPosition) applyToFetch(request *pb.FetchRequest) {
-	switch s.kind {
-	case startEarliest:
+	switch {
+	case s.text != "":
+		request.Position = s.text
+	case s.kind == startEarliest:
 		request.From = pb.FetchFrom_FETCH_FROM_EARLIEST
-	case startLatest:
+	case s.kind == startLatest:
 		request.From = pb.FetchFrom_FETCH_FROM_LATEST
-	case startTime:
+	case s.kind == startTime:
 		request.From, request.TimeMs = pb.FetchFrom_FETCH_FROM_TIME, uint64(s.time.UnixMilli())
-	case startOffset:
+	case s.kind == startOffset:
 		request.From, request.Offset = pb.FetchFrom_FETCH_FROM_OFFSET, s.number
-	case startAfter:
-		request.From = pb.FetchFrom_FETCH_FROM_AFTER_SEQUENCE
-		request.RouteEpoch, request.AfterSequence = s.position.RouteEpoch, s.position.Sequence
-	case startLast:
+	case s.kind == startLast:
 		request.From, request.LastMessages = pb.FetchFrom_FETCH_FROM_LAST_MESSAGES, s.number
 	}
 }
@@ -123,7 +115,7 @@ func (s StartPosition) applyToSubscription(request *seriatimadmin.CreateSubscrip
 		request.Start, request.StartTime = seriatimadmin.SubscriptionStartTime, s.time
 	case startOffset:
 		request.Start, request.StartOffset = seriatimadmin.SubscriptionStartOffset, s.number
-	case startAfter, startLast:
+	case startLast:
 		return refusal(ErrInvalidArgument, "only the read of one group can begin there")
 	}
 	return nil

@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"slices"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -126,6 +127,7 @@ type EmitOptions struct {
 // EmitWith is [Topic.Emit] for a message with a key or headers.
 func (t *Topic[T]) EmitWith(step Emitter, group string, value T, options EmitOptions) {
 	data, err := encode(t.codec, "emitted value", value)
+	err = cmp.Or(t.checkName(), err)
 	step.emit(t.name, Message{Group: group, Key: options.Key, Value: data, Headers: options.Headers}, err)
 }
 

@@ -2,7 +2,6 @@ package seriatim
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -10,21 +9,21 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-func TestAStepIsPostponedAsAWholeOnlyIfTheNodeCan(t *testing.T) {
+func TestAStepIsPostponedAsAWholeOrFails(t *testing.T) {
 	n := startNode(t)
 	w, s := startWorker(n, WorkerConfig{MessagesPerTask: 2})
-	delay := Postpone(time.Second)
-	for id, can := range []bool{true, false, false} {
+	postpone := func(id uint64, can bool) {
 		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{{
-			Id: uint64(id + 1), Messages: []*pb.Message{{}, {}},
-			CanPark: true, CanKeepFailures: true, CanPostponeWhole: can,
+			Id: id, Messages: []*pb.Message{{}, {}}, CanPark: true, CanKeepFailures: true, CanPostponeWhole: can,
 		}}}))
-		receive(t, w.calls).end <- func() error { return errors.Join(delay.Whole(), delay.KeepFailures()) }
-		r := s.ends("POSTPONED 0")
-		equal(t, []bool{r.PostponesWhole, r.KeepsFailures}, []bool{can, true})
+		receive(t, w.calls).end <- func() error { return Postpone(time.Second) }
 	}
-	n.logged("can't postpone a whole step")
-	equal(t, len(n.log), 0)
+	postpone(1, true)
+	r := s.ends("POSTPONED 0")
+	equal(t, r.PostponesWhole && r.KeepsFailures, true)
+	postpone(2, false)
+	equal(t, s.ends("FAILED 0").PostponesWhole, false)
+	n.logged("UNSUPPORTED")
 }
 
 func TestASharedTimerIsSharedOrFailsTheStep(t *testing.T) {

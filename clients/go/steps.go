@@ -21,7 +21,7 @@ type Steps[T, S, R any] struct {
 // NewSteps gives the handle of a subscription with steps. It makes no call; [Steps.Create] creates
 // the subscription. If you need no states or no replies, pass [None] as their codec.
 func NewSteps[T, S, R any](topic *Topic[T], name string, states Codec[S], replies Codec[R]) *Steps[T, S, R] {
-	s := &Steps[T, S, R]{subscription: subscription[T]{topic, name}}
+	s := &Steps[T, S, R]{subscription: subscription[T]{topic: topic, name: name, hasSteps: true}}
 	s.states, s.replies = withLog(states, s.valueLog()), withLog(replies, s.valueLog())
 	return s
 }
@@ -47,19 +47,6 @@ func (s *Steps[T, S, R]) KeepUnknownFields() *Steps[T, S, R] {
 	keeping := *s
 	keeping.keepsUnknownFields = true
 	return &keeping
-}
-
-// Create creates the subscription with steps. A subscription that exists stays as it is, and the
-// client logs a warning if its settings differ.
-func (s *Steps[T, S, R]) Create(ctx context.Context, config SubscriptionConfig) error {
-	return s.CreateWith(ctx, config)
-}
-
-// CreateWith is like [Steps.Create], and takes options such as [WithRetryFor].
-func (s *Steps[T, S, R]) CreateWith(
-	ctx context.Context, config SubscriptionConfig, options ...SubscriptionOption,
-) error {
-	return s.create(ctx, config, true, options)
 }
 
 // Worker is like [Subscription.Worker]. The step takes effect if the handler returns nil. A group
@@ -167,6 +154,9 @@ type StateCorrection[S any] struct {
 func (s *Steps[T, S, R]) CorrectState(
 	ctx context.Context, group string, correction StateCorrection[S],
 ) error {
+	if correction.Clear && !isZero(correction.State) {
+		return refusal(ErrInvalidArgument, "a correction has a State or Clear, not both")
+	}
 	request := seriatimadmin.SetStateRequest{
 		Topic:        s.topic.name,
 		Name:         s.name,

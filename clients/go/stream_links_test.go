@@ -19,16 +19,16 @@ func startWorkers(n *fakeNode, token string, count int) []int {
 	if token == "" {
 		client.security.tokenSource = nil
 	}
-	must(n.t, client.CreateTopic(n.t.Context(), &pb.CreateTopicRequest{}))
+	must(n.t, createTopic(n.t.Context(), client))
 	for range count {
-		go client.Work(n.t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })
+		go client.Work(n.t.Context(), anyWorker, func(context.Context, *Task) error { return nil })
 	}
 	for range count {
 		s := receive(n.t, n.streams)
 		must(n.t, s.Send(&pb.WorkResponse{ExtraWaitMs: uint32(hangTime.Milliseconds())}))
 		workers[connectionOf(s.Context())]++
 	}
-	must(n.t, client.CreateTopic(n.t.Context(), &pb.CreateTopicRequest{}))
+	must(n.t, createTopic(n.t.Context(), client))
 	return slices.Sorted(maps.Values(workers))
 }
 

@@ -1,9 +1,6 @@
 package seriatim
 
-import (
-	"cmp"
-	"context"
-)
+import "context"
 
 // Subscription is the handle of a subscription without steps. For one with steps, see [NewSteps].
 type Subscription[T any] struct {
@@ -12,8 +9,9 @@ type Subscription[T any] struct {
 
 // subscription has what Subscription and Steps share.
 type subscription[T any] struct {
-	topic *Topic[T]
-	name  string
+	topic    *Topic[T]
+	name     string
+	hasSteps bool
 }
 
 // Delivery is a message that a handler gets.
@@ -38,23 +36,17 @@ type Batch[T any] struct {
 // Subscription gives the handle of a subscription. It makes no call; [Subscription.Create] creates
 // the subscription.
 func (t *Topic[T]) Subscription(name string) *Subscription[T] {
-	return &Subscription[T]{subscription[T]{t, name}}
+	return &Subscription[T]{subscription[T]{topic: t, name: name}}
 }
 
 // Name gives the subscription's name.
 func (s *subscription[T]) Name() string { return s.name }
 
-// Create creates the subscription. A subscription that exists stays as it is, and the client logs a
-// warning if its settings differ.
-func (s *Subscription[T]) Create(ctx context.Context, config SubscriptionConfig) error {
-	return s.CreateWith(ctx, config)
-}
-
-// CreateWith is like [Subscription.Create], and takes options such as [WithRetryFor].
-func (s *Subscription[T]) CreateWith(
-	ctx context.Context, config SubscriptionConfig, options ...SubscriptionOption,
-) error {
-	return s.create(ctx, config, false, options)
+func (s *subscription[T]) checkNames() error {
+	if s.name == "" {
+		return refusal(ErrInvalidArgument, "the subscription has no name")
+	}
+	return s.topic.checkName()
 }
 
 // Worker gives a worker that calls the handler for one message at a time in each group. Run it with
@@ -118,8 +110,6 @@ func (s *subscription[T]) newWorker(
 		MessagesPerTask: toCount(size),
 		TaskTimeout:     options.TaskTimeout,
 	}, options.StopTimeout, invoke)
-	w.invalid = cmp.Or(w.invalid,
-		checkUnit("TaskTimeout", options.TaskTimeout), checkUnit("StopTimeout", options.StopTimeout))
 	if !hasHandler || size < 1 || size > workerCountMax ||
 		options.Concurrency < 0 || options.Concurrency > workerCountMax {
 		w.invalid = refusal(ErrInvalidArgument,

@@ -3,12 +3,14 @@ package seriatim
 import (
 	"context"
 	"iter"
+	"reflect"
 	"time"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
 )
 
-// SubscriptionConfig has the settings of a new subscription. Zero means the default.
+// SubscriptionConfig has the settings of a subscription. Zero means the default for a new
+// subscription, and any value for one that exists; but Create always compares From.
 type SubscriptionConfig struct {
 	// From is [FromStart], [FromEnd], [FromTime] or [FromOffset]. Default: the start.
 	From StartPosition
@@ -36,9 +38,12 @@ type SubscriptionConfig struct {
 	// TimersInOrder is only for steps. A handler then gets its timer before each message that was
 	// stored after the due time, also in a backlog.
 	TimersInOrder bool
+
+	// Report is optional. It gets what the call has done, and how an existing subscription differs.
+	Report *DeclarationReport
 }
 
-// SubscriptionOption is a further setting, for [Subscription.CreateWith] and [Steps.CreateWith].
+// SubscriptionOption is a further setting, for CreateWith and Ensure.
 type SubscriptionOption func(*seriatimadmin.CreateSubscriptionRequest)
 
 // Forever lets [WithRetryFor] retry without an end.
@@ -56,7 +61,7 @@ type Resolution[T any] struct {
 	Replacement T // Only for ResolveReplace.
 
 	// HeadSequence is the head that you have seen. If the group has another one, the call fails
-	// with [ErrHeadChanged]. With 0, the group must be parked.
+	// with [ErrHeadChanged]. Only a retry, or a parked group, needs none.
 	HeadSequence uint64
 
 	// AnyWaiting also allows a group that is paused, postponed or blocked.
@@ -78,11 +83,38 @@ const (
 
 func (s *subscription[T]) admin() *seriatimadmin.Client { return s.topic.client.admin }
 
-func (s *subscription[T]) create(
-	ctx context.Context, config SubscriptionConfig, steps bool, options []SubscriptionOption,
+// Create creates the subscription, and leaves one that exists as it is, apart from adding to its
+// EmitsTo. It fails with [ErrSubscriptionExists] if that one has another start, differs in having
+// steps, or puts messages at risk that your settings protect. The config's Report gets all other
+// differences.
+func (s *subscription[T]) Create(ctx context.Context, config SubscriptionConfig) error {
+	return s.CreateWith(ctx, config)
+}
+
+// CreateWith is like Create, and takes options such as [WithRetryFor].
+func (s *subscription[T]) CreateWith(
+	ctx context.Context, config SubscriptionConfig, options ...SubscriptionOption,
 ) error {
+	_, err := s.declare(ctx, config, options, false)
+	return err
+}
+
+// Ensure creates the subscription, or raises its settings to those that you have given. It lowers
+// none, and reports what it has changed and what it has left. From is only for a new subscription.
+func (s *subscription[T]) Ensure(
+	ctx context.Context, config SubscriptionConfig, options ...SubscriptionOption,
+) (*DeclarationReport, error) {
+	return s.declare(ctx, config, options, true)
+}
+
+func (s *subscription[T]) declare(
+	ctx context.Context, config SubscriptionConfig, options []SubscriptionOption, ensure bool,
+) (*DeclarationReport, error) {
 	if config.MaxDeliveries < 0 {
-		return refusal(ErrInvalidArgument, "MaxDeliveries is negative")
+		return nil, refusal(ErrInvalidArgument, "MaxDeliveries is negative")
+	}
+	if !s.hasSteps && (len(config.EmitsTo) > 0 || config.TimersInOrder) {
+		return nil, refusal(ErrInvalidArgument, "EmitsTo and TimersInOrder need a handle from NewSteps")
 	}
 	request := seriatimadmin.CreateSubscriptionRequest{
 		Topic:           s.topic.name,
@@ -93,7 +125,7 @@ func (s *subscription[T]) create(
 		RetainUnread:    config.RetainUnread,
 		Backoff:         config.Backoff,
 		BackoffMax:      config.BackoffMax,
-		Steps:           steps,
+		Steps:           s.hasSteps,
 		EmitsTo:         config.EmitsTo,
 		TimersInOrder:   config.TimersInOrder,
 	}
@@ -101,17 +133,21 @@ func (s *subscription[T]) create(
 		request.PoisonPolicy = seriatimadmin.PoisonPolicySkip
 	}
 	if err := config.From.applyToSubscription(&request); err != nil {
-		return err
+		return nil, err
 	}
 	for _, option := range options {
+		if option == nil {
+			return nil, refusal(ErrInvalidArgument, "an option of the subscription is nil")
+		}
 		option(&request)
 	}
-	response, err := s.admin().CreateSubscription(ctx, request)
-	if err == nil && response.Hint != "" {
-		s.topic.client.log.Warn("seriatim: the subscription exists with other settings",
-			"topic", s.topic.name, "subscription", s.name, "hint", response.Hint)
+	response, err := s.admin().DeclareSubscription(ctx, seriatimadmin.DeclareSubscriptionRequest{
+		Subscription: &request, Named: []string{"steps"}, Ensure: ensure,
+	})
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return copyReport(response.Report, config.Report), nil
 }
 
 // Describe gives the subscription's settings, and the lag of each partition.
@@ -143,14 +179,13 @@ func (s *subscription[T]) ParkedGroups(ctx context.Context) iter.Seq2[ParkedGrou
 	})
 }
 
-// WaitingGroups lists the groups that are parked, paused, postponed or blocked, by name. The list
-// ends after an error.
+// WaitingGroups lists the groups that are parked, paused, postponed, blocked or retrying, by name.
+// Each has its Kind. The list ends after an error.
 func (s *subscription[T]) WaitingGroups(ctx context.Context) iter.Seq2[WaitingGroup, error] {
 	return s.waitingGroups(ctx, seriatimadmin.WaitKindUnspecified)
 }
 
-// RetryingGroups lists the groups whose head has failed and gets another attempt, by name. The list
-// ends after an error.
+// RetryingGroups lists only those waiting groups whose head has failed and gets another attempt.
 func (s *subscription[T]) RetryingGroups(ctx context.Context) iter.Seq2[WaitingGroup, error] {
 	return s.waitingGroups(ctx, seriatimadmin.WaitKindRetrying)
 }
@@ -185,24 +220,22 @@ func (s *subscription[T]) waitingGroups(
 	}
 }
 
-// Resolve lets a parked group go on.
-func (s *subscription[T]) Resolve(
-	ctx context.Context, group string, how Resolution[T],
-) (*GroupResolved, error) {
-	return s.resolve(ctx, group, how, false)
-}
-
-// ResolveRetrying is like Resolve, but the group may also be retrying. [ResolveRetry] then ends its
-// pause. The other actions need the HeadSequence, because such a group can go on by itself.
+// ResolveRetrying is another name for Resolve.
 func (s *subscription[T]) ResolveRetrying(
 	ctx context.Context, group string, how Resolution[T],
 ) (*GroupResolved, error) {
-	return s.resolve(ctx, group, how, true)
+	return s.Resolve(ctx, group, how)
 }
 
-func (s *subscription[T]) resolve(
-	ctx context.Context, group string, how Resolution[T], withRetrying bool,
+// Resolve lets a parked or retrying group go on. [ResolveRetry] ends the pause of a retrying group.
+// The other actions need its HeadSequence, because such a group can go on by itself. The empty
+// group stands for the messages without a group, as in the lists.
+func (s *subscription[T]) Resolve(
+	ctx context.Context, group string, how Resolution[T],
 ) (*GroupResolved, error) {
+	if how.Action != ResolveReplace && !isZero(how.Replacement) {
+		return nil, refusal(ErrInvalidArgument, "only ResolveReplace takes a Replacement")
+	}
 	request := seriatimadmin.ResolveGroupRequest{
 		Topic:        s.topic.name,
 		Name:         s.name,
@@ -210,7 +243,6 @@ func (s *subscription[T]) resolve(
 		Resolution:   how.Action,
 		HeadSequence: how.HeadSequence,
 		AnyWaiting:   how.AnyWaiting,
-		WithRetrying: withRetrying,
 		Who:          how.Audit.Who,
 		Why:          how.Audit.Why,
 	}
@@ -223,6 +255,8 @@ func (s *subscription[T]) resolve(
 	}
 	return s.admin().ResolveGroup(ctx, request)
 }
+
+func isZero[T any](value T) bool { return reflect.ValueOf(&value).Elem().IsZero() }
 
 // Rewind delivers a group's messages again from this sequence on, and gives their number.
 func (s *Subscription[T]) Rewind(

@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -13,6 +14,18 @@ type WorkerConfig struct {
 	Topic, Subscription, Name    string        // The worker's name is for people. Default: random.
 	Concurrency, MessagesPerTask uint32        // Each up to 1,024. Default: 1.
 	TaskTimeout                  time.Duration // After it, a task fails and is lost. Default: none.
+}
+
+func (c WorkerConfig) check(stopTimeout time.Duration) error {
+	switch {
+	case c.Topic == "" || c.Subscription == "":
+		return refusal(ErrInvalidArgument, "a worker needs a topic and a subscription")
+	case c.Concurrency > workerCountMax || c.MessagesPerTask > workerCountMax:
+		return refusal(ErrInvalidArgument, "Concurrency or MessagesPerTask is over 1,024")
+	case c.TaskTimeout < 0 || c.TaskTimeout > taskTimeoutMax || stopTimeout < 0:
+		return refusal(ErrInvalidArgument, "a timeout is negative, or TaskTimeout is over 1,000 hours")
+	}
+	return cmp.Or(checkUnit("TaskTimeout", c.TaskTimeout), checkUnit("StopTimeout", stopTimeout))
 }
 
 // Handler handles one task. After an error or a panic, the message comes again; but see [Reject].
@@ -46,7 +59,6 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 		defer func() { in.done, in.effects = task.Done, task.Effects }() // Also after a panic.
 		return handler(ctx, task)
 	})
-	w.passesMetadata = true
 	return w.Run(ctx)
 }
 

@@ -9,7 +9,12 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-var cancelOnly = Timers(&pb.TimerChange{Name: "x", Cancel: true, TimersOnly: true})
+// withChanges gives a send timer changes that the client has not checked.
+func withChanges(changes ...*pb.TimerChange) SendOption {
+	return func(f *Future) { f.timers = append(f.timers, changes...) }
+}
+
+var cancelOnly = []SendOption{WithTimerCancel("x"), TimersOnly()}
 
 func TestASendWithTimersHasItsOwnRunAndARetryRepeatsIt(t *testing.T) {
 	n := startNode(t)
@@ -17,11 +22,11 @@ func TestASendWithTimersHasItsOwnRunAndARetryRepeatsIt(t *testing.T) {
 	send(t, p, "a1")
 	first := n.expect("a1")
 	send(t, p, "a2")
-	_, err := p.Send("t", messages("a3", "a4"), Timers(
+	_, err := p.Send("t", messages("a3", "a4"), withChanges(
 		&pb.TimerChange{Name: "x", AfterMs: 1,
 			Message: &pb.Message{Value: value}}, &pb.TimerChange{Name: "y", Cancel: true}))
 	must(t, err)
-	_, err = p.Send("t", []Message{{Group: "a"}}, cancelOnly)
+	_, err = p.Send("t", []Message{{Group: "a"}}, cancelOnly...)
 	must(t, err)
 	last := send(t, p, "a5")
 	value[0] = 'g'
@@ -50,10 +55,10 @@ func TestASendWithTimersHasItsOwnRunAndARetryRepeatsIt(t *testing.T) {
 
 func TestASendWithTimersHasOneGroupAndCountsTheirBytes(t *testing.T) {
 	p := startNode(t).producer(ProducerConfig{BufferBytesMax: 1000})
-	_, err := p.Send("t", messages("a", "b"), cancelOnly)
+	_, err := p.Send("t", messages("a", "b"), cancelOnly...)
 	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
 	_, err = p.Send("t", messages("a"),
-		Timers(&pb.TimerChange{Message: &pb.Message{Value: make([]byte, 1000)}}))
+		withChanges(&pb.TimerChange{Message: &pb.Message{Value: make([]byte, 1000)}}))
 	failsWith(t, err, "BATCH_TOO_LARGE", NotApplied)
 }
 
@@ -65,7 +70,7 @@ func TestATimerNameThatIsNotUTF8FailsOnlyItsGroup(t *testing.T) {
 		send(t, p, value)
 		busy = append(busy, n.expect(value))
 	}
-	bad, err := p.Send("t", messages("a"), Timers(&pb.TimerChange{Name: "\xff"}))
+	bad, err := p.Send("t", messages("a"), withChanges(&pb.TimerChange{Name: "\xff"}))
 	must(t, err)
 	good := send(t, p, "b")
 	for _, call := range busy {
@@ -93,7 +98,7 @@ func TestAnUnsupportedRunDoesNotFailTheOtherGroupsOfItsRequest(t *testing.T) {
 func TestTheRetryOfAPlaceholderIsLateEvenWithoutRetention(t *testing.T) {
 	n := startNode(t)
 	p := n.producer(ProducerConfig{})
-	_, err := p.Send("t", []Message{{Group: "a"}}, cancelOnly)
+	_, err := p.Send("t", []Message{{Group: "a"}}, cancelOnly...)
 	must(t, err)
 	lost := n.expect("")
 	backdate(p, 5*time.Minute)

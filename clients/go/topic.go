@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
 	"slices"
 )
@@ -12,6 +13,7 @@ type Topic[T any] struct {
 	name     string
 	codec    Codec[T]
 	producer *Producer // Nil: the client's shared producer.
+	invalid  error     // Why the handle can't send.
 }
 
 // NewTopic gives the handle of a topic. It makes no call; [Topic.Create] creates the topic.
@@ -22,10 +24,21 @@ func NewTopic[T any](client *Client, name string, codec Codec[T]) *Topic[T] {
 // Name gives the topic's name.
 func (t *Topic[T]) Name() string { return t.name }
 
+func (t *Topic[T]) checkName() error {
+	if t.name == "" {
+		return refusal(ErrInvalidArgument, "the topic has no name")
+	}
+	return nil
+}
+
 // Via gives a handle that sends with this producer, for example a named one. By default, all topics
 // of a client share one producer. Only the sends of one producer keep their order.
 func (t *Topic[T]) Via(producer *Producer) *Topic[T] {
-	return &Topic[T]{client: t.client, name: t.name, codec: t.codec, producer: producer}
+	via := &Topic[T]{client: t.client, name: t.name, codec: t.codec, producer: producer}
+	if producer == nil {
+		via.invalid = refusal(ErrInvalidArgument, "the producer of Via is nil")
+	}
+	return via
 }
 
 // Send stores one message, and waits until it is stored. If the context ends first, the error's
@@ -54,7 +67,7 @@ func (t *Topic[T]) SendBatch(
 
 // Enqueue gives a message its place in its group, and does not wait until it is stored. It waits
 // while the buffer is full: see [Producer.Enqueue]. The client's first send also waits for a node's
-// limits. You may drop the future, because [Topic.Flush] and [Client.Shutdown] report the sends
+// limits. You may drop the future, because [Topic.Flush] and [Client.Close] report the sends
 // that have failed.
 func (t *Topic[T]) Enqueue(
 	ctx context.Context, group string, value T, options ...SendOption,
@@ -72,6 +85,9 @@ func (t *Topic[T]) EnqueueBatch(
 // Flush is [Producer.Flush] for the sends to this topic, so it neither reports nor hides the losses
 // of other topics.
 func (t *Topic[T]) Flush(ctx context.Context) error {
+	if err := cmp.Or(t.invalid, t.checkName()); err != nil {
+		return err
+	}
 	producer := t.existingProducer()
 	if producer == nil {
 		return nil
@@ -162,6 +178,9 @@ func (t *Topic[T]) changeTimer(
 func (t *Topic[T]) submit(
 	ctx context.Context, form sendForm, messages []Message, options []SendOption,
 ) (*Future, error) {
+	if t.invalid != nil {
+		return nil, t.invalid
+	}
 	producer := t.producer
 	if producer == nil {
 		var err error

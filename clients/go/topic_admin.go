@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"math"
@@ -15,6 +16,8 @@ type (
 	TopicInfo = seriatimadmin.TopicInfo
 	// TopicDescription has a topic's settings and partitions.
 	TopicDescription = seriatimadmin.DescribeTopicResponse
+	// DeclarationReport says what Create or Ensure has created, changed and left as it was.
+	DeclarationReport = seriatimadmin.DeclarationReport
 	// GroupInfo says where a group is, and what its last sequence is.
 	GroupInfo = seriatimadmin.Route
 	// GroupDeletion says what the deletion of a group has found: Existed, and LastSequence.
@@ -29,7 +32,7 @@ type (
 	GroupExplanation = seriatimadmin.ExplainGroupResponse
 	// ParkedGroup is a group that waits for an operator.
 	ParkedGroup = seriatimadmin.ParkedGroup
-	// WaitingGroup is a group that is parked, paused, postponed or blocked.
+	// WaitingGroup is a group that is parked, paused, postponed, blocked or retrying.
 	WaitingGroup = seriatimadmin.WaitingGroup
 	// GroupResolved counts the messages that a resolution has settled, and those that still wait.
 	GroupResolved = seriatimadmin.ResolveGroupResponse
@@ -38,7 +41,8 @@ type (
 // pageSize is the longest page of a list that a node gives.
 const pageSize = 1000
 
-// TopicConfig has the settings of a new topic. Zero means the default.
+// TopicConfig has the settings of a topic. Zero means the default for a new topic, and any value
+// for one that exists.
 type TopicConfig struct {
 	Partitions     int           // Up to 1,024. Default: 8.
 	Replicas       int           // Default: 3, or the number of nodes if that is lower.
@@ -48,6 +52,9 @@ type TopicConfig struct {
 	GroupTTL       time.Duration // An idle group leaves memory after this time. Default: 24 hours.
 	IDWindow       time.Duration // How long ids and replies are remembered. Default: 10 minutes.
 	AutoBalance    bool          // Busy groups move by themselves.
+
+	// Report is optional. It gets what the call has done, and how an existing topic differs.
+	Report *DeclarationReport
 }
 
 // Audit says who changes something, and why. The broker stores it with the action. Each text is
@@ -65,13 +72,25 @@ func (c *Client) Topics(ctx context.Context) ([]TopicInfo, error) {
 	return response.Topics, nil
 }
 
-// Create creates the topic. A topic that exists stays as it is, and the client logs a warning if
-// its settings differ.
+// Create creates the topic, and leaves one that exists as it is. It fails with [ErrTopicExists] if
+// that one puts data at risk, with a shorter Retention or IDWindow or lower RetentionBytes than you
+// have given, or if it has other Replicas. The config's Report gets all other differences.
 func (t *Topic[T]) Create(ctx context.Context, config TopicConfig) error {
+	_, err := t.declare(ctx, config, false)
+	return err
+}
+
+// Ensure creates the topic, or raises its settings to those that you have given. It lowers none,
+// and reports what it has changed and what it has left.
+func (t *Topic[T]) Ensure(ctx context.Context, config TopicConfig) (*DeclarationReport, error) {
+	return t.declare(ctx, config, true)
+}
+
+func (t *Topic[T]) declare(ctx context.Context, config TopicConfig, ensure bool) (*DeclarationReport, error) {
 	if config.Partitions < 0 || config.Replicas < 0 {
-		return refusal(ErrInvalidArgument, "Partitions or Replicas is negative")
+		return nil, refusal(ErrInvalidArgument, "Partitions or Replicas is negative")
 	}
-	request := seriatimadmin.CreateTopicRequest{
+	topic := &seriatimadmin.CreateTopicRequest{
 		Name:           t.name,
 		Partitions:     toCount(config.Partitions),
 		Replicas:       toCount(config.Replicas),
@@ -82,14 +101,21 @@ func (t *Topic[T]) Create(ctx context.Context, config TopicConfig) error {
 		IDWindow:       config.IDWindow,
 	}
 	if config.AutoBalance {
-		request.AutoBalance = 1
+		topic.AutoBalance = 1
 	}
-	response, err := t.client.admin.CreateTopic(ctx, request)
-	if err == nil && response.Hint != "" {
-		t.client.log.Warn("seriatim: the topic exists with other settings", "topic", t.name, "hint",
-			response.Hint)
+	request := seriatimadmin.DeclareTopicRequest{Topic: topic, Ensure: ensure}
+	response, err := t.client.admin.DeclareTopic(ctx, request)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return copyReport(response.Report, config.Report), nil
+}
+
+// copyReport gives the node's report, in the caller's variable if there is one.
+func copyReport(report, into *DeclarationReport) *DeclarationReport {
+	into = cmp.Or(into, &DeclarationReport{})
+	*into = *cmp.Or(report, &DeclarationReport{})
+	return into
 }
 
 // Describe gives the topic's settings and partitions.
@@ -105,9 +131,6 @@ func (t *Topic[T]) Delete(ctx context.Context) error {
 
 // Subscriptions lists the topic's subscriptions.
 func (t *Topic[T]) Subscriptions(ctx context.Context) ([]SubscriptionInfo, error) {
-	if t.name == "" { // The node would list those of all topics.
-		return nil, refusal(ErrInvalidTopicName, "the topic has no name")
-	}
 	response, err := t.client.admin.ListSubscriptions(ctx,
 		seriatimadmin.ListSubscriptionsRequest{Topic: t.name})
 	if err != nil {
@@ -134,9 +157,6 @@ func (t *Topic[T]) DeleteGroup(ctx context.Context, group string, audit Audit) (
 
 // Timers gives up to 1,000 pending timers of a group. [Client.Admin] lists those of all groups.
 func (t *Topic[T]) Timers(ctx context.Context, group string) (*TimerList, error) {
-	if group == "" { // The node would list those of all groups.
-		return nil, refusal(ErrInvalidGroup, "the group has no name")
-	}
 	request := seriatimadmin.ListTimersRequest{Topic: t.name, Group: group, Limit: pageSize}
 	return t.client.admin.ListTimers(ctx, request)
 }

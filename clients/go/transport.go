@@ -33,8 +33,6 @@ type transport struct {
 	outage    outageLog
 	attempts  *attempts
 
-	warnedOfResets atomic.Bool
-
 	mu        sync.Mutex // Guards the fields below.
 	current   int        // The index of the endpoint in use.
 	link      *link      // Nil: the next attempt dials.
@@ -169,22 +167,13 @@ func (t *transport) identifyCluster(ctx context.Context, l *link) error {
 	return nil
 }
 
-// withoutMetadata keeps from the broker what the caller has set for other services. The methods of
-// the first release pass that on.
-func withoutMetadata(ctx context.Context) context.Context {
-	return metadata.NewOutgoingContext(ctx, metadata.MD{})
-}
-
-// addKnownHeaders replaces headers of the same name, which the caller has set for other services.
+// addKnownHeaders keeps from the broker the headers that the caller has set for other services.
 func (t *transport) addKnownHeaders(ctx context.Context) (context.Context, error) {
 	token, err := t.security.token(ctx)
 	if err != nil {
 		return nil, err
 	}
-	headers, ok := metadata.FromOutgoingContext(ctx)
-	if !ok {
-		headers = metadata.MD{}
-	}
+	headers := metadata.MD{}
 	if token != "" {
 		headers.Set("authorization", "Bearer "+token)
 	}

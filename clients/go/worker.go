@@ -33,18 +33,14 @@ type WorkerOptions struct {
 // Worker handles the messages of one subscription. It reconnects by itself, and ends only when you
 // stop it, or at an error that a new stream can't fix. A worker runs once.
 type Worker struct {
-	client         *Client
-	config         WorkerConfig
-	stopTimeout    time.Duration
-	invoke         invoker
-	passesMetadata bool  // Its streams get the gRPC metadata of the caller's context.
-	refusesSteps   bool  // Its handler can't reply, so it must not settle the messages of callers.
-	invalid        error // Why the worker can't run.
-	status         statusBoard
-	pool           handlerPool
-
-	warnedOfFailures atomic.Bool // It has logged that a node can't keep failures.
-	warnedOfWhole    atomic.Bool // It has logged that a node can't postpone a whole step.
+	client       *Client
+	config       WorkerConfig
+	stopTimeout  time.Duration
+	invoke       invoker
+	refusesSteps bool  // Its handler can't reply, so it must not settle the messages of callers.
+	invalid      error // Why the worker can't run.
+	status       statusBoard
+	pool         handlerPool
 
 	started  atomic.Bool
 	caller   context.Context // Of Run or Start. Its end begins the stop.
@@ -59,9 +55,7 @@ type Worker struct {
 
 func (c *Client) newWorker(config WorkerConfig, stopTimeout time.Duration, invoke invoker) *Worker {
 	w := &Worker{client: c, config: config, stopTimeout: stopTimeout, invoke: invoke}
-	if config.TaskTimeout < 0 || config.TaskTimeout > taskTimeoutMax || stopTimeout < 0 {
-		w.invalid = refusal(ErrInvalidArgument, "a timeout is negative, or TaskTimeout is over 1,000 hours")
-	}
+	w.invalid = config.check(stopTimeout)
 	w.stopping, w.stop = context.WithCancel(context.Background())
 	w.aborting, w.abort = context.WithCancel(context.Background())
 	w.ended = make(chan struct{})
@@ -113,9 +107,9 @@ func (w *Worker) logEnd(err error) {
 		"topic", w.config.Topic, "subscription", w.config.Subscription, "error", err)
 }
 
-// warn is silent after the client's end.
+// warn is silent when the client closes.
 func (w *Worker) warn(text string, fields ...any) {
-	if w.client.ctx.Err() == nil {
+	if w.client.working.Err() == nil {
 		log := w.client.log.With("topic", w.config.Topic, "subscription", w.config.Subscription)
 		log.Warn(text, fields...)
 	}
@@ -214,6 +208,8 @@ func (w *Worker) serveStreams() error {
 				"the subscription %q has steps, so its worker must come from NewSteps", w.config.Subscription)
 		case err == nil:
 			return nil
+		case w.client.working.Err() != nil:
+			return errClosed.with(err.Outcome)
 		case w.aborting.Err() != nil:
 			return errStopTimedOut
 		}

@@ -136,6 +136,7 @@ func (w *Worker) runJob(j *job) {
 // handler panics or ends its goroutine.
 func (w *Worker) callHandler(j *job, own *handlerContext) {
 	defer own.end()
+	defer own.returned.Store(true)
 	in, err := &j.in, errNoReturn
 	own.handled = handledMessages{w.config.Topic, j.task, in.from, in.to}
 	var ctx context.Context = own
@@ -169,50 +170,15 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 		err = j.attachEffects(ctx, in, tracer)
 	}
 	if err != nil {
-		j.fail(in, err) // The error's methods can panic too.
-		w.keepFailures(j, err)
-		w.postponeWhole(j, err)
+		err = j.fail(in, err) // The error's methods can panic too.
 		return
 	}
 	j.result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
 }
 
-// keepFailures marks a postponement that asks for it. A node that does not know the mark would end
-// the stream.
-func (w *Worker) keepFailures(j *job, err error) {
-	_, isAsked := errors.AsType[keptFailures](err)
-	if !isAsked || j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
-		return
-	}
-	j.result.KeepsFailures = j.task.CanKeepFailures
-	if !j.task.CanKeepFailures && !w.warnedOfFailures.Swap(true) {
-		w.client.log.Warn(
-			"seriatim: the node can't keep failures, so this postponement forgets them; upgrade the cluster",
-			"topic", w.config.Topic, "subscription", w.config.Subscription)
-	}
-}
-
-// postponeWhole is like keepFailures, for the mark of [Postpone.Whole].
-func (w *Worker) postponeWhole(j *job, err error) {
-	_, isAsked := errors.AsType[wholeStep](err)
-	if !isAsked || j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
-		return
-	}
-	j.result.PostponesWhole = j.task.CanPostponeWhole
-	// Only a step has CanPark. A node without that field always postpones the whole step.
-	isSplit := j.task.CanPark && len(j.task.Messages) > 1 && !j.task.CanPostponeWhole
-	if isSplit && !w.warnedOfWhole.Swap(true) {
-		w.client.log.Warn(
-			"seriatim: the node can't postpone a whole step, so its messages may come again at once, "+
-				"one by one; upgrade the cluster",
-			"topic", w.config.Topic, "subscription", w.config.Subscription)
-	}
-}
-
-// fail makes the result of a call that has ended with an error.
-func (j *job) fail(in *invocation, err error) {
+// fail makes the result of a call that has ended with an error. It gives the error to report.
+func (j *job) fail(in *invocation, err error) error {
 	result := &j.result
-	result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", err.Error()), "?")
 	result.DoneMessages = uint32(in.from + max(0, min(in.done, in.to-in.from-1)))
 	rejected, isRejected := errors.AsType[rejection](err)
 	delay, isPostponed := postponement(err)
@@ -222,9 +188,27 @@ func (j *job) fail(in *invocation, err error) {
 	case isRejected:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
 	case isPostponed:
-		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED
-		result.PostponeMs = uint32(max(1, min(delay, postponeMax).Milliseconds()))
+		err = j.postpone(in, delay, err)
 	default:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
 	}
+	result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", err.Error()), "?")
+	return err
+}
+
+// postpone fails the task if its node would forget failures, or split a step.
+func (j *job) postpone(in *invocation, delay time.Duration, err error) error {
+	task, result := j.task, &j.result
+	_, forgets := errors.AsType[forgottenFailures](err)
+	losesFailures := !forgets && !task.CanKeepFailures && task.Attempt > 1
+	splitsStep := task.CanPark && !task.CanPostponeWhole && in.to-in.from > 1 // Only a step can park.
+	if losesFailures || splitsStep {
+		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
+		return refusal(ErrUnsupported, "this postponement needs feature level 10; upgrade the cluster (%v)", err)
+	}
+	result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED
+	result.PostponeMs = uint32(max(1, wholeMilliseconds(min(delay, postponeMax))))
+	result.KeepsFailures = task.CanKeepFailures && !forgets
+	result.PostponesWhole = true
+	return err
 }

@@ -207,7 +207,7 @@ func TestABatchEndsBeforeAMessageThatCannotBeDecoded(t *testing.T) {
 
 func TestEachCallOfAHandlerHasAContextThatEndsAtItsReturn(t *testing.T) {
 	var contexts []context.Context
-	w := startNode(t).client().newWorker(WorkerConfig{}, 0, func(ctx context.Context, in *invocation) error {
+	w := startNode(t).client().newWorker(anyWorker, 0, func(ctx context.Context, in *invocation) error {
 		must(t, ctx.Err())
 		if in.from == 1 {
 			equal(t, contexts[0].Err(), context.Canceled)

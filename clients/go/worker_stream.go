@@ -45,9 +45,7 @@ func (s *taskStream) serve() *Error {
 	w := s.worker
 	ctx, cancel := context.WithCancelCause(w.values)
 	defer cancel(nil)
-	if !w.passesMetadata {
-		ctx = withoutMetadata(ctx)
-	}
+	defer context.AfterFunc(w.client.working, func() { cancel(nil) })()
 	defer context.AfterFunc(w.aborting, func() { cancel(nil) })()
 	silence := time.AfterFunc(silenceMax, func() { cancel(errNoAnswer) })
 	defer silence.Stop()

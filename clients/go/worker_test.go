@@ -30,6 +30,7 @@ type testWorker struct {
 }
 
 func startWorker(n *fakeNode, config WorkerConfig) (*testWorker, *workStream) {
+	config.Topic, config.Subscription = "t", "s"
 	ctx, stop := context.WithCancel(n.t.Context())
 	w := &testWorker{make(chan handlerCall, 10), stop, make(chan error, 1), n.client()}
 	go func() {
@@ -45,8 +46,8 @@ func startWorker(n *fakeNode, config WorkerConfig) (*testWorker, *workStream) {
 func done() error { return nil }
 
 func TestAHandlersEndBecomesTheResult(t *testing.T) {
-	w, s := startWorker(startNode(t), WorkerConfig{MessagesPerTask: 3, TaskTimeout: time.Microsecond})
-	equal(t, fmt.Sprint(s.open.AnswersHeartbeats, s.open.MessagesPerTask, s.open.TaskTimeoutMs), "true 3 1")
+	w, s := startWorker(startNode(t), WorkerConfig{MessagesPerTask: 3, TaskTimeout: 1500 * time.Microsecond})
+	equal(t, fmt.Sprint(s.open.AnswersHeartbeats, s.open.MessagesPerTask, s.open.TaskTimeoutMs), "true 3 2")
 	for id, c := range []struct {
 		end  func() error
 		done int
@@ -231,28 +232,35 @@ func TestAHandlersContextHasNoMetadataOfTheClient(t *testing.T) {
 	equal(t, len(md), 0)
 }
 
-func TestAPostponementKeepsFailuresOnlyIfTheNodeCan(t *testing.T) {
-	n := startNode(t)
-	w, s := startWorker(n, WorkerConfig{})
-	keeps := Postpone(time.Second).KeepFailures()
+func TestAPostponementKeepsFailuresOrFails(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{})
+	delay := Postpone(time.Second)
 	for id, c := range []struct {
-		err  error
-		can  bool
-		want string
+		err     error
+		can     bool
+		attempt uint32
+		want    string
 	}{
-		{fmt.Errorf("a: %w", keeps), true, "POSTPONED 1000 true"},
-		{errors.Join(Postpone(time.Minute), keeps), true, "POSTPONED 60000 true"},
-		{Postpone(time.Second), true, "POSTPONED 1000 false"},
-		{keeps, false, "POSTPONED 1000 false"},
-		{keeps, false, "POSTPONED 1000 false"},
-		{Reject(keeps), true, "REJECTED 0 false"},
+		{delay, true, 2, "POSTPONED 1000 true"},
+		{fmt.Errorf("a: %w", delay.KeepFailures()), true, 2, "POSTPONED 1000 true"},
+		{fmt.Errorf("a: %w", delay.ForgetFailures()), true, 2, "POSTPONED 1000 false"},
+		{errors.Join(delay, Reject(nil)), true, 2, "REJECTED 0 false"},
+		{delay, false, 1, "POSTPONED 1000 false"}, // It has no failures to lose.
+		{delay, false, 2, "FAILED 0 false"},
 	} {
-		task := &pb.Task{Id: uint64(id + 1), Messages: []*pb.Message{{}}, CanKeepFailures: c.can}
-		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))
+		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{{
+			Id: uint64(id + 1), Messages: []*pb.Message{{}}, Attempt: c.attempt, CanKeepFailures: c.can,
+		}}}))
 		receive(t, w.calls).end <- func() error { return c.err }
 		r := s.result()
 		equal(t, fmt.Sprint(r.Outcome, r.PostponeMs, r.KeepsFailures), "TASK_OUTCOME_"+c.want)
 	}
-	n.logged("can't keep failures")
-	n.logged("a task failed") // The rejection, and no second warning.
+}
+
+func TestTheLogEscapesNamesAndErrors(t *testing.T) {
+	n := startNode(t)
+	w, s := startWorker(n, WorkerConfig{})
+	s.give(1, "a\x1b[2J", "1")
+	receive(t, w.calls).end <- func() error { return errors.New("b\u009b\n\u202e") }
+	n.logged(`group="a\x1b[2J"`, `error="b\u009b\n\u202e"`)
 }

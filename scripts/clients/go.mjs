@@ -14,8 +14,32 @@ const INITIALISMS = new Map([
   ['ids', 'IDs'],
 ]);
 
-/** @param {Model} model @returns {Record<string, string>} */
-export function goFiles(model) {
+/** The fields of requests that must not be empty. */
+const NAMES = new Set(['topic', 'name', 'group']);
+/** Where the protocol gives an empty name a meaning, only this flag asks for that. */
+const FLAGS = new Map([
+  ['DiscardSendsRequest.group', 'WithoutGroup'],
+  ['GetOverviewRequest.name', 'AllSubscriptions'],
+  ['GetOverviewRequest.topic', 'AllSubscriptions'],
+  ['ListAuditEventsRequest.who', 'AllIdentities'],
+  ['ListSubscriptionActionsRequest.group', 'AllGroups'],
+  ['ListSubscriptionsRequest.topic', 'AllTopics'],
+  ['ListTimersRequest.group', 'AllGroups'],
+  ['PauseSubscriptionRequest.group', 'AllGroups'],
+  ['ResumeSubscriptionRequest.group', 'AllGroups'],
+]);
+/** The lists give the messages without a group as the empty name, and callers pass that on. */
+const MAY_BE_EMPTY = 'ResolveGroupRequest.group';
+/** The client always sets this field, so its types lack it. */
+const ALWAYS_SET = 'with_retrying';
+
+/** These calls accept what exists with other settings. The client has the Declare calls instead. */
+const LEFT_OUT = /^Create(?:Topic|Subscription)(?:Response)?$/;
+
+/** @param {Model} whole @returns {Record<string, string>} */
+export function goFiles(whole) {
+  const methods = whole.methods.filter(({ name }) => !LEFT_OUT.test(name));
+  const model = { ...whole, methods, messages: whole.messages.filter(({ name }) => !LEFT_OUT.test(name)) };
   return {
     'codes.gen.go': codesFile(model.errors),
     'seriatimadmin/calls.gen.go': callsFile(model.methods),
@@ -58,11 +82,11 @@ func (c *Client) ${name}(
 }
 
 /** @param {Model} model */
-function typesFile({ messages, enums }) {
+function typesFile({ methods, messages, enums }) {
   return file('seriatimadmin', [
     'import (\n\t"strconv"\n\t"time"\n)\n',
     ...enums.map(enumCode),
-    ...messages.map(structCode),
+    ...messages.map((message) => structCode(message, methods)),
   ]);
 }
 
@@ -90,15 +114,28 @@ ${cases.join('')}\t}
 `;
 }
 
-/** @param {Message} message */
-function structCode({ name, comment: text, fields }) {
+/** @param {Message} message @param {Method[]} methods */
+function structCode({ name, comment: text, fields }, methods) {
   const [, call, role] = /^(.*)(Request|Response)$/.exec(name) ?? [];
-  const what = role ? `the ${role.toLowerCase()} of [Client.${call}]` : 'a part of a request or a response';
-  const lines = fields.map(
-    (field) => `${comment(fieldComment(field, fields), 1)}\t${goName(field.name)} ${goType(field)}\n`,
-  );
+  const what = methods.some((method) => method.name === call)
+    ? `the ${role?.toLowerCase()} of [Client.${call}]`
+    : 'a part of a request or a response';
+  const lines = fields
+    .filter(({ protoName }) => protoName !== ALWAYS_SET)
+    .map((field) => `${comment(fieldComment(field, fields), 1)}\t${goName(field.name)} ${goType(field)}\n`)
+    .concat(flagsCode(name, fields));
   const body = fields.length === 0 ? '{}' : ` {\n${lines.join('\n')}}`;
   return `${comment(`${name} is ${what}. ${text}`, 0)}type ${name} struct${body}\n`;
+}
+
+/** @param {string} message @param {Field[]} fields */
+function flagsCode(message, fields) {
+  const flagOf = (/** @type {Field} */ { protoName }) => FLAGS.get(`${message}.${protoName}`);
+  return [...new Set(fields.map(flagOf).filter(Boolean))].map((flag) => {
+    const named = fields.filter((field) => flagOf(field) === flag);
+    const names = named.map(({ name }) => goName(name)).join(' and ');
+    return `${comment(`Set it to leave ${names} empty. Without it, an empty name is refused.`, 1)}\t${flag} bool\n`;
+  });
 }
 
 /**
@@ -147,7 +184,7 @@ function convertFile({ methods, messages }) {
 
 /** @param {Message} message */
 function encoderCode({ name, fields }) {
-  const lines = fields.map((field) => `\tout.${stubName(field.protoName)} = ${encoded(field)}\n`);
+  const lines = fields.map((field) => `\tout.${stubName(field.protoName)} = ${encoded(name, field)}\n`);
   return `func (in *${name}) encode(e *encoder) *pb.${name} {
 \tif in == nil {
 \t\treturn nil
@@ -158,10 +195,16 @@ ${lines.join('')}\treturn out
 `;
 }
 
-/** @param {Field} field */
-function encoded(field) {
-  const { kind, type, repeated } = field;
+/** @param {string} message @param {Field} field */
+function encoded(message, field) {
+  const { protoName, kind, type, repeated } = field;
   const value = `in.${goName(field.name)}`;
+  const path = `${message}.${protoName}`;
+  const flag = FLAGS.get(path);
+  if (flag) return `nameOrFlag(e, "${goName(field.name)}", ${value}, "${flag}", in.${flag})`;
+  if (message.endsWith('Request') && kind === 'string' && NAMES.has(protoName) && path !== MAY_BE_EMPTY)
+    return `requireName(e, "${goName(field.name)}", ${value})`;
+  if (protoName === ALWAYS_SET) return 'true';
   if (kind === 'message')
     return repeated ? `encodeAll(e, ${value}, (*${type}).encode)` : `${value}.encode(e)`;
   requireSingle(field);

@@ -78,16 +78,20 @@ func (c *Client) DescribeCluster(
 	return call(ctx, c, method, request.encode, decodeDescribeClusterResponse)
 }
 
-// CreateTopic makes the call Broker.CreateTopic. Creates a topic and answers when each of its
-// partitions has a leader. A topic that exists stays as it is; `hint` says how to change it.
-// INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT.
-// ALREADY_EXISTS: TOPIC_EXISTS (with another number of replicas, which can't be changed).
-// UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
-func (c *Client) CreateTopic(
-	ctx context.Context, request CreateTopicRequest,
-) (*CreateTopicResponse, error) {
-	method := rpc.Method{Name: pb.Broker_CreateTopic_FullMethodName, Repeatable: true}
-	return call(ctx, c, method, request.encode, decodeCreateTopicResponse)
+// DeclareTopic makes the call Broker.DeclareTopic. Creates a topic, and answers when each of its
+// partitions has a leader. If the topic exists, the call compares the named settings with it, and
+// reports the differences. A repeat is harmless. Without `ensure`, it changes nothing. It fails
+// with TOPIC_EXISTS if the topic has a shorter retention or id window, a smaller size limit, or
+// another number of replicas. With `ensure`, it raises `retention_ms`, `retention_bytes`,
+// `id_window_ms`, `group_ttl_ms`, `groups_max` and `partitions`, and lowers none. With nothing to
+// change, any right on the topic is enough. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
+// INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT, INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS.
+// UNAVAILABLE: NOT_READY, NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+func (c *Client) DeclareTopic(
+	ctx context.Context, request DeclareTopicRequest,
+) (*DeclareTopicResponse, error) {
+	method := rpc.Method{Name: pb.Broker_DeclareTopic_FullMethodName, Repeatable: true}
+	return call(ctx, c, method, request.encode, decodeDeclareTopicResponse)
 }
 
 // ListTopics makes the call Broker.ListTopics. All topics, as the answering node knows them.
@@ -355,18 +359,24 @@ func (c *Client) PreviewRetention(
 	return call(ctx, c, method, request.encode, decodePreviewRetentionResponse)
 }
 
-// CreateSubscription makes the call Subscriptions.CreateSubscription. Creates a subscription;
-// answers when every partition has stored its start. A subscription that exists stays as it is;
-// `hint` says how to change it. But from feature level 9 on, it gets the topics of `emits_to` that
-// it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting). ALREADY_EXISTS:
-// SUBSCRIPTION_EXISTS (created with another start; only a reset changes that). RESOURCE_EXHAUSTED:
-// OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a node of the cluster does
-// not support subscriptions yet).
-func (c *Client) CreateSubscription(
-	ctx context.Context, request CreateSubscriptionRequest,
-) (*CreateSubscriptionResponse, error) {
-	method := rpc.Method{Name: pb.Subscriptions_CreateSubscription_FullMethodName, Repeatable: true}
-	return call(ctx, c, method, request.encode, decodeCreateSubscriptionResponse)
+// DeclareSubscription makes the call Subscriptions.DeclareSubscription. Creates a subscription, and
+// answers when every partition has stored its start. If it exists, the call compares the named
+// settings with it, and reports the differences. It adds the topics of `emits_to` that the
+// subscription lacks, and removes none. A repeat is harmless. Without `ensure`, it changes nothing
+// else. It fails with SUBSCRIPTION_EXISTS if the subscription has another start or other `steps`,
+// also if these are not named; if it lacks `retain_unread` or `timers_in_order`; or if it skips
+// where the request parks or retries. With `ensure`, it raises `max_deliveries`, `retry_for_ms` and
+// `lease_ms`, turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores
+// the start, and fails for other named `steps`. With nothing to change, any right on the topic is
+// enough. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST.
+// ALREADY_EXISTS: SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256
+// subscriptions). UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE:
+// NOT_READY.
+func (c *Client) DeclareSubscription(
+	ctx context.Context, request DeclareSubscriptionRequest,
+) (*DeclareSubscriptionResponse, error) {
+	method := rpc.Method{Name: pb.Subscriptions_DeclareSubscription_FullMethodName, Repeatable: true}
+	return call(ctx, c, method, request.encode, decodeDeclareSubscriptionResponse)
 }
 
 // AlterSubscription makes the call Subscriptions.AlterSubscription. Changes settings of a

@@ -10,6 +10,9 @@
 // The calls and their comments are generated from the protocol, which counts in milliseconds. Here
 // such a field is a [time.Duration] or a [time.Time], and the protocol's 0 is the zero value. A
 // duration below 1 ms, or a retention below 1 s, is refused as a forgotten unit.
+//
+// An empty name is refused too. Where a call can cover all groups or all topics, its request has a
+// flag for that, such as AllGroups.
 package seriatimadmin
 
 import (

@@ -23,7 +23,7 @@ func (in *CreateIdentityRequest) encode(e *encoder) *pb.CreateIdentityRequest {
 		return nil
 	}
 	out := &pb.CreateIdentityRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	out.Grants = in.Grants
 	out.Limits = in.Limits.encode(e)
 	out.TokenHash = in.TokenHash
@@ -43,7 +43,7 @@ func (in *RevokeIdentityRequest) encode(e *encoder) *pb.RevokeIdentityRequest {
 		return nil
 	}
 	out := &pb.RevokeIdentityRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	return out
 }
 
@@ -61,7 +61,7 @@ func (in *ListAuditEventsRequest) encode(e *encoder) *pb.ListAuditEventsRequest 
 	}
 	out := &pb.ListAuditEventsRequest{}
 	out.Limit = in.Limit
-	out.Who = in.Who
+	out.Who = nameOrFlag(e, "Who", in.Who, "AllIdentities", in.AllIdentities)
 	out.WithoutActions = in.WithoutActions
 	out.WithoutRefusals = in.WithoutRefusals
 	return out
@@ -90,7 +90,7 @@ func (in *CreateTopicRequest) encode(e *encoder) *pb.CreateTopicRequest {
 		return nil
 	}
 	out := &pb.CreateTopicRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	out.Partitions = in.Partitions
 	out.Replicas = in.Replicas
 	out.RetentionMs = encodeDuration[uint64](e, "Retention", in.Retention)
@@ -102,6 +102,17 @@ func (in *CreateTopicRequest) encode(e *encoder) *pb.CreateTopicRequest {
 	out.HoldTimers = in.HoldTimers
 	out.IdWindowMs = encodeDuration[uint64](e, "IDWindow", in.IDWindow)
 	out.Compress = in.Compress
+	return out
+}
+
+func (in *DeclareTopicRequest) encode(e *encoder) *pb.DeclareTopicRequest {
+	if in == nil {
+		return nil
+	}
+	out := &pb.DeclareTopicRequest{}
+	out.Topic = in.Topic.encode(e)
+	out.Named = in.Named
+	out.Ensure = in.Ensure
 	return out
 }
 
@@ -118,7 +129,7 @@ func (in *DescribeTopicRequest) encode(e *encoder) *pb.DescribeTopicRequest {
 		return nil
 	}
 	out := &pb.DescribeTopicRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	return out
 }
 
@@ -137,7 +148,7 @@ func (in *AlterTopicRequest) encode(e *encoder) *pb.AlterTopicRequest {
 		return nil
 	}
 	out := &pb.AlterTopicRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	out.Settings = encodeAll(e, in.Settings, (*TopicSetting).encode)
 	out.Partitions = in.Partitions
 	return out
@@ -148,7 +159,7 @@ func (in *DeleteTopicRequest) encode(e *encoder) *pb.DeleteTopicRequest {
 		return nil
 	}
 	out := &pb.DeleteTopicRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	out.DiscardEmits = in.DiscardEmits
 	return out
 }
@@ -158,7 +169,7 @@ func (in *DiscardEmitsRequest) encode(e *encoder) *pb.DiscardEmitsRequest {
 		return nil
 	}
 	out := &pb.DiscardEmitsRequest{}
-	out.Name = in.Name
+	out.Name = requireName(e, "Name", in.Name)
 	return out
 }
 
@@ -167,7 +178,7 @@ func (in *DiscardDamagedGroupsRequest) encode(e *encoder) *pb.DiscardDamagedGrou
 		return nil
 	}
 	out := &pb.DiscardDamagedGroupsRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.Partition = in.Partition
 	out.Entry = in.Entry
 	return out
@@ -178,8 +189,8 @@ func (in *ListTimersRequest) encode(e *encoder) *pb.ListTimersRequest {
 		return nil
 	}
 	out := &pb.ListTimersRequest{}
-	out.Topic = in.Topic
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Group = nameOrFlag(e, "Group", in.Group, "AllGroups", in.AllGroups)
 	out.Limit = in.Limit
 	return out
 }
@@ -189,8 +200,8 @@ func (in *GetTimerMessagesRequest) encode(e *encoder) *pb.GetTimerMessagesReques
 		return nil
 	}
 	out := &pb.GetTimerMessagesRequest{}
-	out.Topic = in.Topic
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Group = requireName(e, "Group", in.Group)
 	return out
 }
 
@@ -199,8 +210,8 @@ func (in *DeleteGroupRequest) encode(e *encoder) *pb.DeleteGroupRequest {
 		return nil
 	}
 	out := &pb.DeleteGroupRequest{}
-	out.Topic = in.Topic
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Group = requireName(e, "Group", in.Group)
 	out.Who = in.Who
 	out.Why = in.Why
 	return out
@@ -211,9 +222,9 @@ func (in *CancelTimerRequest) encode(e *encoder) *pb.CancelTimerRequest {
 		return nil
 	}
 	out := &pb.CancelTimerRequest{}
-	out.Topic = in.Topic
-	out.Group = in.Group
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Group = requireName(e, "Group", in.Group)
+	out.Name = requireName(e, "Name", in.Name)
 	out.DueMs = encodeTime[uint64](e, "Due", in.Due)
 	out.Subscription = in.Subscription
 	return out
@@ -224,8 +235,8 @@ func (in *GetRouteRequest) encode(e *encoder) *pb.GetRouteRequest {
 		return nil
 	}
 	out := &pb.GetRouteRequest{}
-	out.Topic = in.Topic
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Group = requireName(e, "Group", in.Group)
 	return out
 }
 
@@ -234,7 +245,7 @@ func (in *ListRoutesRequest) encode(e *encoder) *pb.ListRoutesRequest {
 		return nil
 	}
 	out := &pb.ListRoutesRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.Partition = in.Partition
 	out.AnyPartition = in.AnyPartition
 	out.Prefix = in.Prefix
@@ -247,7 +258,7 @@ func (in *MoveGroupsRequest) encode(e *encoder) *pb.MoveGroupsRequest {
 		return nil
 	}
 	out := &pb.MoveGroupsRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.ToPartition = in.ToPartition
 	out.Groups = in.Groups
 	return out
@@ -258,8 +269,8 @@ func (in *PinGroupRequest) encode(e *encoder) *pb.PinGroupRequest {
 		return nil
 	}
 	out := &pb.PinGroupRequest{}
-	out.Topic = in.Topic
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Group = requireName(e, "Group", in.Group)
 	out.Partition = in.Partition
 	out.Unpin = in.Unpin
 	return out
@@ -270,7 +281,7 @@ func (in *DescribeTrafficRequest) encode(e *encoder) *pb.DescribeTrafficRequest 
 		return nil
 	}
 	out := &pb.DescribeTrafficRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.TopGroups = in.TopGroups
 	return out
 }
@@ -311,8 +322,8 @@ func (in *GetOverviewRequest) encode(e *encoder) *pb.GetOverviewRequest {
 		return nil
 	}
 	out := &pb.GetOverviewRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = nameOrFlag(e, "Topic", in.Topic, "AllSubscriptions", in.AllSubscriptions)
+	out.Name = nameOrFlag(e, "Name", in.Name, "AllSubscriptions", in.AllSubscriptions)
 	return out
 }
 
@@ -329,8 +340,8 @@ func (in *StartRepairRequest) encode(e *encoder) *pb.StartRepairRequest {
 		return nil
 	}
 	out := &pb.StartRepairRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Cause = in.Cause
 	out.Resolution = pb.GroupResolution(in.Resolution)
 	out.Trial = in.Trial
@@ -348,7 +359,7 @@ func (in *ControlRepairRequest) encode(e *encoder) *pb.ControlRepairRequest {
 		return nil
 	}
 	out := &pb.ControlRepairRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.Id = in.ID
 	out.State = in.State
 	out.Who = in.Who
@@ -369,7 +380,7 @@ func (in *FindOffsetRequest) encode(e *encoder) *pb.FindOffsetRequest {
 		return nil
 	}
 	out := &pb.FindOffsetRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.Partition = in.Partition
 	out.TimeMs = encodeTime[uint64](e, "Time", in.Time)
 	return out
@@ -380,7 +391,7 @@ func (in *PreviewRetentionRequest) encode(e *encoder) *pb.PreviewRetentionReques
 		return nil
 	}
 	out := &pb.PreviewRetentionRequest{}
-	out.Topic = in.Topic
+	out.Topic = requireName(e, "Topic", in.Topic)
 	out.RetentionMs = encodeDuration[uint64](e, "Retention", in.Retention)
 	out.RetentionBytes = in.RetentionBytes
 	out.Subscription = in.Subscription
@@ -393,8 +404,8 @@ func (in *CreateSubscriptionRequest) encode(e *encoder) *pb.CreateSubscriptionRe
 		return nil
 	}
 	out := &pb.CreateSubscriptionRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Start = pb.SubscriptionStart(in.Start)
 	out.StartOffset = in.StartOffset
 	out.StartTimeMs = encodeTime[uint64](e, "StartTime", in.StartTime)
@@ -409,6 +420,17 @@ func (in *CreateSubscriptionRequest) encode(e *encoder) *pb.CreateSubscriptionRe
 	out.EmitsTo = in.EmitsTo
 	out.TimersInOrder = in.TimersInOrder
 	out.RetryForMs = encodeDuration[uint64](e, "RetryFor", in.RetryFor)
+	return out
+}
+
+func (in *DeclareSubscriptionRequest) encode(e *encoder) *pb.DeclareSubscriptionRequest {
+	if in == nil {
+		return nil
+	}
+	out := &pb.DeclareSubscriptionRequest{}
+	out.Subscription = in.Subscription.encode(e)
+	out.Named = in.Named
+	out.Ensure = in.Ensure
 	return out
 }
 
@@ -429,7 +451,7 @@ func (in *ListSubscriptionsRequest) encode(e *encoder) *pb.ListSubscriptionsRequ
 		return nil
 	}
 	out := &pb.ListSubscriptionsRequest{}
-	out.Topic = in.Topic
+	out.Topic = nameOrFlag(e, "Topic", in.Topic, "AllTopics", in.AllTopics)
 	return out
 }
 
@@ -438,8 +460,8 @@ func (in *DescribeSubscriptionRequest) encode(e *encoder) *pb.DescribeSubscripti
 		return nil
 	}
 	out := &pb.DescribeSubscriptionRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.TopGroups = in.TopGroups
 	out.Quick = in.Quick
 	return out
@@ -450,8 +472,8 @@ func (in *DeleteSubscriptionRequest) encode(e *encoder) *pb.DeleteSubscriptionRe
 		return nil
 	}
 	out := &pb.DeleteSubscriptionRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	return out
 }
 
@@ -460,8 +482,8 @@ func (in *ResetSubscriptionRequest) encode(e *encoder) *pb.ResetSubscriptionRequ
 		return nil
 	}
 	out := &pb.ResetSubscriptionRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Start = pb.SubscriptionStart(in.Start)
 	out.StartOffset = in.StartOffset
 	out.StartTimeMs = encodeTime[uint64](e, "StartTime", in.StartTime)
@@ -477,9 +499,9 @@ func (in *PauseSubscriptionRequest) encode(e *encoder) *pb.PauseSubscriptionRequ
 		return nil
 	}
 	out := &pb.PauseSubscriptionRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = nameOrFlag(e, "Group", in.Group, "AllGroups", in.AllGroups)
 	out.Who = in.Who
 	out.Why = in.Why
 	return out
@@ -490,9 +512,9 @@ func (in *ResumeSubscriptionRequest) encode(e *encoder) *pb.ResumeSubscriptionRe
 		return nil
 	}
 	out := &pb.ResumeSubscriptionRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = nameOrFlag(e, "Group", in.Group, "AllGroups", in.AllGroups)
 	out.Who = in.Who
 	out.Why = in.Why
 	return out
@@ -503,9 +525,9 @@ func (in *RewindGroupRequest) encode(e *encoder) *pb.RewindGroupRequest {
 		return nil
 	}
 	out := &pb.RewindGroupRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = requireName(e, "Group", in.Group)
 	out.Sequence = in.Sequence
 	out.Who = in.Who
 	out.Why = in.Why
@@ -518,9 +540,9 @@ func (in *ExplainGroupRequest) encode(e *encoder) *pb.ExplainGroupRequest {
 		return nil
 	}
 	out := &pb.ExplainGroupRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = requireName(e, "Group", in.Group)
 	return out
 }
 
@@ -529,8 +551,8 @@ func (in *ListParkedGroupsRequest) encode(e *encoder) *pb.ListParkedGroupsReques
 		return nil
 	}
 	out := &pb.ListParkedGroupsRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Cause = in.Cause
 	out.Prefix = in.Prefix
 	out.After = in.After
@@ -543,13 +565,13 @@ func (in *ListWaitingGroupsRequest) encode(e *encoder) *pb.ListWaitingGroupsRequ
 		return nil
 	}
 	out := &pb.ListWaitingGroupsRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Kind = pb.WaitKind(in.Kind)
 	out.Prefix = in.Prefix
 	out.After = in.After
 	out.Limit = in.Limit
-	out.WithRetrying = in.WithRetrying
+	out.WithRetrying = true
 	out.Cause = in.Cause
 	return out
 }
@@ -559,9 +581,9 @@ func (in *DiscardSendsRequest) encode(e *encoder) *pb.DiscardSendsRequest {
 		return nil
 	}
 	out := &pb.DiscardSendsRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = nameOrFlag(e, "Group", in.Group, "WithoutGroup", in.WithoutGroup)
 	out.Who = in.Who
 	out.Why = in.Why
 	return out
@@ -572,15 +594,15 @@ func (in *ResolveGroupRequest) encode(e *encoder) *pb.ResolveGroupRequest {
 		return nil
 	}
 	out := &pb.ResolveGroupRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Group = in.Group
 	out.Resolution = pb.GroupResolution(in.Resolution)
 	out.HeadSequence = in.HeadSequence
 	out.Who = in.Who
 	out.Why = in.Why
 	out.AnyWaiting = in.AnyWaiting
-	out.WithRetrying = in.WithRetrying
+	out.WithRetrying = true
 	out.Replacement = in.Replacement.encode(e)
 	return out
 }
@@ -590,9 +612,9 @@ func (in *ListSubscriptionActionsRequest) encode(e *encoder) *pb.ListSubscriptio
 		return nil
 	}
 	out := &pb.ListSubscriptionActionsRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = nameOrFlag(e, "Group", in.Group, "AllGroups", in.AllGroups)
 	out.Limit = in.Limit
 	return out
 }
@@ -602,9 +624,9 @@ func (in *GetStateRequest) encode(e *encoder) *pb.GetStateRequest {
 		return nil
 	}
 	out := &pb.GetStateRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = requireName(e, "Group", in.Group)
 	return out
 }
 
@@ -613,8 +635,8 @@ func (in *ListStatesRequest) encode(e *encoder) *pb.ListStatesRequest {
 		return nil
 	}
 	out := &pb.ListStatesRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
 	out.Prefix = in.Prefix
 	out.Cursor = in.Cursor
 	out.Limit = in.Limit
@@ -626,9 +648,9 @@ func (in *SetStateRequest) encode(e *encoder) *pb.SetStateRequest {
 		return nil
 	}
 	out := &pb.SetStateRequest{}
-	out.Topic = in.Topic
-	out.Name = in.Name
-	out.Group = in.Group
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = requireName(e, "Group", in.Group)
 	out.State = in.State
 	out.HeadSequence = in.HeadSequence
 	out.Who = in.Who
@@ -889,15 +911,41 @@ func decodeReplicaInfo(
 	return out
 }
 
-func decodeCreateTopicResponse(
-	in *pb.CreateTopicResponse,
-) *CreateTopicResponse {
+func decodeDeclareTopicResponse(
+	in *pb.DeclareTopicResponse,
+) *DeclareTopicResponse {
 	if in == nil {
 		return nil
 	}
-	out := &CreateTopicResponse{}
+	out := &DeclareTopicResponse{}
 	out.Topic = decodeTopicInfo(in.Topic)
-	out.Hint = in.Hint
+	out.Report = decodeDeclarationReport(in.Report)
+	return out
+}
+
+func decodeDeclarationReport(
+	in *pb.DeclarationReport,
+) *DeclarationReport {
+	if in == nil {
+		return nil
+	}
+	out := &DeclarationReport{}
+	out.Created = in.Created
+	out.Changed = decodeAll(in.Changed, decodeSettingDifference)
+	out.Kept = decodeAll(in.Kept, decodeSettingDifference)
+	return out
+}
+
+func decodeSettingDifference(
+	in *pb.SettingDifference,
+) *SettingDifference {
+	if in == nil {
+		return nil
+	}
+	out := &SettingDifference{}
+	out.Setting = in.Setting
+	out.Found = in.Found
+	out.Wanted = in.Wanted
 	return out
 }
 
@@ -1462,15 +1510,15 @@ func decodeUnsettledMessages(
 	return out
 }
 
-func decodeCreateSubscriptionResponse(
-	in *pb.CreateSubscriptionResponse,
-) *CreateSubscriptionResponse {
+func decodeDeclareSubscriptionResponse(
+	in *pb.DeclareSubscriptionResponse,
+) *DeclareSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
-	out := &CreateSubscriptionResponse{}
+	out := &DeclareSubscriptionResponse{}
 	out.Subscription = decodeSubscriptionInfo(in.Subscription)
-	out.Hint = in.Hint
+	out.Report = decodeDeclarationReport(in.Report)
 	return out
 }
 

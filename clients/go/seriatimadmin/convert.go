@@ -17,6 +17,22 @@ type encoder struct {
 	err error
 }
 
+// requireName refuses an empty name.
+func requireName(e *encoder, field, name string) string {
+	if name == "" {
+		e.err = fmt.Errorf("the field %s is empty", field)
+	}
+	return name
+}
+
+// nameOrFlag lets only a flag make a name empty, since the node then acts on other things.
+func nameOrFlag(e *encoder, field, name, flag string, isSet bool) string {
+	if isSet == (name != "") {
+		e.err = fmt.Errorf("give either the field %s or %s", field, flag)
+	}
+	return name
+}
+
 type milliseconds interface{ uint32 | uint64 | int64 }
 
 // encodeDuration rounds up, because 0 means a default or "for ever".

@@ -322,6 +322,9 @@ type ListAuditEventsRequest struct {
 	WithoutActions bool
 
 	WithoutRefusals bool
+
+	// Set it to leave Who empty. Without it, an empty name is refused.
+	AllIdentities bool
 }
 
 // ListAuditEventsResponse is the response of [Client.ListAuditEvents].
@@ -497,7 +500,7 @@ type ReplicaInfo struct {
 	Reason string
 }
 
-// CreateTopicRequest is the request of [Client.CreateTopic].
+// CreateTopicRequest is a part of a request or a response.
 type CreateTopicRequest struct {
 	// 1 to 128 of [A-Za-z0-9._-]: INVALID_TOPIC_NAME.
 	Name string
@@ -546,13 +549,48 @@ type CreateTopicRequest struct {
 	Compress uint64
 }
 
-// CreateTopicResponse is the response of [Client.CreateTopic].
-type CreateTopicResponse struct {
+// DeclareTopicRequest is the request of [Client.DeclareTopic].
+type DeclareTopicRequest struct {
+	Topic *CreateTopicRequest
+
+	// The settings that the caller has given, by the names of their fields, such as `retention_ms`.
+	// The call compares these, also if they are 0, and each other setting that is not 0.
+	Named []string
+
+	// False: a topic that exists stays as it is. True: its settings rise in the safe direction.
+	Ensure bool
+}
+
+// DeclareTopicResponse is the response of [Client.DeclareTopic].
+type DeclareTopicResponse struct {
 	Topic *TopicInfo
 
-	// Set if the topic existed and differs from what the request names: says how to change it. A
-	// setting that is 0 in the request names nothing.
-	Hint string
+	Report *DeclarationReport
+}
+
+// DeclarationReport is a part of a request or a response. What a declaration has done.
+type DeclarationReport struct {
+	// It was missing. Calls at the same moment can all get true, and a repeated call gets false.
+	Created bool
+
+	// The settings that have changed.
+	Changed []SettingDifference
+
+	// The settings that differ from the request, and stay as they are.
+	Kept []SettingDifference
+}
+
+// SettingDifference is a part of a request or a response. A setting whose value was not the wanted
+// one.
+type SettingDifference struct {
+	// The name of its field, such as `retention_ms`.
+	Setting string
+
+	// Both as the command line takes them: `30d`, `forever`, `0`, `8`, `true`, `park`,
+	// `mail,audit`. The wanted `emits_to` includes the topics that were found.
+	Found string
+
+	Wanted string
 }
 
 // TopicInfo is a part of a request or a response.
@@ -695,6 +733,9 @@ type ListTimersRequest struct {
 
 	// Maximum number of timers in the answer, up to 1,000; 0: 256, the limit of a group.
 	Limit uint32
+
+	// Set it to leave Group empty. Without it, an empty name is refused.
+	AllGroups bool
 }
 
 // ListTimersResponse is the response of [Client.ListTimers].
@@ -1036,6 +1077,9 @@ type GetOverviewRequest struct {
 	Topic string
 
 	Name string
+
+	// Set it to leave Topic and Name empty. Without it, an empty name is refused.
+	AllSubscriptions bool
 }
 
 // GetOverviewResponse is the response of [Client.GetOverview].
@@ -1374,7 +1418,7 @@ type UnsettledMessages struct {
 	Messages uint64
 }
 
-// CreateSubscriptionRequest is the request of [Client.CreateSubscription].
+// CreateSubscriptionRequest is a part of a request or a response.
 type CreateSubscriptionRequest struct {
 	Topic string
 
@@ -1432,13 +1476,21 @@ type CreateSubscriptionRequest struct {
 	RetryFor time.Duration
 }
 
-// CreateSubscriptionResponse is the response of [Client.CreateSubscription].
-type CreateSubscriptionResponse struct {
+// DeclareSubscriptionRequest is the request of [Client.DeclareSubscription].
+type DeclareSubscriptionRequest struct {
+	Subscription *CreateSubscriptionRequest
+
+	// As in DeclareTopicRequest. It can also have `steps` and the fields of the start.
+	Named []string
+
+	Ensure bool
+}
+
+// DeclareSubscriptionResponse is the response of [Client.DeclareSubscription].
+type DeclareSubscriptionResponse struct {
 	Subscription *SubscriptionInfo
 
-	// Set if the subscription existed and differs from what the request names: says how to change
-	// it. A setting that is 0, false or empty in the request names nothing.
-	Hint string
+	Report *DeclarationReport
 }
 
 // AlterSubscriptionRequest is the request of [Client.AlterSubscription].
@@ -1514,6 +1566,9 @@ type SubscriptionInfo struct {
 type ListSubscriptionsRequest struct {
 	// Empty: of all topics.
 	Topic string
+
+	// Set it to leave Topic empty. Without it, an empty name is refused.
+	AllTopics bool
 }
 
 // ListSubscriptionsResponse is the response of [Client.ListSubscriptions].
@@ -1673,6 +1728,9 @@ type PauseSubscriptionRequest struct {
 	Who string
 
 	Why string
+
+	// Set it to leave Group empty. Without it, an empty name is refused.
+	AllGroups bool
 }
 
 // PauseSubscriptionResponse is the response of [Client.PauseSubscription].
@@ -1693,6 +1751,9 @@ type ResumeSubscriptionRequest struct {
 	Who string
 
 	Why string
+
+	// Set it to leave Group empty. Without it, an empty name is refused.
+	AllGroups bool
 }
 
 // ResumeSubscriptionResponse is the response of [Client.ResumeSubscription].
@@ -1887,10 +1948,6 @@ type ListWaitingGroupsRequest struct {
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32
 
-	// Without a Kind: also list the retrying groups. Below feature level 10, some or all of them
-	// can be missing.
-	WithRetrying bool
-
 	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
 	// level 10.
 	Cause string
@@ -1945,6 +2002,9 @@ type DiscardSendsRequest struct {
 	Who string
 
 	Why string
+
+	// Set it to leave Group empty. Without it, an empty name is refused.
+	WithoutGroup bool
 }
 
 // DiscardSendsResponse is the response of [Client.DiscardSends].
@@ -1979,10 +2039,6 @@ type ResolveGroupRequest struct {
 	// repeat of the call can hit another partition.
 	AnyWaiting bool
 
-	// The group may also be retrying. All but RETRY then need HeadSequence. Below feature level 10
-	// it has no effect.
-	WithRetrying bool
-
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement *Message
 }
@@ -2007,6 +2063,9 @@ type ListSubscriptionActionsRequest struct {
 
 	// 1 to 1,000; 0: 100.
 	Limit uint32
+
+	// Set it to leave Group empty. Without it, an empty name is refused.
+	AllGroups bool
 }
 
 // ListSubscriptionActionsResponse is the response of [Client.ListSubscriptionActions].

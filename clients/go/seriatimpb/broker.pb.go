@@ -110,7 +110,9 @@ const (
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_LIST_STEPS RequestType = 71
 	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES RequestType = 72
+	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES   RequestType = 72
+	RequestType_REQUEST_TYPE_DECLARE_TOPIC        RequestType = 73
+	RequestType_REQUEST_TYPE_DECLARE_SUBSCRIPTION RequestType = 74
 )
 
 // Enum value maps for RequestType.
@@ -188,6 +190,8 @@ var (
 		70: "REQUEST_TYPE_AWAIT_REPLIES_STREAM",
 		71: "REQUEST_TYPE_LIST_STEPS",
 		72: "REQUEST_TYPE_GET_TIMER_MESSAGES",
+		73: "REQUEST_TYPE_DECLARE_TOPIC",
+		74: "REQUEST_TYPE_DECLARE_SUBSCRIPTION",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -262,6 +266,8 @@ var (
 		"REQUEST_TYPE_AWAIT_REPLIES_STREAM":      70,
 		"REQUEST_TYPE_LIST_STEPS":                71,
 		"REQUEST_TYPE_GET_TIMER_MESSAGES":        72,
+		"REQUEST_TYPE_DECLARE_TOPIC":             73,
+		"REQUEST_TYPE_DECLARE_SUBSCRIPTION":      74,
 	}
 )
 
@@ -1303,6 +1309,249 @@ func (x *CreateTopicResponse) GetHint() string {
 	return ""
 }
 
+type DeclareTopicRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic *CreateTopicRequest    `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The settings that the caller has given, by the names of their fields, such as `retention_ms`.
+	// The call compares these, also if they are 0, and each other setting that is not 0.
+	Named []string `protobuf:"bytes,2,rep,name=named,proto3" json:"named,omitempty"`
+	// False: a topic that exists stays as it is. True: its settings rise in the safe direction.
+	Ensure        bool `protobuf:"varint,3,opt,name=ensure,proto3" json:"ensure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareTopicRequest) Reset() {
+	*x = DeclareTopicRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclareTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclareTopicRequest) ProtoMessage() {}
+
+func (x *DeclareTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclareTopicRequest.ProtoReflect.Descriptor instead.
+func (*DeclareTopicRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *DeclareTopicRequest) GetTopic() *CreateTopicRequest {
+	if x != nil {
+		return x.Topic
+	}
+	return nil
+}
+
+func (x *DeclareTopicRequest) GetNamed() []string {
+	if x != nil {
+		return x.Named
+	}
+	return nil
+}
+
+func (x *DeclareTopicRequest) GetEnsure() bool {
+	if x != nil {
+		return x.Ensure
+	}
+	return false
+}
+
+type DeclareTopicResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         *TopicInfo             `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Report        *DeclarationReport     `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareTopicResponse) Reset() {
+	*x = DeclareTopicResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclareTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclareTopicResponse) ProtoMessage() {}
+
+func (x *DeclareTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclareTopicResponse.ProtoReflect.Descriptor instead.
+func (*DeclareTopicResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *DeclareTopicResponse) GetTopic() *TopicInfo {
+	if x != nil {
+		return x.Topic
+	}
+	return nil
+}
+
+func (x *DeclareTopicResponse) GetReport() *DeclarationReport {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
+// What a declaration has done.
+type DeclarationReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It was missing. Calls at the same moment can all get true, and a repeated call gets false.
+	Created bool `protobuf:"varint,1,opt,name=created,proto3" json:"created,omitempty"`
+	// The settings that have changed.
+	Changed []*SettingDifference `protobuf:"bytes,2,rep,name=changed,proto3" json:"changed,omitempty"`
+	// The settings that differ from the request, and stay as they are.
+	Kept          []*SettingDifference `protobuf:"bytes,3,rep,name=kept,proto3" json:"kept,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclarationReport) Reset() {
+	*x = DeclarationReport{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclarationReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclarationReport) ProtoMessage() {}
+
+func (x *DeclarationReport) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclarationReport.ProtoReflect.Descriptor instead.
+func (*DeclarationReport) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *DeclarationReport) GetCreated() bool {
+	if x != nil {
+		return x.Created
+	}
+	return false
+}
+
+func (x *DeclarationReport) GetChanged() []*SettingDifference {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
+func (x *DeclarationReport) GetKept() []*SettingDifference {
+	if x != nil {
+		return x.Kept
+	}
+	return nil
+}
+
+// A setting whose value was not the wanted one.
+type SettingDifference struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of its field, such as `retention_ms`.
+	Setting string `protobuf:"bytes,1,opt,name=setting,proto3" json:"setting,omitempty"`
+	// Both as the command line takes them: `30d`, `forever`, `0`, `8`, `true`, `park`, `mail,audit`.
+	// The wanted `emits_to` includes the topics that were found.
+	Found         string `protobuf:"bytes,2,opt,name=found,proto3" json:"found,omitempty"`
+	Wanted        string `protobuf:"bytes,3,opt,name=wanted,proto3" json:"wanted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettingDifference) Reset() {
+	*x = SettingDifference{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettingDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettingDifference) ProtoMessage() {}
+
+func (x *SettingDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettingDifference.ProtoReflect.Descriptor instead.
+func (*SettingDifference) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SettingDifference) GetSetting() string {
+	if x != nil {
+		return x.Setting
+	}
+	return ""
+}
+
+func (x *SettingDifference) GetFound() string {
+	if x != nil {
+		return x.Found
+	}
+	return ""
+}
+
+func (x *SettingDifference) GetWanted() string {
+	if x != nil {
+		return x.Wanted
+	}
+	return ""
+}
+
 type TopicInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1334,7 +1583,7 @@ type TopicInfo struct {
 
 func (x *TopicInfo) Reset() {
 	*x = TopicInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[10]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1346,7 +1595,7 @@ func (x *TopicInfo) String() string {
 func (*TopicInfo) ProtoMessage() {}
 
 func (x *TopicInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[10]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1608,7 @@ func (x *TopicInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicInfo.ProtoReflect.Descriptor instead.
 func (*TopicInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{10}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TopicInfo) GetName() string {
@@ -1461,7 +1710,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[11]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1722,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[11]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1735,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{11}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{15}
 }
 
 type ListTopicsResponse struct {
@@ -1498,7 +1747,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[12]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1759,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[12]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1772,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{12}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*TopicInfo {
@@ -1542,7 +1791,7 @@ type DescribeTopicRequest struct {
 
 func (x *DescribeTopicRequest) Reset() {
 	*x = DescribeTopicRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[13]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1803,7 @@ func (x *DescribeTopicRequest) String() string {
 func (*DescribeTopicRequest) ProtoMessage() {}
 
 func (x *DescribeTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[13]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1816,7 @@ func (x *DescribeTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTopicRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTopicRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{13}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DescribeTopicRequest) GetName() string {
@@ -1588,7 +1837,7 @@ type DescribeTopicResponse struct {
 
 func (x *DescribeTopicResponse) Reset() {
 	*x = DescribeTopicResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[14]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1600,7 +1849,7 @@ func (x *DescribeTopicResponse) String() string {
 func (*DescribeTopicResponse) ProtoMessage() {}
 
 func (x *DescribeTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[14]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1613,7 +1862,7 @@ func (x *DescribeTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTopicResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTopicResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{14}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DescribeTopicResponse) GetTopic() *TopicInfo {
@@ -1642,7 +1891,7 @@ type TopicSetting struct {
 
 func (x *TopicSetting) Reset() {
 	*x = TopicSetting{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[15]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1903,7 @@ func (x *TopicSetting) String() string {
 func (*TopicSetting) ProtoMessage() {}
 
 func (x *TopicSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[15]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1916,7 @@ func (x *TopicSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicSetting.ProtoReflect.Descriptor instead.
 func (*TopicSetting) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{15}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TopicSetting) GetName() string {
@@ -1698,7 +1947,7 @@ type AlterTopicRequest struct {
 
 func (x *AlterTopicRequest) Reset() {
 	*x = AlterTopicRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[16]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1710,7 +1959,7 @@ func (x *AlterTopicRequest) String() string {
 func (*AlterTopicRequest) ProtoMessage() {}
 
 func (x *AlterTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[16]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1723,7 +1972,7 @@ func (x *AlterTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicRequest.ProtoReflect.Descriptor instead.
 func (*AlterTopicRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{16}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlterTopicRequest) GetName() string {
@@ -1756,7 +2005,7 @@ type AlterTopicResponse struct {
 
 func (x *AlterTopicResponse) Reset() {
 	*x = AlterTopicResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[17]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +2017,7 @@ func (x *AlterTopicResponse) String() string {
 func (*AlterTopicResponse) ProtoMessage() {}
 
 func (x *AlterTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[17]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +2030,7 @@ func (x *AlterTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicResponse.ProtoReflect.Descriptor instead.
 func (*AlterTopicResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{17}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AlterTopicResponse) GetTopic() *TopicInfo {
@@ -1802,7 +2051,7 @@ type DeleteTopicRequest struct {
 
 func (x *DeleteTopicRequest) Reset() {
 	*x = DeleteTopicRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[18]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1814,7 +2063,7 @@ func (x *DeleteTopicRequest) String() string {
 func (*DeleteTopicRequest) ProtoMessage() {}
 
 func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[18]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1827,7 +2076,7 @@ func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTopicRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{18}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteTopicRequest) GetName() string {
@@ -1857,7 +2106,7 @@ type DeleteTopicResponse struct {
 
 func (x *DeleteTopicResponse) Reset() {
 	*x = DeleteTopicResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[19]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1869,7 +2118,7 @@ func (x *DeleteTopicResponse) String() string {
 func (*DeleteTopicResponse) ProtoMessage() {}
 
 func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[19]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1882,7 +2131,7 @@ func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTopicResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{19}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteTopicResponse) GetUnsentEmits() uint64 {
@@ -1908,7 +2157,7 @@ type DiscardEmitsRequest struct {
 
 func (x *DiscardEmitsRequest) Reset() {
 	*x = DiscardEmitsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +2169,7 @@ func (x *DiscardEmitsRequest) String() string {
 func (*DiscardEmitsRequest) ProtoMessage() {}
 
 func (x *DiscardEmitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2182,7 @@ func (x *DiscardEmitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardEmitsRequest.ProtoReflect.Descriptor instead.
 func (*DiscardEmitsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{20}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DiscardEmitsRequest) GetName() string {
@@ -1951,7 +2200,7 @@ type DiscardEmitsResponse struct {
 
 func (x *DiscardEmitsResponse) Reset() {
 	*x = DiscardEmitsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2212,7 @@ func (x *DiscardEmitsResponse) String() string {
 func (*DiscardEmitsResponse) ProtoMessage() {}
 
 func (x *DiscardEmitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2225,7 @@ func (x *DiscardEmitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardEmitsResponse.ProtoReflect.Descriptor instead.
 func (*DiscardEmitsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{21}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
 }
 
 type DiscardDamagedGroupsRequest struct {
@@ -1992,7 +2241,7 @@ type DiscardDamagedGroupsRequest struct {
 
 func (x *DiscardDamagedGroupsRequest) Reset() {
 	*x = DiscardDamagedGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2253,7 @@ func (x *DiscardDamagedGroupsRequest) String() string {
 func (*DiscardDamagedGroupsRequest) ProtoMessage() {}
 
 func (x *DiscardDamagedGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2266,7 @@ func (x *DiscardDamagedGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardDamagedGroupsRequest.ProtoReflect.Descriptor instead.
 func (*DiscardDamagedGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{22}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DiscardDamagedGroupsRequest) GetTopic() string {
@@ -2052,7 +2301,7 @@ type DiscardDamagedGroupsResponse struct {
 
 func (x *DiscardDamagedGroupsResponse) Reset() {
 	*x = DiscardDamagedGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2064,7 +2313,7 @@ func (x *DiscardDamagedGroupsResponse) String() string {
 func (*DiscardDamagedGroupsResponse) ProtoMessage() {}
 
 func (x *DiscardDamagedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2077,7 +2326,7 @@ func (x *DiscardDamagedGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardDamagedGroupsResponse.ProtoReflect.Descriptor instead.
 func (*DiscardDamagedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{23}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DiscardDamagedGroupsResponse) GetGroups() uint64 {
@@ -2102,7 +2351,7 @@ type InitProducerRequest struct {
 
 func (x *InitProducerRequest) Reset() {
 	*x = InitProducerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2114,7 +2363,7 @@ func (x *InitProducerRequest) String() string {
 func (*InitProducerRequest) ProtoMessage() {}
 
 func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2127,7 +2376,7 @@ func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerRequest.ProtoReflect.Descriptor instead.
 func (*InitProducerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{24}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
 }
 
 type InitProducerResponse struct {
@@ -2145,7 +2394,7 @@ type InitProducerResponse struct {
 
 func (x *InitProducerResponse) Reset() {
 	*x = InitProducerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2406,7 @@ func (x *InitProducerResponse) String() string {
 func (*InitProducerResponse) ProtoMessage() {}
 
 func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2419,7 @@ func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerResponse.ProtoReflect.Descriptor instead.
 func (*InitProducerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InitProducerResponse) GetProducerId() uint64 {
@@ -2231,7 +2480,7 @@ type OpenWriterRequest struct {
 
 func (x *OpenWriterRequest) Reset() {
 	*x = OpenWriterRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2492,7 @@ func (x *OpenWriterRequest) String() string {
 func (*OpenWriterRequest) ProtoMessage() {}
 
 func (x *OpenWriterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2505,7 @@ func (x *OpenWriterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWriterRequest.ProtoReflect.Descriptor instead.
 func (*OpenWriterRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OpenWriterRequest) GetTopic() string {
@@ -2337,7 +2586,7 @@ type OpenWriterResponse struct {
 
 func (x *OpenWriterResponse) Reset() {
 	*x = OpenWriterResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2598,7 @@ func (x *OpenWriterResponse) String() string {
 func (*OpenWriterResponse) ProtoMessage() {}
 
 func (x *OpenWriterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2611,7 @@ func (x *OpenWriterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWriterResponse.ProtoReflect.Descriptor instead.
 func (*OpenWriterResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OpenWriterResponse) GetProducerId() uint64 {
@@ -2513,7 +2762,7 @@ type OrderedProduceRequest struct {
 
 func (x *OrderedProduceRequest) Reset() {
 	*x = OrderedProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2774,7 @@ func (x *OrderedProduceRequest) String() string {
 func (*OrderedProduceRequest) ProtoMessage() {}
 
 func (x *OrderedProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2787,7 @@ func (x *OrderedProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceRequest.ProtoReflect.Descriptor instead.
 func (*OrderedProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OrderedProduceRequest) GetTopic() string {
@@ -2673,7 +2922,7 @@ type ListTimersRequest struct {
 
 func (x *ListTimersRequest) Reset() {
 	*x = ListTimersRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2934,7 @@ func (x *ListTimersRequest) String() string {
 func (*ListTimersRequest) ProtoMessage() {}
 
 func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2947,7 @@ func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersRequest.ProtoReflect.Descriptor instead.
 func (*ListTimersRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListTimersRequest) GetTopic() string {
@@ -2735,7 +2984,7 @@ type ListTimersResponse struct {
 
 func (x *ListTimersResponse) Reset() {
 	*x = ListTimersResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2747,7 +2996,7 @@ func (x *ListTimersResponse) String() string {
 func (*ListTimersResponse) ProtoMessage() {}
 
 func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2760,7 +3009,7 @@ func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersResponse.ProtoReflect.Descriptor instead.
 func (*ListTimersResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListTimersResponse) GetTimers() []*PendingTimer {
@@ -2795,7 +3044,7 @@ type GetTimerMessagesRequest struct {
 
 func (x *GetTimerMessagesRequest) Reset() {
 	*x = GetTimerMessagesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2807,7 +3056,7 @@ func (x *GetTimerMessagesRequest) String() string {
 func (*GetTimerMessagesRequest) ProtoMessage() {}
 
 func (x *GetTimerMessagesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2820,7 +3069,7 @@ func (x *GetTimerMessagesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimerMessagesRequest.ProtoReflect.Descriptor instead.
 func (*GetTimerMessagesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetTimerMessagesRequest) GetTopic() string {
@@ -2846,7 +3095,7 @@ type GetTimerMessagesResponse struct {
 
 func (x *GetTimerMessagesResponse) Reset() {
 	*x = GetTimerMessagesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +3107,7 @@ func (x *GetTimerMessagesResponse) String() string {
 func (*GetTimerMessagesResponse) ProtoMessage() {}
 
 func (x *GetTimerMessagesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +3120,7 @@ func (x *GetTimerMessagesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimerMessagesResponse.ProtoReflect.Descriptor instead.
 func (*GetTimerMessagesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetTimerMessagesResponse) GetTimers() []*TimerMessage {
@@ -2900,7 +3149,7 @@ type TimerMessage struct {
 
 func (x *TimerMessage) Reset() {
 	*x = TimerMessage{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +3161,7 @@ func (x *TimerMessage) String() string {
 func (*TimerMessage) ProtoMessage() {}
 
 func (x *TimerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +3174,7 @@ func (x *TimerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimerMessage.ProtoReflect.Descriptor instead.
 func (*TimerMessage) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TimerMessage) GetName() string {
@@ -2984,7 +3233,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2996,7 +3245,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3009,7 +3258,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DeleteGroupRequest) GetTopic() string {
@@ -3053,7 +3302,7 @@ type DeleteGroupResponse struct {
 
 func (x *DeleteGroupResponse) Reset() {
 	*x = DeleteGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3065,7 +3314,7 @@ func (x *DeleteGroupResponse) String() string {
 func (*DeleteGroupResponse) ProtoMessage() {}
 
 func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3327,7 @@ func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DeleteGroupResponse) GetExisted() bool {
@@ -3112,7 +3361,7 @@ type CancelTimerRequest struct {
 
 func (x *CancelTimerRequest) Reset() {
 	*x = CancelTimerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3124,7 +3373,7 @@ func (x *CancelTimerRequest) String() string {
 func (*CancelTimerRequest) ProtoMessage() {}
 
 func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3137,7 +3386,7 @@ func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
 func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CancelTimerRequest) GetTopic() string {
@@ -3186,7 +3435,7 @@ type CancelTimerResponse struct {
 
 func (x *CancelTimerResponse) Reset() {
 	*x = CancelTimerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3198,7 +3447,7 @@ func (x *CancelTimerResponse) String() string {
 func (*CancelTimerResponse) ProtoMessage() {}
 
 func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3211,7 +3460,7 @@ func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
 func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CancelTimerResponse) GetCancelled() bool {
@@ -3251,7 +3500,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3263,7 +3512,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3276,7 +3525,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -3363,7 +3612,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3624,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3637,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -3425,7 +3674,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3437,7 +3686,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3450,7 +3699,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -3500,7 +3749,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3512,7 +3761,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3525,7 +3774,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CallError) GetCode() string {
@@ -3606,7 +3855,7 @@ type FirstReceipt struct {
 
 func (x *FirstReceipt) Reset() {
 	*x = FirstReceipt{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3618,7 +3867,7 @@ func (x *FirstReceipt) String() string {
 func (*FirstReceipt) ProtoMessage() {}
 
 func (x *FirstReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3631,7 +3880,7 @@ func (x *FirstReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FirstReceipt.ProtoReflect.Descriptor instead.
 func (*FirstReceipt) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FirstReceipt) GetPartition() uint32 {
@@ -3679,7 +3928,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3691,7 +3940,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3704,7 +3953,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -3770,7 +4019,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +4031,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +4044,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -3874,7 +4123,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3886,7 +4135,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3899,7 +4148,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -3938,7 +4187,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3950,7 +4199,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3963,7 +4212,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -4032,14 +4281,19 @@ type FetchRequest struct {
 	Notices bool `protobuf:"varint,13,opt,name=notices,proto3" json:"notices,omitempty"`
 	// Only with `notices`: continue after this position, whatever `from` says. A stream with
 	// `notices` and `follow_group` can't begin at an offset.
-	Position      string `protobuf:"bytes,14,opt,name=position,proto3" json:"position,omitempty"`
+	Position string `protobuf:"bytes,14,opt,name=position,proto3" json:"position,omitempty"`
+	// The reader merges this stream with those of the topic's other partitions, and needs each group
+	// in order: see `FetchResponse.after_partitions`. Only without `group`. The stream then always
+	// says how far it is: its first response comes at once, and it reports offsets that it has passed
+	// without a message before it waits or ends.
+	WholeTopic    bool `protobuf:"varint,15,opt,name=whole_topic,json=wholeTopic,proto3" json:"whole_topic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4051,7 +4305,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4064,7 +4318,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -4165,6 +4419,13 @@ func (x *FetchRequest) GetPosition() string {
 	return ""
 }
 
+func (x *FetchRequest) GetWholeTopic() bool {
+	if x != nil {
+		return x.WholeTopic
+	}
+	return false
+}
+
 // Records of one partition, in order of their offsets. Adjacent messages of one group form a run.
 // The `run_` arrays are packed and parallel, one value per run. A response may have no messages;
 // its `base_offset` then says how far the stream is. Unless `until_end` is set, the first response
@@ -4215,6 +4476,12 @@ type FetchResponse struct {
 	// `follow_group`, a message's position is "ROUTE_EPOCH:SEQUENCE:TIMESTAMP:HISTORY". Otherwise it
 	// is "pPARTITION:NEXT_OFFSET:TIMESTAMP:HISTORY", where NEXT_OFFSET is its offset plus 1.
 	History string `protobuf:"bytes,17,opt,name=history,proto3" json:"history,omitempty"`
+	// Only with `whole_topic`; parallel. Groups of this response have earlier messages in these
+	// partitions, below these offsets. Hold this stream until you have handed out each of those
+	// partitions up to its offset. If a read with `until_end` can't get that far there, end this
+	// stream too, without this response: its messages were stored after the read began.
+	AfterPartitions []uint32 `protobuf:"varint,18,rep,packed,name=after_partitions,json=afterPartitions,proto3" json:"after_partitions,omitempty"`
+	AfterOffsets    []uint64 `protobuf:"varint,19,rep,packed,name=after_offsets,json=afterOffsets,proto3" json:"after_offsets,omitempty"`
 	// As their producers sent them, byte for byte.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4223,7 +4490,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4235,7 +4502,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4248,7 +4515,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -4363,6 +4630,20 @@ func (x *FetchResponse) GetHistory() string {
 	return ""
 }
 
+func (x *FetchResponse) GetAfterPartitions() []uint32 {
+	if x != nil {
+		return x.AfterPartitions
+	}
+	return nil
+}
+
+func (x *FetchResponse) GetAfterOffsets() []uint64 {
+	if x != nil {
+		return x.AfterOffsets
+	}
+	return nil
+}
+
 func (x *FetchResponse) GetMessages() []*Message {
 	if x != nil {
 		return x.Messages
@@ -4381,7 +4662,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4674,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4406,7 +4687,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -4432,7 +4713,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4444,7 +4725,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4457,7 +4738,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -4493,7 +4774,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4505,7 +4786,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4518,7 +4799,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Route) GetTopic() string {
@@ -4607,7 +4888,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4619,7 +4900,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4632,7 +4913,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -4682,7 +4963,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4694,7 +4975,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4707,7 +4988,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -4744,7 +5025,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4756,7 +5037,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4769,7 +5050,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -4808,7 +5089,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +5101,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +5114,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
 }
 
 type MoveGroupsResponse struct {
@@ -4847,7 +5128,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4859,7 +5140,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4872,7 +5153,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -4893,7 +5174,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4905,7 +5186,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4918,7 +5199,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -4950,7 +5231,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4962,7 +5243,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4975,7 +5256,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -5016,7 +5297,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5028,7 +5309,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5041,7 +5322,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -5091,7 +5372,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5103,7 +5384,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5116,7 +5397,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -5158,7 +5439,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5170,7 +5451,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5183,7 +5464,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -5215,7 +5496,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5508,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5521,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{62}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{66}
 }
 
 type ListOperationsResponse struct {
@@ -5253,7 +5534,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5265,7 +5546,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5278,7 +5559,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{63}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -5310,7 +5591,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5322,7 +5603,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5335,7 +5616,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{64}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -5404,7 +5685,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[65]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5416,7 +5697,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[65]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5429,7 +5710,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{65}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -5517,7 +5798,22 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\bcompress\x18\f \x01(\x04R\bcompress\"W\n" +
 	"\x13CreateTopicResponse\x12,\n" +
 	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\x12\x12\n" +
-	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xaa\x03\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"z\n" +
+	"\x13DeclareTopicRequest\x125\n" +
+	"\x05topic\x18\x01 \x01(\v2\x1f.seriatim.v1.CreateTopicRequestR\x05topic\x12\x14\n" +
+	"\x05named\x18\x02 \x03(\tR\x05named\x12\x16\n" +
+	"\x06ensure\x18\x03 \x01(\bR\x06ensure\"|\n" +
+	"\x14DeclareTopicResponse\x12,\n" +
+	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\x126\n" +
+	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\x9b\x01\n" +
+	"\x11DeclarationReport\x12\x18\n" +
+	"\acreated\x18\x01 \x01(\bR\acreated\x128\n" +
+	"\achanged\x18\x02 \x03(\v2\x1e.seriatim.v1.SettingDifferenceR\achanged\x122\n" +
+	"\x04kept\x18\x03 \x03(\v2\x1e.seriatim.v1.SettingDifferenceR\x04kept\"[\n" +
+	"\x11SettingDifference\x12\x18\n" +
+	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
+	"\x05found\x18\x02 \x01(\tR\x05found\x12\x16\n" +
+	"\x06wanted\x18\x03 \x01(\tR\x06wanted\"\xaa\x03\n" +
 	"\tTopicInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1e\n" +
@@ -5728,7 +6024,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
 	"baseOffset\x12\x1a\n" +
 	"\bmessages\x18\x03 \x01(\rR\bmessages\x12!\n" +
-	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\"\xbf\x03\n" +
+	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\"\xe0\x03\n" +
 	"\fFetchRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x16\n" +
@@ -5745,7 +6041,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0eafter_sequence\x18\v \x01(\x04R\rafterSequence\x12#\n" +
 	"\rlast_messages\x18\f \x01(\x04R\flastMessages\x12\x18\n" +
 	"\anotices\x18\r \x01(\bR\anotices\x12\x1a\n" +
-	"\bposition\x18\x0e \x01(\tR\bposition\"\x87\x05\n" +
+	"\bposition\x18\x0e \x01(\tR\bposition\x12\x1f\n" +
+	"\vwhole_topic\x18\x0f \x01(\bR\n" +
+	"wholeTopic\"\xd7\x05\n" +
 	"\rFetchResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
@@ -5767,7 +6065,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0fpassed_sequence\x18\r \x01(\x04R\x0epassedSequence\x12!\n" +
 	"\freset_reason\x18\x0e \x01(\tR\vresetReason\x12\x1a\n" +
 	"\bposition\x18\x10 \x01(\tR\bposition\x12\x18\n" +
-	"\ahistory\x18\x11 \x01(\tR\ahistory\x120\n" +
+	"\ahistory\x18\x11 \x01(\tR\ahistory\x12)\n" +
+	"\x10after_partitions\x18\x12 \x03(\rR\x0fafterPartitions\x12#\n" +
+	"\rafter_offsets\x18\x13 \x03(\x04R\fafterOffsets\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"=\n" +
 	"\x0fGetRouteRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
@@ -5846,7 +6146,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xaa\x12\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xf1\x12\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -5920,7 +6220,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x1aREQUEST_TYPE_AWAIT_REPLIES\x10E\x12%\n" +
 	"!REQUEST_TYPE_AWAIT_REPLIES_STREAM\x10F\x12\x1b\n" +
 	"\x17REQUEST_TYPE_LIST_STEPS\x10G\x12#\n" +
-	"\x1fREQUEST_TYPE_GET_TIMER_MESSAGES\x10H*\x9f\x01\n" +
+	"\x1fREQUEST_TYPE_GET_TIMER_MESSAGES\x10H\x12\x1e\n" +
+	"\x1aREQUEST_TYPE_DECLARE_TOPIC\x10I\x12%\n" +
+	"!REQUEST_TYPE_DECLARE_SUBSCRIPTION\x10J*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
@@ -5937,10 +6239,11 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x11FETCH_FROM_LATEST\x10\x02\x12\x13\n" +
 	"\x0fFETCH_FROM_TIME\x10\x03\x12\x1d\n" +
 	"\x19FETCH_FROM_AFTER_SEQUENCE\x10\x04\x12\x1c\n" +
-	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\xc5\x10\n" +
+	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\x9a\x11\n" +
 	"\x06Broker\x12\\\n" +
 	"\x0fGetCapabilities\x12#.seriatim.v1.GetCapabilitiesRequest\x1a$.seriatim.v1.GetCapabilitiesResponse\x12\\\n" +
-	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12P\n" +
+	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12S\n" +
+	"\fDeclareTopic\x12 .seriatim.v1.DeclareTopicRequest\x1a!.seriatim.v1.DeclareTopicResponse\x12P\n" +
 	"\vCreateTopic\x12\x1f.seriatim.v1.CreateTopicRequest\x1a .seriatim.v1.CreateTopicResponse\x12M\n" +
 	"\n" +
 	"ListTopics\x12\x1e.seriatim.v1.ListTopicsRequest\x1a\x1f.seriatim.v1.ListTopicsResponse\x12V\n" +
@@ -5984,7 +6287,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                     // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),                   // 1: seriatim.v1.MessageStatus
@@ -6000,157 +6303,168 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*ReplicaInfo)(nil),                  // 11: seriatim.v1.ReplicaInfo
 	(*CreateTopicRequest)(nil),           // 12: seriatim.v1.CreateTopicRequest
 	(*CreateTopicResponse)(nil),          // 13: seriatim.v1.CreateTopicResponse
-	(*TopicInfo)(nil),                    // 14: seriatim.v1.TopicInfo
-	(*ListTopicsRequest)(nil),            // 15: seriatim.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),           // 16: seriatim.v1.ListTopicsResponse
-	(*DescribeTopicRequest)(nil),         // 17: seriatim.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil),        // 18: seriatim.v1.DescribeTopicResponse
-	(*TopicSetting)(nil),                 // 19: seriatim.v1.TopicSetting
-	(*AlterTopicRequest)(nil),            // 20: seriatim.v1.AlterTopicRequest
-	(*AlterTopicResponse)(nil),           // 21: seriatim.v1.AlterTopicResponse
-	(*DeleteTopicRequest)(nil),           // 22: seriatim.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),          // 23: seriatim.v1.DeleteTopicResponse
-	(*DiscardEmitsRequest)(nil),          // 24: seriatim.v1.DiscardEmitsRequest
-	(*DiscardEmitsResponse)(nil),         // 25: seriatim.v1.DiscardEmitsResponse
-	(*DiscardDamagedGroupsRequest)(nil),  // 26: seriatim.v1.DiscardDamagedGroupsRequest
-	(*DiscardDamagedGroupsResponse)(nil), // 27: seriatim.v1.DiscardDamagedGroupsResponse
-	(*InitProducerRequest)(nil),          // 28: seriatim.v1.InitProducerRequest
-	(*InitProducerResponse)(nil),         // 29: seriatim.v1.InitProducerResponse
-	(*OpenWriterRequest)(nil),            // 30: seriatim.v1.OpenWriterRequest
-	(*OpenWriterResponse)(nil),           // 31: seriatim.v1.OpenWriterResponse
-	(*OrderedProduceRequest)(nil),        // 32: seriatim.v1.OrderedProduceRequest
-	(*ListTimersRequest)(nil),            // 33: seriatim.v1.ListTimersRequest
-	(*ListTimersResponse)(nil),           // 34: seriatim.v1.ListTimersResponse
-	(*GetTimerMessagesRequest)(nil),      // 35: seriatim.v1.GetTimerMessagesRequest
-	(*GetTimerMessagesResponse)(nil),     // 36: seriatim.v1.GetTimerMessagesResponse
-	(*TimerMessage)(nil),                 // 37: seriatim.v1.TimerMessage
-	(*DeleteGroupRequest)(nil),           // 38: seriatim.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil),          // 39: seriatim.v1.DeleteGroupResponse
-	(*CancelTimerRequest)(nil),           // 40: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),          // 41: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),       // 42: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),           // 43: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),          // 44: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),                    // 45: seriatim.v1.CallError
-	(*FirstReceipt)(nil),                 // 46: seriatim.v1.FirstReceipt
-	(*PartitionResponse)(nil),            // 47: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),               // 48: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),               // 49: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),              // 50: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),                 // 51: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),                // 52: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),              // 53: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),             // 54: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                        // 55: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),            // 56: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),            // 57: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),              // 58: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),             // 59: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),           // 60: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),       // 61: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil),      // 62: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),             // 63: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),                 // 64: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),                  // 65: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),        // 66: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),       // 67: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),                // 68: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),           // 69: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),                  // 70: seriatim.v1.TimerChange
-	(*Message)(nil),                      // 71: seriatim.v1.Message
-	(*PendingTimer)(nil),                 // 72: seriatim.v1.PendingTimer
-	(*Header)(nil),                       // 73: seriatim.v1.Header
+	(*DeclareTopicRequest)(nil),          // 14: seriatim.v1.DeclareTopicRequest
+	(*DeclareTopicResponse)(nil),         // 15: seriatim.v1.DeclareTopicResponse
+	(*DeclarationReport)(nil),            // 16: seriatim.v1.DeclarationReport
+	(*SettingDifference)(nil),            // 17: seriatim.v1.SettingDifference
+	(*TopicInfo)(nil),                    // 18: seriatim.v1.TopicInfo
+	(*ListTopicsRequest)(nil),            // 19: seriatim.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),           // 20: seriatim.v1.ListTopicsResponse
+	(*DescribeTopicRequest)(nil),         // 21: seriatim.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil),        // 22: seriatim.v1.DescribeTopicResponse
+	(*TopicSetting)(nil),                 // 23: seriatim.v1.TopicSetting
+	(*AlterTopicRequest)(nil),            // 24: seriatim.v1.AlterTopicRequest
+	(*AlterTopicResponse)(nil),           // 25: seriatim.v1.AlterTopicResponse
+	(*DeleteTopicRequest)(nil),           // 26: seriatim.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),          // 27: seriatim.v1.DeleteTopicResponse
+	(*DiscardEmitsRequest)(nil),          // 28: seriatim.v1.DiscardEmitsRequest
+	(*DiscardEmitsResponse)(nil),         // 29: seriatim.v1.DiscardEmitsResponse
+	(*DiscardDamagedGroupsRequest)(nil),  // 30: seriatim.v1.DiscardDamagedGroupsRequest
+	(*DiscardDamagedGroupsResponse)(nil), // 31: seriatim.v1.DiscardDamagedGroupsResponse
+	(*InitProducerRequest)(nil),          // 32: seriatim.v1.InitProducerRequest
+	(*InitProducerResponse)(nil),         // 33: seriatim.v1.InitProducerResponse
+	(*OpenWriterRequest)(nil),            // 34: seriatim.v1.OpenWriterRequest
+	(*OpenWriterResponse)(nil),           // 35: seriatim.v1.OpenWriterResponse
+	(*OrderedProduceRequest)(nil),        // 36: seriatim.v1.OrderedProduceRequest
+	(*ListTimersRequest)(nil),            // 37: seriatim.v1.ListTimersRequest
+	(*ListTimersResponse)(nil),           // 38: seriatim.v1.ListTimersResponse
+	(*GetTimerMessagesRequest)(nil),      // 39: seriatim.v1.GetTimerMessagesRequest
+	(*GetTimerMessagesResponse)(nil),     // 40: seriatim.v1.GetTimerMessagesResponse
+	(*TimerMessage)(nil),                 // 41: seriatim.v1.TimerMessage
+	(*DeleteGroupRequest)(nil),           // 42: seriatim.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),          // 43: seriatim.v1.DeleteGroupResponse
+	(*CancelTimerRequest)(nil),           // 44: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),          // 45: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),       // 46: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),           // 47: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),          // 48: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),                    // 49: seriatim.v1.CallError
+	(*FirstReceipt)(nil),                 // 50: seriatim.v1.FirstReceipt
+	(*PartitionResponse)(nil),            // 51: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),               // 52: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),               // 53: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),              // 54: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),                 // 55: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),                // 56: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),              // 57: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),             // 58: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                        // 59: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),            // 60: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),            // 61: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),              // 62: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),             // 63: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),           // 64: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),       // 65: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil),      // 66: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),             // 67: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),                 // 68: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),                  // 69: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),        // 70: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),       // 71: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),                // 72: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),           // 73: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),                  // 74: seriatim.v1.TimerChange
+	(*Message)(nil),                      // 75: seriatim.v1.Message
+	(*PendingTimer)(nil),                 // 76: seriatim.v1.PendingTimer
+	(*Header)(nil),                       // 77: seriatim.v1.Header
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	8,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
 	9,  // 1: seriatim.v1.DescribeClusterResponse.meta:type_name -> seriatim.v1.MetaInfo
 	10, // 2: seriatim.v1.DescribeClusterResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	11, // 3: seriatim.v1.PartitionInfo.replica_states:type_name -> seriatim.v1.ReplicaInfo
-	14, // 4: seriatim.v1.CreateTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	14, // 5: seriatim.v1.ListTopicsResponse.topics:type_name -> seriatim.v1.TopicInfo
-	14, // 6: seriatim.v1.DescribeTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	10, // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
-	19, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
-	14, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	48, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	70, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	71, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	72, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	37, // 14: seriatim.v1.GetTimerMessagesResponse.timers:type_name -> seriatim.v1.TimerMessage
-	73, // 15: seriatim.v1.TimerMessage.headers:type_name -> seriatim.v1.Header
-	47, // 16: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	48, // 17: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	1,  // 18: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
-	2,  // 19: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
-	32, // 20: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	42, // 21: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	45, // 22: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	46, // 23: seriatim.v1.CallError.first_receipt:type_name -> seriatim.v1.FirstReceipt
-	46, // 24: seriatim.v1.PartitionError.first_receipt:type_name -> seriatim.v1.FirstReceipt
-	71, // 25: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
-	3,  // 26: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	71, // 27: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	55, // 28: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	63, // 29: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	64, // 30: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	65, // 31: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	68, // 32: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	55, // 33: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
-	4,  // 34: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
-	6,  // 35: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
-	12, // 36: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
-	15, // 37: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
-	17, // 38: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
-	20, // 39: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
-	22, // 40: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	24, // 41: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
-	28, // 42: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	30, // 43: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	32, // 44: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	43, // 45: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	49, // 46: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	51, // 47: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	53, // 48: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	56, // 49: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	57, // 50: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	58, // 51: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	61, // 52: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	66, // 53: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	33, // 54: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	35, // 55: seriatim.v1.Broker.GetTimerMessages:input_type -> seriatim.v1.GetTimerMessagesRequest
-	40, // 56: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	38, // 57: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
-	26, // 58: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
-	5,  // 59: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	7,  // 60: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	13, // 61: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	16, // 62: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	18, // 63: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	21, // 64: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	23, // 65: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	25, // 66: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
-	29, // 67: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	31, // 68: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	42, // 69: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	44, // 70: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	50, // 71: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	52, // 72: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	54, // 73: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	69, // 74: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	60, // 75: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	59, // 76: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	62, // 77: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	67, // 78: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	34, // 79: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	36, // 80: seriatim.v1.Broker.GetTimerMessages:output_type -> seriatim.v1.GetTimerMessagesResponse
-	41, // 81: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	39, // 82: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
-	27, // 83: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
-	59, // [59:84] is the sub-list for method output_type
-	34, // [34:59] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	18, // 4: seriatim.v1.CreateTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	12, // 5: seriatim.v1.DeclareTopicRequest.topic:type_name -> seriatim.v1.CreateTopicRequest
+	18, // 6: seriatim.v1.DeclareTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	16, // 7: seriatim.v1.DeclareTopicResponse.report:type_name -> seriatim.v1.DeclarationReport
+	17, // 8: seriatim.v1.DeclarationReport.changed:type_name -> seriatim.v1.SettingDifference
+	17, // 9: seriatim.v1.DeclarationReport.kept:type_name -> seriatim.v1.SettingDifference
+	18, // 10: seriatim.v1.ListTopicsResponse.topics:type_name -> seriatim.v1.TopicInfo
+	18, // 11: seriatim.v1.DescribeTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	10, // 12: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
+	23, // 13: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
+	18, // 14: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	52, // 15: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	74, // 16: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	75, // 17: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	76, // 18: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	41, // 19: seriatim.v1.GetTimerMessagesResponse.timers:type_name -> seriatim.v1.TimerMessage
+	77, // 20: seriatim.v1.TimerMessage.headers:type_name -> seriatim.v1.Header
+	51, // 21: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	52, // 22: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	1,  // 23: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
+	2,  // 24: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
+	36, // 25: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	46, // 26: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	49, // 27: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	50, // 28: seriatim.v1.CallError.first_receipt:type_name -> seriatim.v1.FirstReceipt
+	50, // 29: seriatim.v1.PartitionError.first_receipt:type_name -> seriatim.v1.FirstReceipt
+	75, // 30: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	3,  // 31: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
+	75, // 32: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	59, // 33: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	67, // 34: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	68, // 35: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	69, // 36: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	72, // 37: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	59, // 38: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	4,  // 39: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
+	6,  // 40: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
+	14, // 41: seriatim.v1.Broker.DeclareTopic:input_type -> seriatim.v1.DeclareTopicRequest
+	12, // 42: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
+	19, // 43: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
+	21, // 44: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
+	24, // 45: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
+	26, // 46: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
+	28, // 47: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
+	32, // 48: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	34, // 49: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	36, // 50: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	47, // 51: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	53, // 52: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	55, // 53: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	57, // 54: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	60, // 55: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	61, // 56: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	62, // 57: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	65, // 58: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	70, // 59: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	37, // 60: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	39, // 61: seriatim.v1.Broker.GetTimerMessages:input_type -> seriatim.v1.GetTimerMessagesRequest
+	44, // 62: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	42, // 63: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
+	30, // 64: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
+	5,  // 65: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	7,  // 66: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	15, // 67: seriatim.v1.Broker.DeclareTopic:output_type -> seriatim.v1.DeclareTopicResponse
+	13, // 68: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	20, // 69: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	22, // 70: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	25, // 71: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	27, // 72: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	29, // 73: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	33, // 74: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	35, // 75: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	46, // 76: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	48, // 77: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	54, // 78: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	56, // 79: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	58, // 80: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	73, // 81: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	64, // 82: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	63, // 83: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	66, // 84: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	71, // 85: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	38, // 86: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	40, // 87: seriatim.v1.Broker.GetTimerMessages:output_type -> seriatim.v1.GetTimerMessagesResponse
+	45, // 88: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	43, // 89: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
+	31, // 90: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
+	65, // [65:91] is the sub-list for method output_type
+	39, // [39:65] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_broker_proto_init() }
@@ -6165,7 +6479,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   66,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

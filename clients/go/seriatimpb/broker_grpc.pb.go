@@ -20,6 +20,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Broker_GetCapabilities_FullMethodName      = "/seriatim.v1.Broker/GetCapabilities"
 	Broker_DescribeCluster_FullMethodName      = "/seriatim.v1.Broker/DescribeCluster"
+	Broker_DeclareTopic_FullMethodName         = "/seriatim.v1.Broker/DeclareTopic"
 	Broker_CreateTopic_FullMethodName          = "/seriatim.v1.Broker/CreateTopic"
 	Broker_ListTopics_FullMethodName           = "/seriatim.v1.Broker/ListTopics"
 	Broker_DescribeTopic_FullMethodName        = "/seriatim.v1.Broker/DescribeTopic"
@@ -81,11 +82,20 @@ type BrokerClient interface {
 	// Gives the nodes, the leader of the meta shard, and every partition with its leader, as the
 	// answering node knows them. It also works without a leader.
 	DescribeCluster(ctx context.Context, in *DescribeClusterRequest, opts ...grpc.CallOption) (*DescribeClusterResponse, error)
-	// Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-	// as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-	// INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-	// number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-	// outcome unknown.
+	// Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+	// call compares the named settings with it, and reports the differences. A repeat is harmless.
+	//   - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+	//     retention or id window, a smaller size limit, or another number of replicas.
+	//   - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+	//     `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+	//     topic is enough.
+	//
+	// INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+	// INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+	// NOT_COMMITTED with outcome unknown.
+	DeclareTopic(ctx context.Context, in *DeclareTopicRequest, opts ...grpc.CallOption) (*DeclareTopicResponse, error)
+	// For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+	// but another number of replicas, and only names the differences in `hint`.
 	CreateTopic(ctx context.Context, in *CreateTopicRequest, opts ...grpc.CallOption) (*CreateTopicResponse, error)
 	// All topics, as the answering node knows them.
 	ListTopics(ctx context.Context, in *ListTopicsRequest, opts ...grpc.CallOption) (*ListTopicsResponse, error)
@@ -221,6 +231,16 @@ func (c *brokerClient) DescribeCluster(ctx context.Context, in *DescribeClusterR
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DescribeClusterResponse)
 	err := c.cc.Invoke(ctx, Broker_DescribeCluster_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *brokerClient) DeclareTopic(ctx context.Context, in *DeclareTopicRequest, opts ...grpc.CallOption) (*DeclareTopicResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeclareTopicResponse)
+	err := c.cc.Invoke(ctx, Broker_DeclareTopic_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -514,11 +534,20 @@ type BrokerServer interface {
 	// Gives the nodes, the leader of the meta shard, and every partition with its leader, as the
 	// answering node knows them. It also works without a leader.
 	DescribeCluster(context.Context, *DescribeClusterRequest) (*DescribeClusterResponse, error)
-	// Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-	// as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-	// INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-	// number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-	// outcome unknown.
+	// Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+	// call compares the named settings with it, and reports the differences. A repeat is harmless.
+	//   - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+	//     retention or id window, a smaller size limit, or another number of replicas.
+	//   - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+	//     `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+	//     topic is enough.
+	//
+	// INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+	// INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+	// NOT_COMMITTED with outcome unknown.
+	DeclareTopic(context.Context, *DeclareTopicRequest) (*DeclareTopicResponse, error)
+	// For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+	// but another number of replicas, and only names the differences in `hint`.
 	CreateTopic(context.Context, *CreateTopicRequest) (*CreateTopicResponse, error)
 	// All topics, as the answering node knows them.
 	ListTopics(context.Context, *ListTopicsRequest) (*ListTopicsResponse, error)
@@ -646,6 +675,9 @@ func (UnimplementedBrokerServer) GetCapabilities(context.Context, *GetCapabiliti
 func (UnimplementedBrokerServer) DescribeCluster(context.Context, *DescribeClusterRequest) (*DescribeClusterResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DescribeCluster not implemented")
 }
+func (UnimplementedBrokerServer) DeclareTopic(context.Context, *DeclareTopicRequest) (*DeclareTopicResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeclareTopic not implemented")
+}
 func (UnimplementedBrokerServer) CreateTopic(context.Context, *CreateTopicRequest) (*CreateTopicResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateTopic not implemented")
 }
@@ -768,6 +800,24 @@ func _Broker_DescribeCluster_Handler(srv interface{}, ctx context.Context, dec f
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(BrokerServer).DescribeCluster(ctx, req.(*DescribeClusterRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Broker_DeclareTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeclareTopicRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).DeclareTopic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_DeclareTopic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).DeclareTopic(ctx, req.(*DeclareTopicRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1175,6 +1225,10 @@ var Broker_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DescribeCluster",
 			Handler:    _Broker_DescribeCluster_Handler,
+		},
+		{
+			MethodName: "DeclareTopic",
+			Handler:    _Broker_DeclareTopic_Handler,
 		},
 		{
 			MethodName: "CreateTopic",

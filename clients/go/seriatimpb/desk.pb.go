@@ -2472,8 +2472,10 @@ func (x *RecordedTimer) GetValue() *Excerpt {
 type RecordedReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The message that it answers.
-	Sequence      uint64   `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Value         *Excerpt `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	Sequence uint64   `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Value    *Excerpt `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	// As in Reply.
+	Refused       bool `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2520,6 +2522,13 @@ func (x *RecordedReply) GetValue() *Excerpt {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *RecordedReply) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
 }
 
 var File_seriatim_v1_desk_proto protoreflect.FileDescriptor
@@ -2735,10 +2744,11 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x06change\x18\x03 \x01(\tR\x06change\x12\x19\n" +
 	"\bafter_ms\x18\x04 \x01(\x04R\aafterMs\x12\x13\n" +
 	"\x05at_ms\x18\x05 \x01(\x04R\x04atMs\x12*\n" +
-	"\x05value\x18\x06 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\"W\n" +
+	"\x05value\x18\x06 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\"q\n" +
 	"\rRecordedReply\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12*\n" +
-	"\x05value\x18\x02 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value2\xf3\x05\n" +
+	"\x05value\x18\x02 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\x12\x18\n" +
+	"\arefused\x18\x03 \x01(\bR\arefused2\xf3\x05\n" +
 	"\x04Desk\x12P\n" +
 	"\vGetOverview\x12\x1f.seriatim.v1.GetOverviewRequest\x1a .seriatim.v1.GetOverviewResponse\x12X\n" +
 	"\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12G\n" +

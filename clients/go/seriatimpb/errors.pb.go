@@ -183,8 +183,11 @@ const (
 	ErrorCode_ERROR_CODE_UNSUPPORTED ErrorCode = 63
 	// INTERNAL. A bug; the node's log has the details.
 	ErrorCode_ERROR_CODE_INTERNAL ErrorCode = 64
-	// FAILED_PRECONDITION. A deprecated name of `LEASE_LOST`; no node sends it.
-	ErrorCode_ERROR_CODE_HOLD_LOST ErrorCode = 65
+	// FAILED_PRECONDITION. The step has refused the call. Its reply says why.
+	ErrorCode_ERROR_CODE_REFUSED ErrorCode = 66
+	// FAILED_PRECONDITION. The messages that a reader has are no longer the stored history, for
+	// example after a deletion or a restore. Drop them, and read again from the oldest message.
+	ErrorCode_ERROR_CODE_READ_RESET ErrorCode = 67
 )
 
 // Enum value maps for ErrorCode.
@@ -255,7 +258,8 @@ var (
 		62: "ERROR_CODE_RECORDS_DAMAGED",
 		63: "ERROR_CODE_UNSUPPORTED",
 		64: "ERROR_CODE_INTERNAL",
-		65: "ERROR_CODE_HOLD_LOST",
+		66: "ERROR_CODE_REFUSED",
+		67: "ERROR_CODE_READ_RESET",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED":             0,
@@ -323,7 +327,8 @@ var (
 		"ERROR_CODE_RECORDS_DAMAGED":         62,
 		"ERROR_CODE_UNSUPPORTED":             63,
 		"ERROR_CODE_INTERNAL":                64,
-		"ERROR_CODE_HOLD_LOST":               65,
+		"ERROR_CODE_REFUSED":                 66,
+		"ERROR_CODE_READ_RESET":              67,
 	}
 )
 
@@ -358,7 +363,7 @@ var File_seriatim_v1_errors_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\n" +
-	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\xa0\x10\n" +
+	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\xbf\x10\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aERROR_CODE_INVALID_REQUEST\x10\x01\x12\x1e\n" +
@@ -425,8 +430,9 @@ const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\x18ERROR_CODE_NODE_CONFLICT\x10=\x12\x1e\n" +
 	"\x1aERROR_CODE_RECORDS_DAMAGED\x10>\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSUPPORTED\x10?\x12\x17\n" +
-	"\x13ERROR_CODE_INTERNAL\x10@\x12\x18\n" +
-	"\x14ERROR_CODE_HOLD_LOST\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x13ERROR_CODE_INTERNAL\x10@\x12\x16\n" +
+	"\x12ERROR_CODE_REFUSED\x10B\x12\x19\n" +
+	"\x15ERROR_CODE_READ_RESET\x10C\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_errors_proto_rawDescOnce sync.Once

@@ -472,7 +472,10 @@ type Reply struct {
 	// The sequence of the message that it answers; 0: the step's last message.
 	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// Up to 64 KiB. It may be empty.
-	Value         []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	Value []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	// The step refuses the call, so its caller gets an error that carries `value`. On a Consume
+	// stream, send it only if the delivery has `can_refuse`.
+	Refused       bool `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -519,6 +522,13 @@ func (x *Reply) GetValue() []byte {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *Reply) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
 }
 
 type Emit struct {
@@ -610,10 +620,11 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\fclears_state\x18\x02 \x01(\bR\vclearsState\x12'\n" +
 	"\x05emits\x18\x03 \x03(\v2\x11.seriatim.v1.EmitR\x05emits\x120\n" +
 	"\x06timers\x18\x04 \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x12,\n" +
-	"\areplies\x18\x05 \x03(\v2\x12.seriatim.v1.ReplyR\areplies\"9\n" +
+	"\areplies\x18\x05 \x03(\v2\x12.seriatim.v1.ReplyR\areplies\"S\n" +
 	"\x05Reply\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"L\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x12\x18\n" +
+	"\arefused\x18\x03 \x01(\bR\arefused\"L\n" +
 	"\x04Emit\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12.\n" +
 	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessageB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"

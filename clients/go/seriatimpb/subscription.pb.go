@@ -1158,7 +1158,10 @@ type ConsumeResponse struct {
 	CanShareTimers bool `protobuf:"varint,23,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
 	// Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no
 	// death counts against them, and they have an excuse left (see README.md).
-	TogetherRuns  []uint32 `protobuf:"varint,24,rep,packed,name=together_runs,json=togetherRuns,proto3" json:"together_runs,omitempty"`
+	TogetherRuns []uint32 `protobuf:"varint,24,rep,packed,name=together_runs,json=togetherRuns,proto3" json:"together_runs,omitempty"`
+	// On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
+	// feature level 11 on.
+	CanRefuse     bool `protobuf:"varint,25,opt,name=can_refuse,json=canRefuse,proto3" json:"can_refuse,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1359,6 +1362,13 @@ func (x *ConsumeResponse) GetTogetherRuns() []uint32 {
 		return x.TogetherRuns
 	}
 	return nil
+}
+
+func (x *ConsumeResponse) GetCanRefuse() bool {
+	if x != nil {
+		return x.CanRefuse
+	}
+	return false
 }
 
 type ConsumeEvent struct {
@@ -1835,6 +1845,119 @@ func (x *CreateSubscriptionResponse) GetHint() string {
 	return ""
 }
 
+type DeclareSubscriptionRequest struct {
+	state        protoimpl.MessageState     `protogen:"open.v1"`
+	Subscription *CreateSubscriptionRequest `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	// As in DeclareTopicRequest. It can also have `steps` and the fields of the start.
+	Named         []string `protobuf:"bytes,2,rep,name=named,proto3" json:"named,omitempty"`
+	Ensure        bool     `protobuf:"varint,3,opt,name=ensure,proto3" json:"ensure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareSubscriptionRequest) Reset() {
+	*x = DeclareSubscriptionRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclareSubscriptionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclareSubscriptionRequest) ProtoMessage() {}
+
+func (x *DeclareSubscriptionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclareSubscriptionRequest.ProtoReflect.Descriptor instead.
+func (*DeclareSubscriptionRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *DeclareSubscriptionRequest) GetSubscription() *CreateSubscriptionRequest {
+	if x != nil {
+		return x.Subscription
+	}
+	return nil
+}
+
+func (x *DeclareSubscriptionRequest) GetNamed() []string {
+	if x != nil {
+		return x.Named
+	}
+	return nil
+}
+
+func (x *DeclareSubscriptionRequest) GetEnsure() bool {
+	if x != nil {
+		return x.Ensure
+	}
+	return false
+}
+
+type DeclareSubscriptionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subscription  *SubscriptionInfo      `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	Report        *DeclarationReport     `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareSubscriptionResponse) Reset() {
+	*x = DeclareSubscriptionResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclareSubscriptionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclareSubscriptionResponse) ProtoMessage() {}
+
+func (x *DeclareSubscriptionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclareSubscriptionResponse.ProtoReflect.Descriptor instead.
+func (*DeclareSubscriptionResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *DeclareSubscriptionResponse) GetSubscription() *SubscriptionInfo {
+	if x != nil {
+		return x.Subscription
+	}
+	return nil
+}
+
+func (x *DeclareSubscriptionResponse) GetReport() *DeclarationReport {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
 type AlterSubscriptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Topic and name of the subscription, and the new values. 0 means the default.
@@ -1852,7 +1975,7 @@ type AlterSubscriptionRequest struct {
 
 func (x *AlterSubscriptionRequest) Reset() {
 	*x = AlterSubscriptionRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[6]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1987,7 @@ func (x *AlterSubscriptionRequest) String() string {
 func (*AlterSubscriptionRequest) ProtoMessage() {}
 
 func (x *AlterSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[6]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +2000,7 @@ func (x *AlterSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*AlterSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{6}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AlterSubscriptionRequest) GetSubscription() *CreateSubscriptionRequest {
@@ -1917,7 +2040,7 @@ type AlterSubscriptionResponse struct {
 
 func (x *AlterSubscriptionResponse) Reset() {
 	*x = AlterSubscriptionResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[7]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2052,7 @@ func (x *AlterSubscriptionResponse) String() string {
 func (*AlterSubscriptionResponse) ProtoMessage() {}
 
 func (x *AlterSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[7]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2065,7 @@ func (x *AlterSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*AlterSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{7}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AlterSubscriptionResponse) GetSubscription() *SubscriptionInfo {
@@ -1985,7 +2108,7 @@ type SubscriptionInfo struct {
 
 func (x *SubscriptionInfo) Reset() {
 	*x = SubscriptionInfo{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[8]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1997,7 +2120,7 @@ func (x *SubscriptionInfo) String() string {
 func (*SubscriptionInfo) ProtoMessage() {}
 
 func (x *SubscriptionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[8]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2010,7 +2133,7 @@ func (x *SubscriptionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionInfo.ProtoReflect.Descriptor instead.
 func (*SubscriptionInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{8}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SubscriptionInfo) GetTopic() string {
@@ -2163,7 +2286,7 @@ type ListSubscriptionsRequest struct {
 
 func (x *ListSubscriptionsRequest) Reset() {
 	*x = ListSubscriptionsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[9]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2298,7 @@ func (x *ListSubscriptionsRequest) String() string {
 func (*ListSubscriptionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[9]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2311,7 @@ func (x *ListSubscriptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{9}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListSubscriptionsRequest) GetTopic() string {
@@ -2207,7 +2330,7 @@ type ListSubscriptionsResponse struct {
 
 func (x *ListSubscriptionsResponse) Reset() {
 	*x = ListSubscriptionsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[10]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2342,7 @@ func (x *ListSubscriptionsResponse) String() string {
 func (*ListSubscriptionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[10]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2355,7 @@ func (x *ListSubscriptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{10}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListSubscriptionsResponse) GetSubscriptions() []*SubscriptionInfo {
@@ -2257,7 +2380,7 @@ type DescribeSubscriptionRequest struct {
 
 func (x *DescribeSubscriptionRequest) Reset() {
 	*x = DescribeSubscriptionRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[11]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2392,7 @@ func (x *DescribeSubscriptionRequest) String() string {
 func (*DescribeSubscriptionRequest) ProtoMessage() {}
 
 func (x *DescribeSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[11]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2405,7 @@ func (x *DescribeSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*DescribeSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{11}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DescribeSubscriptionRequest) GetTopic() string {
@@ -2326,7 +2449,7 @@ type DescribeSubscriptionResponse struct {
 
 func (x *DescribeSubscriptionResponse) Reset() {
 	*x = DescribeSubscriptionResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[12]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2338,7 +2461,7 @@ func (x *DescribeSubscriptionResponse) String() string {
 func (*DescribeSubscriptionResponse) ProtoMessage() {}
 
 func (x *DescribeSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[12]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2351,7 +2474,7 @@ func (x *DescribeSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*DescribeSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{12}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DescribeSubscriptionResponse) GetSubscription() *SubscriptionInfo {
@@ -2408,7 +2531,7 @@ type PartitionLag struct {
 
 func (x *PartitionLag) Reset() {
 	*x = PartitionLag{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[13]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2543,7 @@ func (x *PartitionLag) String() string {
 func (*PartitionLag) ProtoMessage() {}
 
 func (x *PartitionLag) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[13]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2556,7 @@ func (x *PartitionLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionLag.ProtoReflect.Descriptor instead.
 func (*PartitionLag) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{13}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PartitionLag) GetPartition() uint32 {
@@ -2554,7 +2677,7 @@ type GroupLag struct {
 
 func (x *GroupLag) Reset() {
 	*x = GroupLag{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[14]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2689,7 @@ func (x *GroupLag) String() string {
 func (*GroupLag) ProtoMessage() {}
 
 func (x *GroupLag) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[14]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2702,7 @@ func (x *GroupLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupLag.ProtoReflect.Descriptor instead.
 func (*GroupLag) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{14}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GroupLag) GetGroup() string {
@@ -2620,7 +2743,7 @@ type DeleteSubscriptionRequest struct {
 
 func (x *DeleteSubscriptionRequest) Reset() {
 	*x = DeleteSubscriptionRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[15]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2632,7 +2755,7 @@ func (x *DeleteSubscriptionRequest) String() string {
 func (*DeleteSubscriptionRequest) ProtoMessage() {}
 
 func (x *DeleteSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[15]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2645,7 +2768,7 @@ func (x *DeleteSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*DeleteSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{15}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeleteSubscriptionRequest) GetTopic() string {
@@ -2670,7 +2793,7 @@ type DeleteSubscriptionResponse struct {
 
 func (x *DeleteSubscriptionResponse) Reset() {
 	*x = DeleteSubscriptionResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[16]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2682,7 +2805,7 @@ func (x *DeleteSubscriptionResponse) String() string {
 func (*DeleteSubscriptionResponse) ProtoMessage() {}
 
 func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[16]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2695,7 +2818,7 @@ func (x *DeleteSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*DeleteSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{16}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{18}
 }
 
 type ResetSubscriptionRequest struct {
@@ -2718,7 +2841,7 @@ type ResetSubscriptionRequest struct {
 
 func (x *ResetSubscriptionRequest) Reset() {
 	*x = ResetSubscriptionRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[17]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2730,7 +2853,7 @@ func (x *ResetSubscriptionRequest) String() string {
 func (*ResetSubscriptionRequest) ProtoMessage() {}
 
 func (x *ResetSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[17]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2743,7 +2866,7 @@ func (x *ResetSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*ResetSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{17}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResetSubscriptionRequest) GetTopic() string {
@@ -2821,7 +2944,7 @@ type ResetSubscriptionResponse struct {
 
 func (x *ResetSubscriptionResponse) Reset() {
 	*x = ResetSubscriptionResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[18]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +2956,7 @@ func (x *ResetSubscriptionResponse) String() string {
 func (*ResetSubscriptionResponse) ProtoMessage() {}
 
 func (x *ResetSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[18]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +2969,7 @@ func (x *ResetSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*ResetSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{18}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResetSubscriptionResponse) GetGeneration() uint32 {
@@ -2879,7 +3002,7 @@ type PartitionReset struct {
 
 func (x *PartitionReset) Reset() {
 	*x = PartitionReset{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[19]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3014,7 @@ func (x *PartitionReset) String() string {
 func (*PartitionReset) ProtoMessage() {}
 
 func (x *PartitionReset) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[19]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3027,7 @@ func (x *PartitionReset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionReset.ProtoReflect.Descriptor instead.
 func (*PartitionReset) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{19}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PartitionReset) GetPartition() uint32 {
@@ -2956,7 +3079,7 @@ type PauseSubscriptionRequest struct {
 
 func (x *PauseSubscriptionRequest) Reset() {
 	*x = PauseSubscriptionRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[20]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3091,7 @@ func (x *PauseSubscriptionRequest) String() string {
 func (*PauseSubscriptionRequest) ProtoMessage() {}
 
 func (x *PauseSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[20]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3104,7 @@ func (x *PauseSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*PauseSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{20}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PauseSubscriptionRequest) GetTopic() string {
@@ -3029,7 +3152,7 @@ type PauseSubscriptionResponse struct {
 
 func (x *PauseSubscriptionResponse) Reset() {
 	*x = PauseSubscriptionResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[21]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3041,7 +3164,7 @@ func (x *PauseSubscriptionResponse) String() string {
 func (*PauseSubscriptionResponse) ProtoMessage() {}
 
 func (x *PauseSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[21]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3054,7 +3177,7 @@ func (x *PauseSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*PauseSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{21}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PauseSubscriptionResponse) GetHint() string {
@@ -3078,7 +3201,7 @@ type ResumeSubscriptionRequest struct {
 
 func (x *ResumeSubscriptionRequest) Reset() {
 	*x = ResumeSubscriptionRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[22]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3090,7 +3213,7 @@ func (x *ResumeSubscriptionRequest) String() string {
 func (*ResumeSubscriptionRequest) ProtoMessage() {}
 
 func (x *ResumeSubscriptionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[22]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3103,7 +3226,7 @@ func (x *ResumeSubscriptionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSubscriptionRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSubscriptionRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{22}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResumeSubscriptionRequest) GetTopic() string {
@@ -3149,7 +3272,7 @@ type ResumeSubscriptionResponse struct {
 
 func (x *ResumeSubscriptionResponse) Reset() {
 	*x = ResumeSubscriptionResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[23]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3161,7 +3284,7 @@ func (x *ResumeSubscriptionResponse) String() string {
 func (*ResumeSubscriptionResponse) ProtoMessage() {}
 
 func (x *ResumeSubscriptionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[23]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3174,7 +3297,7 @@ func (x *ResumeSubscriptionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*ResumeSubscriptionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{23}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{25}
 }
 
 type RewindGroupRequest struct {
@@ -3194,7 +3317,7 @@ type RewindGroupRequest struct {
 
 func (x *RewindGroupRequest) Reset() {
 	*x = RewindGroupRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[24]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3206,7 +3329,7 @@ func (x *RewindGroupRequest) String() string {
 func (*RewindGroupRequest) ProtoMessage() {}
 
 func (x *RewindGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[24]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3219,7 +3342,7 @@ func (x *RewindGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindGroupRequest.ProtoReflect.Descriptor instead.
 func (*RewindGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{24}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RewindGroupRequest) GetTopic() string {
@@ -3281,7 +3404,7 @@ type RewindGroupResponse struct {
 
 func (x *RewindGroupResponse) Reset() {
 	*x = RewindGroupResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[25]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3416,7 @@ func (x *RewindGroupResponse) String() string {
 func (*RewindGroupResponse) ProtoMessage() {}
 
 func (x *RewindGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[25]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3429,7 @@ func (x *RewindGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindGroupResponse.ProtoReflect.Descriptor instead.
 func (*RewindGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{25}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RewindGroupResponse) GetRepeatedMessages() uint64 {
@@ -3327,7 +3450,7 @@ type ExplainGroupRequest struct {
 
 func (x *ExplainGroupRequest) Reset() {
 	*x = ExplainGroupRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[26]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3339,7 +3462,7 @@ func (x *ExplainGroupRequest) String() string {
 func (*ExplainGroupRequest) ProtoMessage() {}
 
 func (x *ExplainGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[26]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3352,7 +3475,7 @@ func (x *ExplainGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGroupRequest.ProtoReflect.Descriptor instead.
 func (*ExplainGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExplainGroupRequest) GetTopic() string {
@@ -3431,7 +3554,7 @@ type ExplainGroupResponse struct {
 
 func (x *ExplainGroupResponse) Reset() {
 	*x = ExplainGroupResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[27]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3443,7 +3566,7 @@ func (x *ExplainGroupResponse) String() string {
 func (*ExplainGroupResponse) ProtoMessage() {}
 
 func (x *ExplainGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[27]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3456,7 +3579,7 @@ func (x *ExplainGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGroupResponse.ProtoReflect.Descriptor instead.
 func (*ExplainGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ExplainGroupResponse) GetGroup() string {
@@ -3641,7 +3764,7 @@ type GroupMemory struct {
 
 func (x *GroupMemory) Reset() {
 	*x = GroupMemory{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3653,7 +3776,7 @@ func (x *GroupMemory) String() string {
 func (*GroupMemory) ProtoMessage() {}
 
 func (x *GroupMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3666,7 +3789,7 @@ func (x *GroupMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMemory.ProtoReflect.Descriptor instead.
 func (*GroupMemory) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GroupMemory) GetKeptBy() string {
@@ -3704,7 +3827,7 @@ type ListParkedGroupsRequest struct {
 
 func (x *ListParkedGroupsRequest) Reset() {
 	*x = ListParkedGroupsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3839,7 @@ func (x *ListParkedGroupsRequest) String() string {
 func (*ListParkedGroupsRequest) ProtoMessage() {}
 
 func (x *ListParkedGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3852,7 @@ func (x *ListParkedGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListParkedGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListParkedGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListParkedGroupsRequest) GetTopic() string {
@@ -3786,7 +3909,7 @@ type ListParkedGroupsResponse struct {
 
 func (x *ListParkedGroupsResponse) Reset() {
 	*x = ListParkedGroupsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3798,7 +3921,7 @@ func (x *ListParkedGroupsResponse) String() string {
 func (*ListParkedGroupsResponse) ProtoMessage() {}
 
 func (x *ListParkedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3811,7 +3934,7 @@ func (x *ListParkedGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListParkedGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListParkedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListParkedGroupsResponse) GetGroups() []*ParkedGroup {
@@ -3849,7 +3972,7 @@ type ParkedGroup struct {
 
 func (x *ParkedGroup) Reset() {
 	*x = ParkedGroup{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3861,7 +3984,7 @@ func (x *ParkedGroup) String() string {
 func (*ParkedGroup) ProtoMessage() {}
 
 func (x *ParkedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3874,7 +3997,7 @@ func (x *ParkedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParkedGroup.ProtoReflect.Descriptor instead.
 func (*ParkedGroup) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ParkedGroup) GetGroup() string {
@@ -3963,7 +4086,7 @@ type ListWaitingGroupsRequest struct {
 
 func (x *ListWaitingGroupsRequest) Reset() {
 	*x = ListWaitingGroupsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3975,7 +4098,7 @@ func (x *ListWaitingGroupsRequest) String() string {
 func (*ListWaitingGroupsRequest) ProtoMessage() {}
 
 func (x *ListWaitingGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3988,7 +4111,7 @@ func (x *ListWaitingGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWaitingGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListWaitingGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListWaitingGroupsRequest) GetTopic() string {
@@ -4056,7 +4179,7 @@ type ListWaitingGroupsResponse struct {
 
 func (x *ListWaitingGroupsResponse) Reset() {
 	*x = ListWaitingGroupsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4068,7 +4191,7 @@ func (x *ListWaitingGroupsResponse) String() string {
 func (*ListWaitingGroupsResponse) ProtoMessage() {}
 
 func (x *ListWaitingGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4081,7 +4204,7 @@ func (x *ListWaitingGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWaitingGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListWaitingGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListWaitingGroupsResponse) GetGroups() []*WaitingGroup {
@@ -4117,7 +4240,7 @@ type WaitingGroup struct {
 
 func (x *WaitingGroup) Reset() {
 	*x = WaitingGroup{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4129,7 +4252,7 @@ func (x *WaitingGroup) String() string {
 func (*WaitingGroup) ProtoMessage() {}
 
 func (x *WaitingGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4142,7 +4265,7 @@ func (x *WaitingGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingGroup.ProtoReflect.Descriptor instead.
 func (*WaitingGroup) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *WaitingGroup) GetGroup() string {
@@ -4230,7 +4353,7 @@ type DiscardSendsRequest struct {
 
 func (x *DiscardSendsRequest) Reset() {
 	*x = DiscardSendsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4242,7 +4365,7 @@ func (x *DiscardSendsRequest) String() string {
 func (*DiscardSendsRequest) ProtoMessage() {}
 
 func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4255,7 +4378,7 @@ func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSendsRequest.ProtoReflect.Descriptor instead.
 func (*DiscardSendsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DiscardSendsRequest) GetTopic() string {
@@ -4303,7 +4426,7 @@ type DiscardSendsResponse struct {
 
 func (x *DiscardSendsResponse) Reset() {
 	*x = DiscardSendsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4315,7 +4438,7 @@ func (x *DiscardSendsResponse) String() string {
 func (*DiscardSendsResponse) ProtoMessage() {}
 
 func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4328,7 +4451,7 @@ func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSendsResponse.ProtoReflect.Descriptor instead.
 func (*DiscardSendsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DiscardSendsResponse) GetDiscarded() uint64 {
@@ -4367,7 +4490,7 @@ type ResolveGroupRequest struct {
 
 func (x *ResolveGroupRequest) Reset() {
 	*x = ResolveGroupRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4379,7 +4502,7 @@ func (x *ResolveGroupRequest) String() string {
 func (*ResolveGroupRequest) ProtoMessage() {}
 
 func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4392,7 +4515,7 @@ func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResolveGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ResolveGroupRequest) GetTopic() string {
@@ -4477,7 +4600,7 @@ type ResolveGroupResponse struct {
 
 func (x *ResolveGroupResponse) Reset() {
 	*x = ResolveGroupResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4489,7 +4612,7 @@ func (x *ResolveGroupResponse) String() string {
 func (*ResolveGroupResponse) ProtoMessage() {}
 
 func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4502,7 +4625,7 @@ func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupResponse.ProtoReflect.Descriptor instead.
 func (*ResolveGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ResolveGroupResponse) GetSettledMessages() uint64 {
@@ -4533,7 +4656,7 @@ type ListSubscriptionActionsRequest struct {
 
 func (x *ListSubscriptionActionsRequest) Reset() {
 	*x = ListSubscriptionActionsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4545,7 +4668,7 @@ func (x *ListSubscriptionActionsRequest) String() string {
 func (*ListSubscriptionActionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4558,7 +4681,7 @@ func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListSubscriptionActionsRequest) GetTopic() string {
@@ -4598,7 +4721,7 @@ type ListSubscriptionActionsResponse struct {
 
 func (x *ListSubscriptionActionsResponse) Reset() {
 	*x = ListSubscriptionActionsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4610,7 +4733,7 @@ func (x *ListSubscriptionActionsResponse) String() string {
 func (*ListSubscriptionActionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4623,7 +4746,7 @@ func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListSubscriptionActionsResponse) GetActions() []*SubscriptionAction {
@@ -4654,7 +4777,7 @@ type SubscriptionAction struct {
 
 func (x *SubscriptionAction) Reset() {
 	*x = SubscriptionAction{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4789,7 @@ func (x *SubscriptionAction) String() string {
 func (*SubscriptionAction) ProtoMessage() {}
 
 func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4802,7 @@ func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionAction.ProtoReflect.Descriptor instead.
 func (*SubscriptionAction) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SubscriptionAction) GetTimeMs() uint64 {
@@ -4742,7 +4865,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4754,7 +4877,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4767,7 +4890,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Step) GetFirstSequence() uint64 {
@@ -4823,7 +4946,7 @@ type StoredState struct {
 
 func (x *StoredState) Reset() {
 	*x = StoredState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4835,7 +4958,7 @@ func (x *StoredState) String() string {
 func (*StoredState) ProtoMessage() {}
 
 func (x *StoredState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4848,7 +4971,7 @@ func (x *StoredState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredState.ProtoReflect.Descriptor instead.
 func (*StoredState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StoredState) GetState() []byte {
@@ -4878,7 +5001,7 @@ type StoredTimer struct {
 
 func (x *StoredTimer) Reset() {
 	*x = StoredTimer{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4890,7 +5013,7 @@ func (x *StoredTimer) String() string {
 func (*StoredTimer) ProtoMessage() {}
 
 func (x *StoredTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4903,7 +5026,7 @@ func (x *StoredTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTimer.ProtoReflect.Descriptor instead.
 func (*StoredTimer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StoredTimer) GetName() string {
@@ -4942,7 +5065,7 @@ type UnsentMessages struct {
 
 func (x *UnsentMessages) Reset() {
 	*x = UnsentMessages{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4954,7 +5077,7 @@ func (x *UnsentMessages) String() string {
 func (*UnsentMessages) ProtoMessage() {}
 
 func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4967,7 +5090,7 @@ func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsentMessages.ProtoReflect.Descriptor instead.
 func (*UnsentMessages) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *UnsentMessages) GetTopic() string {
@@ -5019,7 +5142,7 @@ type GroupSteps struct {
 
 func (x *GroupSteps) Reset() {
 	*x = GroupSteps{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5031,7 +5154,7 @@ func (x *GroupSteps) String() string {
 func (*GroupSteps) ProtoMessage() {}
 
 func (x *GroupSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5044,7 +5167,7 @@ func (x *GroupSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupSteps.ProtoReflect.Descriptor instead.
 func (*GroupSteps) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GroupSteps) GetState() []byte {
@@ -5100,7 +5223,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5235,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5248,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CallRequest) GetTopic() string {
@@ -5175,7 +5298,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5310,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5323,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CallResponse) GetReceipt() *CallReceipt {
@@ -5238,7 +5361,7 @@ type CallReceipt struct {
 
 func (x *CallReceipt) Reset() {
 	*x = CallReceipt{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5250,7 +5373,7 @@ func (x *CallReceipt) String() string {
 func (*CallReceipt) ProtoMessage() {}
 
 func (x *CallReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5263,7 +5386,7 @@ func (x *CallReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReceipt.ProtoReflect.Descriptor instead.
 func (*CallReceipt) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallReceipt) GetGroup() string {
@@ -5319,14 +5442,16 @@ type CallAnswer struct {
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
 	// certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
-	StepOutcome   string `protobuf:"bytes,5,opt,name=step_outcome,json=stepOutcome,proto3" json:"step_outcome,omitempty"`
+	StepOutcome string `protobuf:"bytes,5,opt,name=step_outcome,json=stepOutcome,proto3" json:"step_outcome,omitempty"`
+	// The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED.
+	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallAnswer) Reset() {
 	*x = CallAnswer{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5463,7 @@ func (x *CallAnswer) String() string {
 func (*CallAnswer) ProtoMessage() {}
 
 func (x *CallAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5476,7 @@ func (x *CallAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAnswer.ProtoReflect.Descriptor instead.
 func (*CallAnswer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CallAnswer) GetReply() []byte {
@@ -5389,6 +5514,13 @@ func (x *CallAnswer) GetStepOutcome() string {
 	return ""
 }
 
+func (x *CallAnswer) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
 type AwaitRepliesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -5406,7 +5538,7 @@ type AwaitRepliesRequest struct {
 
 func (x *AwaitRepliesRequest) Reset() {
 	*x = AwaitRepliesRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5418,7 +5550,7 @@ func (x *AwaitRepliesRequest) String() string {
 func (*AwaitRepliesRequest) ProtoMessage() {}
 
 func (x *AwaitRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5431,7 +5563,7 @@ func (x *AwaitRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRepliesRequest.ProtoReflect.Descriptor instead.
 func (*AwaitRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AwaitRepliesRequest) GetTopic() string {
@@ -5473,7 +5605,7 @@ type AwaitRepliesResponse struct {
 
 func (x *AwaitRepliesResponse) Reset() {
 	*x = AwaitRepliesResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5485,7 +5617,7 @@ func (x *AwaitRepliesResponse) String() string {
 func (*AwaitRepliesResponse) ProtoMessage() {}
 
 func (x *AwaitRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5498,7 +5630,7 @@ func (x *AwaitRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRepliesResponse.ProtoReflect.Descriptor instead.
 func (*AwaitRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *AwaitRepliesResponse) GetPlaces() []uint32 {
@@ -5527,7 +5659,7 @@ type GetStateRequest struct {
 
 func (x *GetStateRequest) Reset() {
 	*x = GetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5539,7 +5671,7 @@ func (x *GetStateRequest) String() string {
 func (*GetStateRequest) ProtoMessage() {}
 
 func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5552,7 +5684,7 @@ func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateRequest.ProtoReflect.Descriptor instead.
 func (*GetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GetStateRequest) GetTopic() string {
@@ -5586,7 +5718,7 @@ type GetStateResponse struct {
 
 func (x *GetStateResponse) Reset() {
 	*x = GetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5730,7 @@ func (x *GetStateResponse) String() string {
 func (*GetStateResponse) ProtoMessage() {}
 
 func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5743,7 @@ func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateResponse.ProtoReflect.Descriptor instead.
 func (*GetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GetStateResponse) GetState() []byte {
@@ -5638,7 +5770,7 @@ type ListStatesRequest struct {
 
 func (x *ListStatesRequest) Reset() {
 	*x = ListStatesRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5650,7 +5782,7 @@ func (x *ListStatesRequest) String() string {
 func (*ListStatesRequest) ProtoMessage() {}
 
 func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5663,7 +5795,7 @@ func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStatesRequest.ProtoReflect.Descriptor instead.
 func (*ListStatesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListStatesRequest) GetTopic() string {
@@ -5712,7 +5844,7 @@ type ListStatesResponse struct {
 
 func (x *ListStatesResponse) Reset() {
 	*x = ListStatesResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5856,7 @@ func (x *ListStatesResponse) String() string {
 func (*ListStatesResponse) ProtoMessage() {}
 
 func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5869,7 @@ func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStatesResponse.ProtoReflect.Descriptor instead.
 func (*ListStatesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ListStatesResponse) GetStates() []*ListedState {
@@ -5767,7 +5899,7 @@ type ListedState struct {
 
 func (x *ListedState) Reset() {
 	*x = ListedState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5779,7 +5911,7 @@ func (x *ListedState) String() string {
 func (*ListedState) ProtoMessage() {}
 
 func (x *ListedState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5792,7 +5924,7 @@ func (x *ListedState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedState.ProtoReflect.Descriptor instead.
 func (*ListedState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListedState) GetGroup() string {
@@ -5835,7 +5967,7 @@ type SetStateRequest struct {
 
 func (x *SetStateRequest) Reset() {
 	*x = SetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5847,7 +5979,7 @@ func (x *SetStateRequest) String() string {
 func (*SetStateRequest) ProtoMessage() {}
 
 func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5860,7 +5992,7 @@ func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
 func (*SetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{58}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SetStateRequest) GetTopic() string {
@@ -5920,7 +6052,7 @@ type SetStateResponse struct {
 
 func (x *SetStateResponse) Reset() {
 	*x = SetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5932,7 +6064,7 @@ func (x *SetStateResponse) String() string {
 func (*SetStateResponse) ProtoMessage() {}
 
 func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5945,14 +6077,14 @@ func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
 func (*SetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{59}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{61}
 }
 
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xf8\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x18seriatim/v1/broker.proto\x1a\x19seriatim/v1/message.proto\"\xf8\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -5999,7 +6131,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
 	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
-	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xa2\a\n" +
+	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xc1\a\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -6032,7 +6164,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
 	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\x12(\n" +
 	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\x12#\n" +
-	"\rtogether_runs\x18\x18 \x03(\rR\ftogetherRuns\"\xee\x05\n" +
+	"\rtogether_runs\x18\x18 \x03(\rR\ftogetherRuns\x12\x1d\n" +
+	"\n" +
+	"can_refuse\x18\x19 \x01(\bR\tcanRefuse\"\xee\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -6083,7 +6217,14 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"retryForMs\"s\n" +
 	"\x1aCreateSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x12\x12\n" +
-	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xa4\x01\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"\x96\x01\n" +
+	"\x1aDeclareSubscriptionRequest\x12J\n" +
+	"\fsubscription\x18\x01 \x01(\v2&.seriatim.v1.CreateSubscriptionRequestR\fsubscription\x12\x14\n" +
+	"\x05named\x18\x02 \x03(\tR\x05named\x12\x16\n" +
+	"\x06ensure\x18\x03 \x01(\bR\x06ensure\"\x98\x01\n" +
+	"\x1bDeclareSubscriptionResponse\x12A\n" +
+	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x126\n" +
+	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\xa4\x01\n" +
 	"\x18AlterSubscriptionRequest\x12J\n" +
 	"\fsubscription\x18\x01 \x01(\v2&.seriatim.v1.CreateSubscriptionRequestR\fsubscription\x12\x18\n" +
 	"\achanged\x18\x02 \x03(\tR\achanged\x12\x10\n" +
@@ -6374,14 +6515,15 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x1f\n" +
 	"\vroute_epoch\x18\x05 \x01(\x04R\n" +
-	"routeEpoch\"\x8b\x01\n" +
+	"routeEpoch\"\xa5\x01\n" +
 	"\n" +
 	"CallAnswer\x12\x14\n" +
 	"\x05reply\x18\x01 \x01(\fR\x05reply\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12!\n" +
-	"\fstep_outcome\x18\x05 \x01(\tR\vstepOutcome\"\x94\x01\n" +
+	"\fstep_outcome\x18\x05 \x01(\tR\vstepOutcome\x12\x18\n" +
+	"\arefused\x18\x06 \x01(\bR\arefused\"\x94\x01\n" +
 	"\x13AwaitRepliesRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -6482,9 +6624,10 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\xed\x0f\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\xd7\x10\n" +
 	"\rSubscriptions\x12H\n" +
-	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
+	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12h\n" +
+	"\x13DeclareSubscription\x12'.seriatim.v1.DeclareSubscriptionRequest\x1a(.seriatim.v1.DeclareSubscriptionResponse\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
 	"\x11AlterSubscription\x12%.seriatim.v1.AlterSubscriptionRequest\x1a&.seriatim.v1.AlterSubscriptionResponse\x12b\n" +
 	"\x11ListSubscriptions\x12%.seriatim.v1.ListSubscriptionsRequest\x1a&.seriatim.v1.ListSubscriptionsResponse\x12k\n" +
@@ -6521,7 +6664,7 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
@@ -6538,160 +6681,168 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*ConsumeEvent)(nil),                    // 12: seriatim.v1.ConsumeEvent
 	(*CreateSubscriptionRequest)(nil),       // 13: seriatim.v1.CreateSubscriptionRequest
 	(*CreateSubscriptionResponse)(nil),      // 14: seriatim.v1.CreateSubscriptionResponse
-	(*AlterSubscriptionRequest)(nil),        // 15: seriatim.v1.AlterSubscriptionRequest
-	(*AlterSubscriptionResponse)(nil),       // 16: seriatim.v1.AlterSubscriptionResponse
-	(*SubscriptionInfo)(nil),                // 17: seriatim.v1.SubscriptionInfo
-	(*ListSubscriptionsRequest)(nil),        // 18: seriatim.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),       // 19: seriatim.v1.ListSubscriptionsResponse
-	(*DescribeSubscriptionRequest)(nil),     // 20: seriatim.v1.DescribeSubscriptionRequest
-	(*DescribeSubscriptionResponse)(nil),    // 21: seriatim.v1.DescribeSubscriptionResponse
-	(*PartitionLag)(nil),                    // 22: seriatim.v1.PartitionLag
-	(*GroupLag)(nil),                        // 23: seriatim.v1.GroupLag
-	(*DeleteSubscriptionRequest)(nil),       // 24: seriatim.v1.DeleteSubscriptionRequest
-	(*DeleteSubscriptionResponse)(nil),      // 25: seriatim.v1.DeleteSubscriptionResponse
-	(*ResetSubscriptionRequest)(nil),        // 26: seriatim.v1.ResetSubscriptionRequest
-	(*ResetSubscriptionResponse)(nil),       // 27: seriatim.v1.ResetSubscriptionResponse
-	(*PartitionReset)(nil),                  // 28: seriatim.v1.PartitionReset
-	(*PauseSubscriptionRequest)(nil),        // 29: seriatim.v1.PauseSubscriptionRequest
-	(*PauseSubscriptionResponse)(nil),       // 30: seriatim.v1.PauseSubscriptionResponse
-	(*ResumeSubscriptionRequest)(nil),       // 31: seriatim.v1.ResumeSubscriptionRequest
-	(*ResumeSubscriptionResponse)(nil),      // 32: seriatim.v1.ResumeSubscriptionResponse
-	(*RewindGroupRequest)(nil),              // 33: seriatim.v1.RewindGroupRequest
-	(*RewindGroupResponse)(nil),             // 34: seriatim.v1.RewindGroupResponse
-	(*ExplainGroupRequest)(nil),             // 35: seriatim.v1.ExplainGroupRequest
-	(*ExplainGroupResponse)(nil),            // 36: seriatim.v1.ExplainGroupResponse
-	(*GroupMemory)(nil),                     // 37: seriatim.v1.GroupMemory
-	(*ListParkedGroupsRequest)(nil),         // 38: seriatim.v1.ListParkedGroupsRequest
-	(*ListParkedGroupsResponse)(nil),        // 39: seriatim.v1.ListParkedGroupsResponse
-	(*ParkedGroup)(nil),                     // 40: seriatim.v1.ParkedGroup
-	(*ListWaitingGroupsRequest)(nil),        // 41: seriatim.v1.ListWaitingGroupsRequest
-	(*ListWaitingGroupsResponse)(nil),       // 42: seriatim.v1.ListWaitingGroupsResponse
-	(*WaitingGroup)(nil),                    // 43: seriatim.v1.WaitingGroup
-	(*DiscardSendsRequest)(nil),             // 44: seriatim.v1.DiscardSendsRequest
-	(*DiscardSendsResponse)(nil),            // 45: seriatim.v1.DiscardSendsResponse
-	(*ResolveGroupRequest)(nil),             // 46: seriatim.v1.ResolveGroupRequest
-	(*ResolveGroupResponse)(nil),            // 47: seriatim.v1.ResolveGroupResponse
-	(*ListSubscriptionActionsRequest)(nil),  // 48: seriatim.v1.ListSubscriptionActionsRequest
-	(*ListSubscriptionActionsResponse)(nil), // 49: seriatim.v1.ListSubscriptionActionsResponse
-	(*SubscriptionAction)(nil),              // 50: seriatim.v1.SubscriptionAction
-	(*Step)(nil),                            // 51: seriatim.v1.Step
-	(*StoredState)(nil),                     // 52: seriatim.v1.StoredState
-	(*StoredTimer)(nil),                     // 53: seriatim.v1.StoredTimer
-	(*UnsentMessages)(nil),                  // 54: seriatim.v1.UnsentMessages
-	(*GroupSteps)(nil),                      // 55: seriatim.v1.GroupSteps
-	(*CallRequest)(nil),                     // 56: seriatim.v1.CallRequest
-	(*CallResponse)(nil),                    // 57: seriatim.v1.CallResponse
-	(*CallReceipt)(nil),                     // 58: seriatim.v1.CallReceipt
-	(*CallAnswer)(nil),                      // 59: seriatim.v1.CallAnswer
-	(*AwaitRepliesRequest)(nil),             // 60: seriatim.v1.AwaitRepliesRequest
-	(*AwaitRepliesResponse)(nil),            // 61: seriatim.v1.AwaitRepliesResponse
-	(*GetStateRequest)(nil),                 // 62: seriatim.v1.GetStateRequest
-	(*GetStateResponse)(nil),                // 63: seriatim.v1.GetStateResponse
-	(*ListStatesRequest)(nil),               // 64: seriatim.v1.ListStatesRequest
-	(*ListStatesResponse)(nil),              // 65: seriatim.v1.ListStatesResponse
-	(*ListedState)(nil),                     // 66: seriatim.v1.ListedState
-	(*SetStateRequest)(nil),                 // 67: seriatim.v1.SetStateRequest
-	(*SetStateResponse)(nil),                // 68: seriatim.v1.SetStateResponse
-	(*Message)(nil),                         // 69: seriatim.v1.Message
-	(*PendingTimer)(nil),                    // 70: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 71: seriatim.v1.Effects
+	(*DeclareSubscriptionRequest)(nil),      // 15: seriatim.v1.DeclareSubscriptionRequest
+	(*DeclareSubscriptionResponse)(nil),     // 16: seriatim.v1.DeclareSubscriptionResponse
+	(*AlterSubscriptionRequest)(nil),        // 17: seriatim.v1.AlterSubscriptionRequest
+	(*AlterSubscriptionResponse)(nil),       // 18: seriatim.v1.AlterSubscriptionResponse
+	(*SubscriptionInfo)(nil),                // 19: seriatim.v1.SubscriptionInfo
+	(*ListSubscriptionsRequest)(nil),        // 20: seriatim.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),       // 21: seriatim.v1.ListSubscriptionsResponse
+	(*DescribeSubscriptionRequest)(nil),     // 22: seriatim.v1.DescribeSubscriptionRequest
+	(*DescribeSubscriptionResponse)(nil),    // 23: seriatim.v1.DescribeSubscriptionResponse
+	(*PartitionLag)(nil),                    // 24: seriatim.v1.PartitionLag
+	(*GroupLag)(nil),                        // 25: seriatim.v1.GroupLag
+	(*DeleteSubscriptionRequest)(nil),       // 26: seriatim.v1.DeleteSubscriptionRequest
+	(*DeleteSubscriptionResponse)(nil),      // 27: seriatim.v1.DeleteSubscriptionResponse
+	(*ResetSubscriptionRequest)(nil),        // 28: seriatim.v1.ResetSubscriptionRequest
+	(*ResetSubscriptionResponse)(nil),       // 29: seriatim.v1.ResetSubscriptionResponse
+	(*PartitionReset)(nil),                  // 30: seriatim.v1.PartitionReset
+	(*PauseSubscriptionRequest)(nil),        // 31: seriatim.v1.PauseSubscriptionRequest
+	(*PauseSubscriptionResponse)(nil),       // 32: seriatim.v1.PauseSubscriptionResponse
+	(*ResumeSubscriptionRequest)(nil),       // 33: seriatim.v1.ResumeSubscriptionRequest
+	(*ResumeSubscriptionResponse)(nil),      // 34: seriatim.v1.ResumeSubscriptionResponse
+	(*RewindGroupRequest)(nil),              // 35: seriatim.v1.RewindGroupRequest
+	(*RewindGroupResponse)(nil),             // 36: seriatim.v1.RewindGroupResponse
+	(*ExplainGroupRequest)(nil),             // 37: seriatim.v1.ExplainGroupRequest
+	(*ExplainGroupResponse)(nil),            // 38: seriatim.v1.ExplainGroupResponse
+	(*GroupMemory)(nil),                     // 39: seriatim.v1.GroupMemory
+	(*ListParkedGroupsRequest)(nil),         // 40: seriatim.v1.ListParkedGroupsRequest
+	(*ListParkedGroupsResponse)(nil),        // 41: seriatim.v1.ListParkedGroupsResponse
+	(*ParkedGroup)(nil),                     // 42: seriatim.v1.ParkedGroup
+	(*ListWaitingGroupsRequest)(nil),        // 43: seriatim.v1.ListWaitingGroupsRequest
+	(*ListWaitingGroupsResponse)(nil),       // 44: seriatim.v1.ListWaitingGroupsResponse
+	(*WaitingGroup)(nil),                    // 45: seriatim.v1.WaitingGroup
+	(*DiscardSendsRequest)(nil),             // 46: seriatim.v1.DiscardSendsRequest
+	(*DiscardSendsResponse)(nil),            // 47: seriatim.v1.DiscardSendsResponse
+	(*ResolveGroupRequest)(nil),             // 48: seriatim.v1.ResolveGroupRequest
+	(*ResolveGroupResponse)(nil),            // 49: seriatim.v1.ResolveGroupResponse
+	(*ListSubscriptionActionsRequest)(nil),  // 50: seriatim.v1.ListSubscriptionActionsRequest
+	(*ListSubscriptionActionsResponse)(nil), // 51: seriatim.v1.ListSubscriptionActionsResponse
+	(*SubscriptionAction)(nil),              // 52: seriatim.v1.SubscriptionAction
+	(*Step)(nil),                            // 53: seriatim.v1.Step
+	(*StoredState)(nil),                     // 54: seriatim.v1.StoredState
+	(*StoredTimer)(nil),                     // 55: seriatim.v1.StoredTimer
+	(*UnsentMessages)(nil),                  // 56: seriatim.v1.UnsentMessages
+	(*GroupSteps)(nil),                      // 57: seriatim.v1.GroupSteps
+	(*CallRequest)(nil),                     // 58: seriatim.v1.CallRequest
+	(*CallResponse)(nil),                    // 59: seriatim.v1.CallResponse
+	(*CallReceipt)(nil),                     // 60: seriatim.v1.CallReceipt
+	(*CallAnswer)(nil),                      // 61: seriatim.v1.CallAnswer
+	(*AwaitRepliesRequest)(nil),             // 62: seriatim.v1.AwaitRepliesRequest
+	(*AwaitRepliesResponse)(nil),            // 63: seriatim.v1.AwaitRepliesResponse
+	(*GetStateRequest)(nil),                 // 64: seriatim.v1.GetStateRequest
+	(*GetStateResponse)(nil),                // 65: seriatim.v1.GetStateResponse
+	(*ListStatesRequest)(nil),               // 66: seriatim.v1.ListStatesRequest
+	(*ListStatesResponse)(nil),              // 67: seriatim.v1.ListStatesResponse
+	(*ListedState)(nil),                     // 68: seriatim.v1.ListedState
+	(*SetStateRequest)(nil),                 // 69: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 70: seriatim.v1.SetStateResponse
+	(*Message)(nil),                         // 71: seriatim.v1.Message
+	(*DeclarationReport)(nil),               // 72: seriatim.v1.DeclarationReport
+	(*PendingTimer)(nil),                    // 73: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 74: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
-	51, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
+	53, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
 	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	69, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	71, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
 	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
 	4,  // 8: seriatim.v1.CreateSubscriptionRequest.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	17, // 9: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	13, // 10: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
-	17, // 11: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	3,  // 12: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
-	4,  // 13: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	17, // 14: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
-	17, // 15: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	22, // 16: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
-	23, // 17: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
-	5,  // 18: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
-	3,  // 19: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
-	8,  // 20: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
-	28, // 21: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
-	8,  // 22: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
-	5,  // 23: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	70, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
-	55, // 25: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
-	37, // 26: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
-	40, // 27: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
-	6,  // 28: seriatim.v1.ListWaitingGroupsRequest.kind:type_name -> seriatim.v1.WaitKind
-	43, // 29: seriatim.v1.ListWaitingGroupsResponse.groups:type_name -> seriatim.v1.WaitingGroup
-	6,  // 30: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
-	54, // 31: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	7,  // 32: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	69, // 33: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	50, // 34: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	71, // 35: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
-	53, // 36: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
-	54, // 37: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
-	54, // 38: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
-	54, // 39: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	69, // 40: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
-	58, // 41: seriatim.v1.CallResponse.receipt:type_name -> seriatim.v1.CallReceipt
-	59, // 42: seriatim.v1.CallResponse.answer:type_name -> seriatim.v1.CallAnswer
-	58, // 43: seriatim.v1.AwaitRepliesRequest.receipts:type_name -> seriatim.v1.CallReceipt
-	59, // 44: seriatim.v1.AwaitRepliesResponse.answers:type_name -> seriatim.v1.CallAnswer
-	66, // 45: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
-	9,  // 46: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	13, // 47: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	15, // 48: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	18, // 49: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	20, // 50: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	24, // 51: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	26, // 52: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	29, // 53: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	31, // 54: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	33, // 55: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	35, // 56: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	38, // 57: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	41, // 58: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
-	46, // 59: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	44, // 60: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
-	48, // 61: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	62, // 62: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	64, // 63: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
-	67, // 64: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	56, // 65: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
-	60, // 66: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
-	60, // 67: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
-	11, // 68: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	14, // 69: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	16, // 70: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	19, // 71: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	21, // 72: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	25, // 73: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	27, // 74: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	30, // 75: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	32, // 76: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	34, // 77: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	36, // 78: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	39, // 79: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	42, // 80: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	47, // 81: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	45, // 82: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	49, // 83: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	63, // 84: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	65, // 85: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
-	68, // 86: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	57, // 87: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
-	61, // 88: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
-	61, // 89: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
-	68, // [68:90] is the sub-list for method output_type
-	46, // [46:68] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	19, // 9: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	13, // 10: seriatim.v1.DeclareSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
+	19, // 11: seriatim.v1.DeclareSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	72, // 12: seriatim.v1.DeclareSubscriptionResponse.report:type_name -> seriatim.v1.DeclarationReport
+	13, // 13: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
+	19, // 14: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	3,  // 15: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
+	4,  // 16: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
+	19, // 17: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
+	19, // 18: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	24, // 19: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
+	25, // 20: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
+	5,  // 21: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
+	3,  // 22: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
+	8,  // 23: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
+	30, // 24: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
+	8,  // 25: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
+	5,  // 26: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
+	73, // 27: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	57, // 28: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
+	39, // 29: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
+	42, // 30: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
+	6,  // 31: seriatim.v1.ListWaitingGroupsRequest.kind:type_name -> seriatim.v1.WaitKind
+	45, // 32: seriatim.v1.ListWaitingGroupsResponse.groups:type_name -> seriatim.v1.WaitingGroup
+	6,  // 33: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
+	56, // 34: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	7,  // 35: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	71, // 36: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	52, // 37: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	74, // 38: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	55, // 39: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
+	56, // 40: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
+	56, // 41: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
+	56, // 42: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	71, // 43: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
+	60, // 44: seriatim.v1.CallResponse.receipt:type_name -> seriatim.v1.CallReceipt
+	61, // 45: seriatim.v1.CallResponse.answer:type_name -> seriatim.v1.CallAnswer
+	60, // 46: seriatim.v1.AwaitRepliesRequest.receipts:type_name -> seriatim.v1.CallReceipt
+	61, // 47: seriatim.v1.AwaitRepliesResponse.answers:type_name -> seriatim.v1.CallAnswer
+	68, // 48: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
+	9,  // 49: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	15, // 50: seriatim.v1.Subscriptions.DeclareSubscription:input_type -> seriatim.v1.DeclareSubscriptionRequest
+	13, // 51: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	17, // 52: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	20, // 53: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	22, // 54: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	26, // 55: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	28, // 56: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	31, // 57: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	33, // 58: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	35, // 59: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	37, // 60: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	40, // 61: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	43, // 62: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
+	48, // 63: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	46, // 64: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	50, // 65: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	64, // 66: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	66, // 67: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
+	69, // 68: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	58, // 69: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
+	62, // 70: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
+	62, // 71: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
+	11, // 72: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	16, // 73: seriatim.v1.Subscriptions.DeclareSubscription:output_type -> seriatim.v1.DeclareSubscriptionResponse
+	14, // 74: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	18, // 75: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	21, // 76: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	23, // 77: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	27, // 78: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	29, // 79: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	32, // 80: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	34, // 81: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	36, // 82: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	38, // 83: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	41, // 84: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	44, // 85: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	49, // 86: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	47, // 87: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	51, // 88: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	65, // 89: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	67, // 90: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
+	70, // 91: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	59, // 92: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
+	63, // 93: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
+	63, // 94: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
+	72, // [72:95] is the sub-list for method output_type
+	49, // [49:72] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -6699,6 +6850,7 @@ func file_seriatim_v1_subscription_proto_init() {
 	if File_seriatim_v1_subscription_proto != nil {
 		return
 	}
+	file_seriatim_v1_broker_proto_init()
 	file_seriatim_v1_message_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -6706,7 +6858,7 @@ func file_seriatim_v1_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   60,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,6 +19,7 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	Subscriptions_Consume_FullMethodName                 = "/seriatim.v1.Subscriptions/Consume"
+	Subscriptions_DeclareSubscription_FullMethodName     = "/seriatim.v1.Subscriptions/DeclareSubscription"
 	Subscriptions_CreateSubscription_FullMethodName      = "/seriatim.v1.Subscriptions/CreateSubscription"
 	Subscriptions_AlterSubscription_FullMethodName       = "/seriatim.v1.Subscriptions/AlterSubscription"
 	Subscriptions_ListSubscriptions_FullMethodName       = "/seriatim.v1.Subscriptions/ListSubscriptions"
@@ -74,12 +75,22 @@ type SubscriptionsClient interface {
 	// TOO_MANY_CONSUMERS, OVERLOADED. INVALID_ARGUMENT: INVALID_REQUEST. ABORTED: SESSION_REPLACED
 	// (the consumer opened a newer stream with this session).
 	Consume(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ConsumeRequest, ConsumeResponse], error)
-	// Creates a subscription; answers when every partition has stored its start. A subscription that
-	// exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-	// topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-	// ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-	// RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-	// node of the cluster does not support subscriptions yet).
+	// Creates a subscription, and answers when every partition has stored its start. If it exists,
+	// the call compares the named settings with it, and reports the differences. It adds the topics
+	// of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+	//   - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+	//     subscription has another start or other `steps`, also if these are not named; if it lacks
+	//     `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+	//   - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+	//     `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+	//     fails for other named `steps`. With nothing to change, any right on the topic is enough.
+	//
+	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+	// SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+	// UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+	DeclareSubscription(ctx context.Context, in *DeclareSubscriptionRequest, opts ...grpc.CallOption) (*DeclareSubscriptionResponse, error)
+	// For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+	// any settings but another start or other `steps`, and only names the differences in `hint`.
 	CreateSubscription(ctx context.Context, in *CreateSubscriptionRequest, opts ...grpc.CallOption) (*CreateSubscriptionResponse, error)
 	// Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
 	// setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
@@ -186,6 +197,16 @@ func (c *subscriptionsClient) Consume(ctx context.Context, opts ...grpc.CallOpti
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Subscriptions_ConsumeClient = grpc.BidiStreamingClient[ConsumeRequest, ConsumeResponse]
+
+func (c *subscriptionsClient) DeclareSubscription(ctx context.Context, in *DeclareSubscriptionRequest, opts ...grpc.CallOption) (*DeclareSubscriptionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeclareSubscriptionResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_DeclareSubscription_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *subscriptionsClient) CreateSubscription(ctx context.Context, in *CreateSubscriptionRequest, opts ...grpc.CallOption) (*CreateSubscriptionResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -450,12 +471,22 @@ type SubscriptionsServer interface {
 	// TOO_MANY_CONSUMERS, OVERLOADED. INVALID_ARGUMENT: INVALID_REQUEST. ABORTED: SESSION_REPLACED
 	// (the consumer opened a newer stream with this session).
 	Consume(grpc.BidiStreamingServer[ConsumeRequest, ConsumeResponse]) error
-	// Creates a subscription; answers when every partition has stored its start. A subscription that
-	// exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-	// topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-	// ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-	// RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-	// node of the cluster does not support subscriptions yet).
+	// Creates a subscription, and answers when every partition has stored its start. If it exists,
+	// the call compares the named settings with it, and reports the differences. It adds the topics
+	// of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+	//   - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+	//     subscription has another start or other `steps`, also if these are not named; if it lacks
+	//     `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+	//   - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+	//     `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+	//     fails for other named `steps`. With nothing to change, any right on the topic is enough.
+	//
+	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+	// SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+	// UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+	DeclareSubscription(context.Context, *DeclareSubscriptionRequest) (*DeclareSubscriptionResponse, error)
+	// For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+	// any settings but another start or other `steps`, and only names the differences in `hint`.
 	CreateSubscription(context.Context, *CreateSubscriptionRequest) (*CreateSubscriptionResponse, error)
 	// Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
 	// setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
@@ -553,6 +584,9 @@ type UnimplementedSubscriptionsServer struct{}
 func (UnimplementedSubscriptionsServer) Consume(grpc.BidiStreamingServer[ConsumeRequest, ConsumeResponse]) error {
 	return status.Error(codes.Unimplemented, "method Consume not implemented")
 }
+func (UnimplementedSubscriptionsServer) DeclareSubscription(context.Context, *DeclareSubscriptionRequest) (*DeclareSubscriptionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeclareSubscription not implemented")
+}
 func (UnimplementedSubscriptionsServer) CreateSubscription(context.Context, *CreateSubscriptionRequest) (*CreateSubscriptionResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CreateSubscription not implemented")
 }
@@ -643,6 +677,24 @@ func _Subscriptions_Consume_Handler(srv interface{}, stream grpc.ServerStream) e
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Subscriptions_ConsumeServer = grpc.BidiStreamingServer[ConsumeRequest, ConsumeResponse]
+
+func _Subscriptions_DeclareSubscription_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeclareSubscriptionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).DeclareSubscription(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_DeclareSubscription_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).DeclareSubscription(ctx, req.(*DeclareSubscriptionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Subscriptions_CreateSubscription_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CreateSubscriptionRequest)
@@ -1004,6 +1056,10 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 	ServiceName: "seriatim.v1.Subscriptions",
 	HandlerType: (*SubscriptionsServer)(nil),
 	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "DeclareSubscription",
+			Handler:    _Subscriptions_DeclareSubscription_Handler,
+		},
 		{
 			MethodName: "CreateSubscription",
 			Handler:    _Subscriptions_CreateSubscription_Handler,

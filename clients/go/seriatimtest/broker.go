@@ -58,7 +58,7 @@ func Start(t testing.TB, options ...seriatim.ClientOption) *Broker {
 	b.Client, err = seriatim.Open(seriatim.Config{Endpoints: []string{b.Endpoint}, Logger: logger},
 		options...)
 	b.check("connect", err)
-	t.Cleanup(b.Client.Close)
+	t.Cleanup(func() { _ = b.Client.Close() }) // The client logs each lost send.
 	return b
 }
 

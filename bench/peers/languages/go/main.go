@@ -19,7 +19,7 @@ import (
 )
 
 func main() {
-	client := must(seriatim.NewClient(seriatim.Config{Endpoints: strings.Split(os.Args[1], ",")}))
+	client := must(seriatim.Open(seriatim.Config{Endpoints: strings.Split(os.Args[1], ",")}))
 	producer := must(client.NewProducer(context.Background(), seriatim.ProducerConfig{}))
 	serve(func(ctx context.Context, t turn) int {
 		switch t.action {

@@ -67,8 +67,7 @@ func (s *Shop) call(w http.ResponseWriter, r *http.Request, eventType string) {
 	ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
 	defer cancel()
 	// A repeat with the same id stores nothing, and gets the first reply.
-	// With Independent, a bad request fails alone.
-	reply, err := s.Checkout.Call(ctx, r.PathValue("name"), event, seriatim.WithID(id), seriatim.Independent())
+	reply, err := s.Checkout.Call(ctx, r.PathValue("name"), event, seriatim.WithID(id))
 	switch {
 	case err != nil:
 		fail(w, err)

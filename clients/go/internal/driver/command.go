@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"math"
 	"time"
 
@@ -16,6 +17,7 @@ type command struct {
 	ID                         int
 	Op                         string
 	Topic, Subscription, Group string
+	HasGroup                   bool `json:"-"`
 	JSON                       bool
 	TimeoutMs                  int64
 
@@ -46,8 +48,7 @@ type command struct {
 	PostponeMs                   int64
 	State, Reply                 *string
 	Emits                        []struct{ Topic, Group, Value string }
-	Wrapped, KeepFailures        bool
-	Whole, Replaces              bool
+	Wrapped, Replaces            bool
 
 	// Values.
 	Name, Shape       string
@@ -65,7 +66,16 @@ type command struct {
 	Prefix, Resolution string
 	Sequence           uint64
 	RetryFor           any // Milliseconds, or "forever".
-	WithRetrying       bool
+	RetentionMs        int64
+}
+
+// UnmarshalJSON tells an empty group from a missing one.
+func (c *command) UnmarshalJSON(data []byte) error {
+	type fields command
+	var given struct{ Group *string }
+	err := errors.Join(json.Unmarshal(data, (*fields)(c)), json.Unmarshal(data, &given))
+	c.HasGroup = given.Group != nil
+	return err
 }
 
 // receipt is a seriatim.SendResult with the names of the driver protocol.

@@ -111,9 +111,6 @@ func (d *driver) connect(c command) error {
 }
 
 func (d *driver) disconnect() {
-	if d.producer != nil {
-		d.producer.Close()
-	}
 	if d.client != nil {
 		d.client.Close()
 	}

@@ -10,14 +10,14 @@ import (
 )
 
 func (d *driver) read(ctx context.Context, c command) error {
-	options := seriatim.ReadOptions{Group: c.Group, AllGroups: c.Group == ""}
+	options := seriatim.ReadOptions{Group: c.Group, AllGroups: !c.HasGroup}
 	switch {
 	case c.From == "latest":
 		options.From = seriatim.FromEnd()
 	case c.FromMs != nil:
 		options.From = seriatim.FromTime(time.UnixMilli(*c.FromMs))
 	case c.After != nil:
-		options.From = seriatim.FromAfter(seriatim.Position(*c.After))
+		options.From = seriatim.FromAfter(seriatim.Position{RouteEpoch: c.After.RouteEpoch, Sequence: c.After.Sequence})
 	case c.Last != nil:
 		options.From = seriatim.FromLast(*c.Last)
 	case c.Position != "":
@@ -76,7 +76,8 @@ func (d *driver) administer(ctx context.Context, c command) (object, error) {
 	topic := d.topic(c)
 	switch c.Op {
 	case "createTopic":
-		return nil, topic.Create(ctx, seriatim.TopicConfig{Partitions: c.Partitions})
+		config := seriatim.TopicConfig{Partitions: c.Partitions, Retention: milliseconds(c.RetentionMs)}
+		return nil, topic.Create(ctx, config)
 	case "listTopics":
 		topics, err := d.client.Topics(ctx)
 		return names(topics, func(t seriatim.TopicInfo) string { return t.Name }), err
@@ -144,13 +145,9 @@ func administerSubscription(
 			groups = append(groups, parked.Group)
 		}
 		return object{"names": groups}, nil
-	case "listWaiting", "listRetrying":
-		list := s.WaitingGroups
-		if c.Op == "listRetrying" {
-			list = s.RetryingGroups
-		}
+	case "listWaiting":
 		var groups []string
-		for waiting, err := range list(ctx) {
+		for waiting, err := range s.WaitingGroups(ctx) {
 			if err != nil {
 				return nil, err
 			}
@@ -167,11 +164,7 @@ func administerSubscription(
 		actions := map[string]seriatim.ResolveAction{
 			"retry": seriatim.ResolveRetry, "skip": seriatim.ResolveSkip,
 		}
-		resolve := s.Resolve
-		if c.WithRetrying {
-			resolve = s.ResolveRetrying
-		}
-		_, err := resolve(ctx, c.Group, seriatim.Resolution[string]{Action: actions[c.Resolution]})
+		_, err := s.Resolve(ctx, c.Group, seriatim.Resolution[string]{Action: actions[c.Resolution]})
 		return nil, err
 	case "rewind":
 		count, err := s.Rewind(ctx, c.Group, c.Sequence, seriatim.Audit{})

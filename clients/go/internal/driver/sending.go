@@ -178,7 +178,7 @@ func (d *driver) askProducer(c command) {
 	case "flush":
 		d.inBackground(c, func(ctx context.Context) (object, error) { return d.loss(producer.Flush(ctx)) })
 	case "close":
-		d.inBackground(c, func(ctx context.Context) (object, error) { return d.loss(producer.Shutdown(ctx)) })
+		d.inBackground(c, func(context.Context) (object, error) { return d.loss(producer.Close()) })
 	}
 }
 

@@ -144,15 +144,7 @@ func (c command) handlerError() error {
 	case "done":
 		return nil
 	case "postpone":
-		delay := seriatim.Postpone(milliseconds(c.PostponeMs))
-		err = delay
-		if c.KeepFailures {
-			err = delay.KeepFailures()
-		}
-		if c.Whole {
-			err = errors.Join(err, delay.Whole())
-		}
-		err = fmt.Errorf("%s: %w", c.Reason, err)
+		err = fmt.Errorf("%s: %w", c.Reason, seriatim.Postpone(milliseconds(c.PostponeMs)))
 	case "reject":
 		err = seriatim.Reject(err)
 	}

@@ -34,7 +34,7 @@ type account struct {
 type ledger = seriatim.Steps[deposit, account, struct{}]
 
 func main() {
-	client, err := seriatim.NewClient(seriatim.Config{Endpoints: os.Args[1:2]})
+	client, err := seriatim.Open(seriatim.Config{Endpoints: os.Args[1:2]})
 	check(err)
 	topic := seriatim.NewTopic(client, "accounts", seriatim.JSON[deposit]())
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
