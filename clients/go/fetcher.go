@@ -17,6 +17,9 @@ const (
 	// Only one endpoint might be of another cluster, so the others get this time to answer.
 	otherClusterMax = 5 * time.Second
 
+	// After a recovery, the other streams of a read get this time to learn of it.
+	staleHoldPause = time.Second
+
 	// A proxy can pass the pings to another node than the stream. So a stream is opened again when
 	// it has been quiet for this long. The time doubles while nothing comes, for a slow link.
 	quietTime, quietTimeMax = 30 * time.Second, 4 * time.Minute
@@ -36,16 +39,6 @@ type fetched struct {
 	missed   uint64
 }
 
-// fetchedPart is what one response gives.
-type fetchedPart struct {
-	batch      []fetched // For the application. It can be empty.
-	nextOffset uint64    // How far the stream of a partition is after it.
-
-	// As in the response.
-	afterPartitions []uint32
-	afterOffsets    []uint64
-}
-
 // fetcher reads one partition, or follows one group over the partitions. After each break it
 // continues at its last position.
 type fetcher struct {
@@ -54,19 +47,19 @@ type fetcher struct {
 	partition    uint32
 	from         StartPosition
 	follows      bool
-	merges       bool // The read has other partitions too.
-	givesEvents  bool // Otherwise a reset or a gap ends the read.
+	progress     *readProgress // Nil unless the read has other partitions too.
+	givesEvents  bool          // Otherwise a reset or a gap ends the read.
 
 	position   string // Empty until the first response.
 	hasYielded bool   // The application has got a message.
 }
 
 // run gives nil at the end of the read, or when yield returns false.
-func (f *fetcher) run(ctx context.Context, yield func(fetchedPart) bool) error {
+func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 	retry := streamRetry{security: f.transport.security, endless: f.follows}
 	patience := quietTime
 	for {
-		wasQuiet := false
+		wasQuiet, held := false, holdPassed
 		var broken error
 		err := f.transport.useQuiet(ctx, func(ctx context.Context, l *link) error {
 			ctx, cancel := context.WithCancel(ctx)
@@ -81,8 +74,17 @@ func (f *fetcher) run(ctx context.Context, yield func(fetchedPart) bool) error {
 				retry.progressed()
 				f.transport.outage.succeeded()
 				response := m.(*pb.FetchResponse)
-				broken = f.checkContinues(response)
-				return broken == nil && yield(f.advance(response))
+				if broken = f.checkContinues(response); broken != nil {
+					return false
+				}
+				if held = f.progress.hold(ctx, response); held != holdPassed {
+					return false
+				}
+				if batch := f.advance(response); len(batch) > 0 && !yield(batch) {
+					return false
+				}
+				f.progress.advance(f.partition, response)
+				return true
 			})
 			wasQuiet = err != nil && !quiet.Stop()
 			if wasQuiet {
@@ -93,6 +95,12 @@ func (f *fetcher) run(ctx context.Context, yield func(fetchedPart) bool) error {
 		switch {
 		case broken != nil:
 			return broken
+		case held == holdBroken:
+			return refusal(ErrReadReset, "a recovery has changed the topic during the read; read it again")
+		case held == holdStale && !sleep(ctx, staleHoldPause):
+			return contextError(ctx, NotApplied, "the context has ended")
+		case held == holdStale:
+			continue
 		case wasQuiet && !f.follows && patience == quietTimeMax:
 			return refusal(ErrDeadline, "the node answers, but has sent no message for minutes")
 		case wasQuiet:
@@ -124,7 +132,7 @@ func (f *fetcher) request() *pb.FetchRequest {
 		Group:       f.group,
 		FollowGroup: f.group != "",
 		UntilEnd:    !f.follows,
-		WholeTopic:  f.merges,
+		WholeTopic:  f.progress != nil,
 		Notices:     true,
 		Position:    f.position,
 	}
@@ -141,7 +149,7 @@ func (f *fetcher) hasNothing() bool { return !f.hasYielded && f.from.takesWhatIs
 func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 	err = err.with(NotApplied)
 	switch {
-	case err.Code == ErrInvalidRequest && f.merges:
+	case err.Code == ErrInvalidRequest && f.progress != nil:
 		return refusal(ErrUnsupported, "a read of several partitions needs nodes of 0.3.0 (%s)", err.Message)
 	case err.Code == ErrOffsetOutOfRange && (f.hasNothing() || f.position != ""):
 		if f.hasNothing() {
@@ -167,32 +175,30 @@ func (f *fetcher) checkContinues(response *pb.FetchResponse) error {
 	return nil
 }
 
-// advance notes the position after a response.
-func (f *fetcher) advance(response *pb.FetchResponse) fetchedPart {
-	part := fetchedPart{afterPartitions: response.AfterPartitions, afterOffsets: response.AfterOffsets}
+// advance notes the position after a response, and gives what the application gets of it.
+func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 	batch := messagesOfResponse(response)
 	if len(batch) == 0 {
-		f.position, part.nextOffset = response.Position, response.BaseOffset
-		if f.givesEvents {
-			part.batch = []fetched{{
-				partition: response.Partition,
-				position:  response.Position,
-				reset:     ResetReason(response.ResetReason),
-				missed:    response.RemovedMessages,
-			}}
+		f.position = response.Position
+		if !f.givesEvents {
+			return nil
 		}
-		return part
+		return []fetched{{
+			partition: response.Partition,
+			position:  response.Position,
+			reset:     ResetReason(response.ResetReason),
+			missed:    response.RemovedMessages,
+		}}
 	}
-	last := batch[len(batch)-1]
-	f.position, part.nextOffset = f.positionOf(last), last.offset+1
-	part.batch = f.dropEarly(batch)
-	f.hasYielded = f.hasYielded || len(part.batch) > 0
+	f.position = f.positionOf(batch[len(batch)-1])
+	batch = f.dropEarly(batch)
+	f.hasYielded = f.hasYielded || len(batch) > 0
 	if f.givesEvents {
-		for i, m := range part.batch {
-			part.batch[i].position = f.positionOf(m)
+		for i := range batch {
+			batch[i].position = f.positionOf(batch[i])
 		}
 	}
-	return part
+	return batch
 }
 
 func (f *fetcher) positionOf(m fetched) string {

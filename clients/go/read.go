@@ -109,7 +109,7 @@ func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
 	case kind == startOffset && r.From.text != "" && !r.readsPartitionOf(r.From.text):
 		return refusal(ErrInvalidArgument, "the position %s needs its partition, and no other", r.From.text)
 	case r.Group != "":
-		return r.fetcher(0, r.From).run(ctx, func(part fetchedPart) bool { return yield(part.batch) })
+		return r.fetcher(0, r.From).run(ctx, yield)
 	}
 	return r.mergePartitions(ctx, yield)
 }
@@ -127,6 +127,5 @@ func (r topicRead) fetcher(partition uint32, from StartPosition) *fetcher {
 		from:        from,
 		partition:   partition,
 		givesEvents: r.givesEvents,
-		merges:      r.AllGroups || len(r.Partitions) > 1,
 	}
 }

@@ -29,30 +29,26 @@ func (r topicRead) mergePartitions(caller context.Context, yield func([]fetched)
 		default:
 		}
 	}
-	read := func(partition uint32, from StartPosition) {
-		defer progress.end(partition)
-		report(r.fetcher(partition, from).run(ctx, func(part fetchedPart) bool {
-			mayPass := progress.awaitEarlier(ctx, part)
-			if mayPass && len(part.batch) > 0 {
-				select {
-				case batches <- part.batch: // It has no buffer, so no later batch can overtake.
-				case <-ctx.Done():
-				}
-			}
-			if ctx.Err() != nil {
-				report(contextError(ctx, NotApplied, "the context ended before the read"))
-				return false
-			}
-			if mayPass {
-				progress.advance(partition, part.nextOffset)
-			}
-			return mayPass
-		}))
+	pass := func(batch []fetched) bool {
+		select {
+		case batches <- batch: // It has no buffer, so no later batch can overtake.
+			return true
+		case <-ctx.Done():
+			report(contextError(ctx, NotApplied, "the context ended before the read"))
+			return false
+		}
 	}
 	go func() {
 		report(r.findPartitions(ctx, func(partition uint32, from StartPosition) {
-			progress.advance(partition, 0)
-			readers.Go(func() { read(partition, from) })
+			f := r.fetcher(partition, from)
+			if len(r.Partitions) != 1 {
+				f.progress = progress
+			}
+			progress.begin(partition)
+			readers.Go(func() {
+				defer progress.end(partition)
+				report(f.run(ctx, pass))
+			})
 		}))
 		progress.endSearch()
 		readers.Wait()

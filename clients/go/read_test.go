@@ -155,6 +155,18 @@ func TestAReadLeavesOutMessagesWhoseEarlierOnesCameAfterItsEnd(t *testing.T) {
 	expectLines(t, got, "1 1", "end")
 }
 
+func TestAHeldResponseOfAnotherHistoryIsFetchedAgain(t *testing.T) {
+	n := startNode(t)
+	got, streams := readPartitions(n, 2)
+	streams[0].responses <- &pb.FetchResponse{Position: "p0:0:0:aa"}
+	streams[0].responses <- after(1, 9, oneRun(0, 3, "3"))
+	streams[1].responses <- &pb.FetchResponse{Position: "p1:4:0:bb", BaseOffset: 4}
+	recovered := after(1, 4, oneRun(0, 2, "2"))
+	recovered.History = "bb"
+	n.expectPosition("p0:0:0:aa").responses <- recovered
+	expectLines(t, got, "2 2")
+}
+
 func TestAReadOfATopicFailsAtANodeThatCannotKeepItsOrder(t *testing.T) {
 	got, streams := readPartitions(startNode(t), 1)
 	streams[0].refuse(codes.InvalidArgument, ErrInvalidRequest)

@@ -30,8 +30,11 @@ const FLAGS = new Map([
 ]);
 /** The lists give the messages without a group as the empty name, and callers pass that on. */
 const MAY_BE_EMPTY = 'ResolveGroupRequest.group';
-/** The client always sets this field, so its types lack it. */
-const ALWAYS_SET = 'with_retrying';
+/** The client gives these fields one value, so its types lack them. */
+const FIXED = new Map([
+  ['with_retrying', 'true'],
+  ['first_only', 'false'],
+]);
 
 /** These calls accept what exists with other settings. The client has the Declare calls instead. */
 const LEFT_OUT = /^Create(?:Topic|Subscription)(?:Response)?$/;
@@ -121,7 +124,7 @@ function structCode({ name, comment: text, fields }, methods) {
     ? `the ${role?.toLowerCase()} of [Client.${call}]`
     : 'a part of a request or a response';
   const lines = fields
-    .filter(({ protoName }) => protoName !== ALWAYS_SET)
+    .filter(({ protoName }) => !FIXED.has(protoName))
     .map((field) => `${comment(fieldComment(field, fields), 1)}\t${goName(field.name)} ${goType(field)}\n`)
     .concat(flagsCode(name, fields));
   const body = fields.length === 0 ? '{}' : ` {\n${lines.join('\n')}}`;
@@ -204,7 +207,7 @@ function encoded(message, field) {
   if (flag) return `nameOrFlag(e, "${goName(field.name)}", ${value}, "${flag}", in.${flag})`;
   if (message.endsWith('Request') && kind === 'string' && NAMES.has(protoName) && path !== MAY_BE_EMPTY)
     return `requireName(e, "${goName(field.name)}", ${value})`;
-  if (protoName === ALWAYS_SET) return 'true';
+  if (FIXED.has(protoName)) return FIXED.get(protoName);
   if (kind === 'message')
     return repeated ? `encodeAll(e, ${value}, (*${type}).encode)` : `${value}.encode(e)`;
   requireSingle(field);

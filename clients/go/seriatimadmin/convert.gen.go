@@ -431,6 +431,7 @@ func (in *DeclareSubscriptionRequest) encode(e *encoder) *pb.DeclareSubscription
 	out.Subscription = in.Subscription.encode(e)
 	out.Named = in.Named
 	out.Ensure = in.Ensure
+	out.FirstOnly = false
 	return out
 }
 

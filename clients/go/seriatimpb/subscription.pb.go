@@ -1849,8 +1849,11 @@ type DeclareSubscriptionRequest struct {
 	state        protoimpl.MessageState     `protogen:"open.v1"`
 	Subscription *CreateSubscriptionRequest `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	// As in DeclareTopicRequest. It can also have `steps` and the fields of the start.
-	Named         []string `protobuf:"bytes,2,rep,name=named,proto3" json:"named,omitempty"`
-	Ensure        bool     `protobuf:"varint,3,opt,name=ensure,proto3" json:"ensure,omitempty"`
+	Named  []string `protobuf:"bytes,2,rep,name=named,proto3" json:"named,omitempty"`
+	Ensure bool     `protobuf:"varint,3,opt,name=ensure,proto3" json:"ensure,omitempty"`
+	// If the subscription is missing, and a subscription with steps was ever deleted from the topic,
+	// fail with UNKNOWN_SUBSCRIPTION. A new one would run that one's steps again.
+	FirstOnly     bool `protobuf:"varint,4,opt,name=first_only,json=firstOnly,proto3" json:"first_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1902,6 +1905,13 @@ func (x *DeclareSubscriptionRequest) GetNamed() []string {
 func (x *DeclareSubscriptionRequest) GetEnsure() bool {
 	if x != nil {
 		return x.Ensure
+	}
+	return false
+}
+
+func (x *DeclareSubscriptionRequest) GetFirstOnly() bool {
+	if x != nil {
+		return x.FirstOnly
 	}
 	return false
 }
@@ -6217,11 +6227,13 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"retryForMs\"s\n" +
 	"\x1aCreateSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x12\x12\n" +
-	"\x04hint\x18\x02 \x01(\tR\x04hint\"\x96\x01\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xb5\x01\n" +
 	"\x1aDeclareSubscriptionRequest\x12J\n" +
 	"\fsubscription\x18\x01 \x01(\v2&.seriatim.v1.CreateSubscriptionRequestR\fsubscription\x12\x14\n" +
 	"\x05named\x18\x02 \x03(\tR\x05named\x12\x16\n" +
-	"\x06ensure\x18\x03 \x01(\bR\x06ensure\"\x98\x01\n" +
+	"\x06ensure\x18\x03 \x01(\bR\x06ensure\x12\x1d\n" +
+	"\n" +
+	"first_only\x18\x04 \x01(\bR\tfirstOnly\"\x98\x01\n" +
 	"\x1bDeclareSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x126\n" +
 	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\xa4\x01\n" +
