@@ -30,7 +30,7 @@ export async function measureCosts(
   const nodes = cluster.nodes.map(({ pid = 0 }) => pid);
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   const create = (name: string, partitions: number, replicas: number): Promise<unknown> =>
-    cluster.admin.topics.create({ name, partitions, replicas }, { onHint: () => {} });
+    cluster.admin.topics.create({ name, partitions, replicas });
   const sending = (topic: string, count: number, groups: number, size: number): Promise<Cost> => {
     const messages = Array.from({ length: count }, (_, index) => ({
       group: `group-${String(index % groups).padStart(10, '0')}`,

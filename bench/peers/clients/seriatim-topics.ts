@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ClientLibrary } from '../../../packages/cli/src/bench/bench-consume.ts';
-import { benchAdmin } from '../../../packages/cli/src/bench/legacy.ts';
 import type { CreateTopic } from './topic.ts';
 
 const HANDLERS = 256;
@@ -19,7 +18,7 @@ export async function compressionOf(clone: string): Promise<{ readonly compress?
 export async function seriatimTopics(endpoints: readonly string[], clone: string): Promise<CreateTopic> {
   const library = await libraryOf(clone);
   const cluster = new library.Cluster({ endpoints });
-  const admin = benchAdmin(library, cluster);
+  const { admin } = cluster;
 
   return async (topic, partitions, isJson) => {
     await admin.topics.create({ name: topic, partitions, ...(isJson && (await compressionOf(clone))) });

@@ -1,4 +1,4 @@
-import { type EnsuringAdmin, ensuringAdmin } from './admin/ensuring-admin.ts';
+import { type ClusterAdmin, clusterAdmin } from './admin/cluster-admin.ts';
 import { ClusterConnection } from './connection/cluster-connection.ts';
 import { Consumer, type StepConsumer } from './consumer/consumer.ts';
 import type { ConsumerOptions } from './consumer/consumer-config.ts';
@@ -42,7 +42,7 @@ const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) 
  */
 export class Cluster extends ClusterConnection {
   /** Creates, describes and changes topics, subscriptions, groups, nodes and more. */
-  readonly admin: EnsuringAdmin = ensuringAdmin(this);
+  readonly admin: ClusterAdmin = clusterAdmin(this);
 
   /** Creates a producer. Keep it: order holds within one producer. Throws INVALID_ARGUMENT. */
   producer(options: ProducerSettings = {}): OrderedProducer {

@@ -9,8 +9,6 @@ export interface Setting {
    */
   readonly option: string;
   readonly help: string;
-  /** Supersedes `help`, whose released text is part of the public type. */
-  readonly description?: string;
   /** Bounds of a number. */
   readonly min?: number;
   readonly max?: number;

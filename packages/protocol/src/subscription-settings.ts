@@ -2,8 +2,6 @@
  * The settings of a subscription that can be changed, by the names of their fields in the API.
  * `default` is the value that 0 stands for; `min` and `max` are the allowed ones. To add a setting,
  * add its field to the proto file, a line here, and the code that uses it.
- *
- * The text of a released `help` is part of the public type. A `description` supersedes it.
  */
 export const SUBSCRIPTION_SETTINGS = {
   maxDeliveries: {
@@ -11,32 +9,27 @@ export const SUBSCRIPTION_SETTINGS = {
     min: 1,
     max: 1_000,
     option: '--max-deliveries <n>',
-    help: 'failures after which a message counts as poison (default: 5)',
-    description: 'how often a message can fail before --poison applies (default: 5)' as string,
+    help: 'how often a message can fail before --poison applies (default: 5)',
   },
   poisonPolicy: {
     words: ['park', 'skip'],
     option: '--poison <policy>',
-    help: 'park the group of a poison message, or skip the message (default: park)',
-    description: 'after the last failure: park the group (the default), or skip the message' as string,
+    help: 'after the last failure: park the group (the default), or skip the message',
   },
   deadLetterTopic: {
     option: '--dead-letter-topic <topic>',
-    help: 'where --poison skip sends the message',
-    description: 'the topic that gets the messages that --poison skip leaves out' as string,
+    help: 'the topic that gets the messages that --poison skip leaves out',
   },
   leaseMs: {
     default: 30_000,
     min: 1_000,
     max: 3_600_000,
     option: '--lease <time>',
-    help: 'how long a consumer keeps a group without settling or extending (default: 30s)',
-    description: 'how long a consumer that hangs keeps a group (default: 30s)' as string,
+    help: 'how long a consumer that hangs keeps a group (default: 30s)',
   },
   retainUnread: {
     option: '--retain-unread',
-    help: 'keep messages that are not settled, whatever the retention',
-    description: 'keep messages until they are settled, even if retention would remove them' as string,
+    help: 'keep messages until they are settled, even if retention would remove them',
   },
   backoffMs: {
     default: 1_000,

@@ -2,77 +2,61 @@
  * The settings of a topic. `default` is the value that 0 stands for. `option` and `help` belong to
  * `seriatim topic create`; an option with `<time>` takes values such as `30m`. To add a setting,
  * add its field to the proto file, a line here, and the code that uses it.
- *
- * The text of a released `help` is part of the public type. A `description` supersedes it.
  */
 export const TOPIC_SETTINGS = {
   retentionMs: {
     default: 0,
     option: '--retention <time>',
-    help: 'time to keep messages, such as 7d; 0: forever',
-    description: 'how long to keep messages, such as 7d; 0 means forever, as in a new topic' as string,
+    help: 'how long to keep messages, such as 7d; 0 means forever, as in a new topic',
   },
   retentionBytes: {
     default: 0,
     option: '--retention-bytes <size>',
-    help: 'bytes to keep per partition, such as 500MB or 2GiB; 0: no limit',
-    description:
-      'bytes to keep in each partition, such as 500MB or 2GiB; 0 means no limit, as in a new topic' as string,
+    help: 'bytes to keep in each partition, such as 500MB or 2GiB; 0 means no limit, as in a new topic',
   },
   groupsMax: {
     default: 2_000_000,
     option: '--groups-max <n>',
-    help: 'maximum number of message groups; 0: 2,000,000',
-    description:
-      'maximum number of message groups that are awake; 0 means 2,000,000, as in a new topic' as string,
+    help: 'maximum number of message groups that are awake; 0 means 2,000,000, as in a new topic',
   },
   groupTtlMs: {
     default: 86_400_000,
     option: '--group-ttl <time>',
-    help: 'time without a new message after which a group may end; 0: 24h',
-    description:
-      'time without a new message after which a group can sleep or end; 0 means 24h, as in a new topic' as string,
+    help: 'time without a new message after which a group can sleep or end; 0 means 24h, as in a new topic',
   },
   cleanupIntervalMs: {
     default: 1_800_000,
     option: '--cleanup-interval <time>',
-    help: 'time between two searches for groups that may end; 0: 30m',
-    description:
-      'time between two searches for groups that can sleep or end; 0 means 30m, as in a new topic' as string,
+    help: 'time between two searches for groups that can sleep or end; 0 means 30m, as in a new topic',
   },
   autoBalance: {
     default: 0,
     option: '--auto-balance <n>',
-    help: '1: groups move by themselves, so that partitions have the same load; 0: they stay',
-    description:
-      '1: the cluster moves groups, so that all partitions have the same load (default: 0)' as string,
+    help: '1: the cluster moves groups, so that all partitions have the same load (default: 0)',
   },
   holdTimers: {
     default: 0,
     option: '--hold-timers <n>',
     max: 1,
-    help: '1: timers do not fire; 0: they fire when they are due',
-    description: '1: no timer fires until you set 0 again (default: 0)' as string,
+    help: '1: no timer fires until you set 0 again (default: 0)',
   },
   idWindowMs: {
     default: 600_000,
     option: '--id-window <time>',
-    help: 'time for which the id of a send and the reply to a call are remembered; 0: 10m',
-    description:
-      'how long to remember the id of a send and the reply to a call; 0 means 10m, as in a new topic' as string,
+    help: 'how long to remember the id of a send and the reply to a call; 0 means 10m, as in a new topic',
   },
   compress: {
     default: 0,
     option: '--compress <n>',
     max: 1,
-    help: '1: compress new messages on disk (default: 0)' as string,
+    help: '1: compress new messages on disk (default: 0)',
   },
 } as const;
 
 type LaterSetting = 'holdTimers' | 'idWindowMs' | 'compress';
 type FirstSettings = { readonly [Name in Exclude<keyof typeof TOPIC_SETTINGS, LaterSetting>]: number };
 
-/** A setting that came after the first release is optional, so that older programs compile. */
+/** A topic that an earlier release has stored lacks the settings that came later. */
 export interface TopicSettings extends FirstSettings {
   readonly holdTimers?: number;
   readonly idWindowMs?: number;

@@ -65,7 +65,7 @@ export class ReceiptLog {
       const { topics } = this.#cluster.admin;
       await topics.get(TOPIC).catch((error: unknown) => {
         if (!hasCode(error, 'UNKNOWN_TOPIC')) throw error;
-        return topics.create(topic, { onHint: () => {} });
+        return topics.create(topic);
       });
       const records = await this.#records(false);
       this.#producer = this.#cluster.producer();

@@ -70,13 +70,6 @@ function documentedMembers(name: string): [string, ts.TypeElement][] {
   return members.filter(commentOf).map((member) => [member.name?.getText() ?? '', member]);
 }
 
-/** The documented methods that `EnsuringAdmin` adds to a member of `ClusterAdmin`. */
-function ensuringVerbs(name: string): string[] {
-  const member = new Map(documentedMembers('EnsuringAdmin')).get(name) as ts.PropertySignature | undefined;
-  const added = (member?.type as ts.IntersectionTypeNode | undefined)?.types.find(ts.isTypeLiteralNode);
-  return added?.members.filter(commentOf).map((verb) => verb.name?.getText() ?? '') ?? [];
-}
-
 /** The defaults that the doc comments of a type's options give. */
 function defaultsOf(type: string): Record<string, string> {
   const defaults = documentedMembers(type).flatMap(([name, member]) => {
@@ -158,7 +151,7 @@ describe('the client reference', () => {
     ]);
     const documented = documentedMembers('ClusterAdmin').map(([name, member]) => {
       const verbs = documentedMembers((member as ts.PropertySignature).type?.getText() ?? name);
-      return [name, new Set([...verbs.map(([verb]) => verb), ...ensuringVerbs(name)])];
+      return [name, new Set(verbs.map(([verb]) => verb))];
     });
     expect(Object.fromEntries(documented)).toEqual(Object.fromEntries(calls));
   });

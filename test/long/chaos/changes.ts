@@ -68,7 +68,7 @@ async function resetSubscription({ cluster, repetitions }: ChaosContext): Promis
 
 /** For longer than unused groups live: those with unread messages must stay. */
 async function leaveUnread({ cluster }: ChaosContext): Promise<void> {
-  await cluster.admin.subscriptions.pause(ENDING.name, ENDING.name);
+  await cluster.admin.subscriptions.pause(ENDING.name, ENDING.name, { onHint: () => {} });
   await pause(GROUP_TTL_MILLISECONDS * 1.2);
   await cluster.admin.subscriptions.resume(ENDING.name, ENDING.name, { timeout: 60_000 });
 }

@@ -4,7 +4,6 @@ import type { Cluster, ConsumedMessage, Consumer } from '@seriatim/client';
 import type { Progress } from '../output/terminal.ts';
 import { DeliveredOrder } from './bench-check.ts';
 import type { Load } from './bench-load.ts';
-import { type BenchAdmin, benchAdmin } from './legacy.ts';
 
 /** The client library of the build that is measured. */
 export type ClientLibrary = typeof import('@seriatim/client');
@@ -53,7 +52,7 @@ export class ConsumeCheck {
   /** Name of the subscription, which only this run uses. */
   readonly subscription: string;
   readonly #options: ConsumeCheckOptions;
-  readonly #admin: BenchAdmin;
+  readonly #admin: Cluster['admin'];
   readonly #consumer: Consumer;
   readonly #order: DeliveredOrder;
   readonly #latencies: number[] = [];
@@ -74,7 +73,7 @@ export class ConsumeCheck {
     const { topic, groups } = load.shape;
     this.subscription = `bench-${load.runId.toString(36)}`;
     this.#options = options;
-    this.#admin = benchAdmin(options.client, cluster);
+    this.#admin = cluster.admin;
     this.#consumer = cluster.consumer({ topic, subscription: this.subscription });
     this.#order =
       start === 'latest'

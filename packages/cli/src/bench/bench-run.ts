@@ -15,7 +15,6 @@ import {
   type Round,
   rounded,
 } from './bench-report.ts';
-import { type BenchAdmin, benchAdmin } from './legacy.ts';
 import { cpuSecondsBetween, usageOf } from './node-usage.ts';
 
 /** Options of `bench`. */
@@ -57,7 +56,7 @@ const WARM_UP_SHARE = 1 / 4;
 export class BenchRun {
   readonly #run: BenchRunOptions;
   readonly #cluster: Cluster;
-  readonly #admin: BenchAdmin;
+  readonly #admin: Cluster['admin'];
   readonly #producer: OrderedProducer;
   readonly #progress: Progress;
   readonly #load: Load;
@@ -73,7 +72,7 @@ export class BenchRun {
     const cluster = new client.Cluster(lastingClusterOf(options));
     this.#run = run;
     this.#cluster = cluster;
-    this.#admin = benchAdmin(client, cluster);
+    this.#admin = cluster.admin;
     this.#producer = new client.OrderedProducer({ cluster, timeout: options.timeout });
     this.#progress = new Progress(terminal);
     this.#load = new Load({ ...options, topic, rate, followed: consume === true && rate !== undefined });
@@ -116,7 +115,7 @@ export class BenchRun {
     const { partitions, replicas, timeout } = options;
     const { topic: name, followed } = this.#load.shape;
     try {
-      await this.#admin.topics.create({ name, partitions, replicas }, { timeout, onHint: () => {} });
+      await this.#admin.topics.create({ name, partitions, replicas }, { timeout });
     } catch (error) {
       if (!(error instanceof client.SeriatimError && error.code === 'TOPIC_EXISTS')) throw error;
     }

@@ -122,8 +122,13 @@ export async function describeCaller(terminal: Terminal, options: CommonOptions)
 
 /** `audit` */
 export async function listAuditEvents(terminal: Terminal, options: AuditOptions): Promise<void> {
-  const { limit, who = '', actions = false, refused = false } = options;
-  const filter = { limit, who, withoutActions: refused && !actions, withoutRefusals: actions && !refused };
+  const { limit, who, actions = false, refused = false } = options;
+  const filter = {
+    limit,
+    ...(who !== undefined && { who }),
+    withoutActions: refused && !actions,
+    withoutRefusals: actions && !refused,
+  };
   await reading(terminal, options, async (admin, call, outage) => {
     const events = await admin.audit.list(filter, call);
     if (options.json) await writeJson(terminal, { events, ...unknownField(outage) });

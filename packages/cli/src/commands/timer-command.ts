@@ -27,7 +27,7 @@ export async function listTimers(
 ): Promise<void> {
   const { topic, group, limit } = options;
   const found = await reading(terminal, options, (admin, call) =>
-    admin.timers.list(topic, { ...call, group, limit }),
+    admin.timers.list(topic, { ...call, ...(group !== undefined && { group }), limit }),
   );
   if (options.json) return writeJson(terminal, found);
   const { timers, total, held } = found;

@@ -1,7 +1,7 @@
 /**
  * The topic that `backup import` fills.
  *
- * CreateTopic also succeeds if the topic exists. So an import creates it with a *mark*: a random
+ * `create` can succeed if the topic exists. So an import creates it with a *mark*: a random
  * retention of about 9,000 years. The answer has this mark only if this import has created the
  * topic, also after a retry, and with nodes of any release. The mark stays until the import is
  * complete, so it also shows which topics are incomplete, and retention removes nothing meanwhile.
@@ -33,11 +33,9 @@ export async function createMarked(topics: Topics, wanted: Wanted, call: Call): 
   const groupsMax = Math.max(wanted.groupsMax, DEFAULT_TOPIC_SETTINGS.groupsMax);
   const create = (replicas: number): Promise<TopicInfo> =>
     topics
-      .create(
-        { ...asOptions(wanted), name: wanted.name, replicas, groupsMax, retention: `${mark}ms` },
-        { ...call, onHint: () => {} },
-      )
-      .catch((error: unknown) => {
+      .create({ ...asOptions(wanted), name: wanted.name, replicas, groupsMax, retention: `${mark}ms` }, call)
+      .catch(async (error: unknown) => {
+        if (hasCode(error, 'TOPIC_EXISTS')) await refuseExisting(topics, wanted.name, call);
         if (replicas === 1 || !hasCode(error, 'INVALID_REPLICA_COUNT')) throw error;
         return create(replicas - 1);
       });

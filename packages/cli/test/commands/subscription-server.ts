@@ -118,7 +118,7 @@ export const DESCRIBED = {
 };
 /** What the broker answers. */
 const ANSWERS: Readonly<Record<string, unknown>> = {
-  CreateSubscription: { subscription: INFO },
+  DeclareSubscription: { subscription: INFO, report: { created: true, changed: [], kept: [] } },
   ListSubscriptions: {
     subscriptions: [INFO, { ...INFO, name: 'second', paused: true, start: 2, startOffset: 9 }],
   },

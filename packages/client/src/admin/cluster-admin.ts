@@ -55,11 +55,9 @@ export type ClusterAdmin = {
 
 /** Makes `cluster.admin`. */
 export function clusterAdmin(cluster: ClusterConnection): ClusterAdmin {
-  return adminCalls(new RequestSender(cluster), new UpgradeSender(cluster));
-}
-
-/** `upgradeSender` sends the requests that operators need while some nodes are not upgraded yet. */
-export function adminCalls(sender: RequestSender, upgradeSender: RequestSender): ClusterAdmin {
+  const sender = new RequestSender(cluster);
+  // For the requests that operators need while some nodes are not upgraded yet.
+  const upgradeSender = new UpgradeSender(cluster);
   return {
     topics: topicCalls(sender),
     subscriptions: subscriptionCalls(sender),

@@ -9,10 +9,10 @@ import {
 import { callOptions, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { fields, flag, list, optional, text } from '../contracts/arguments.ts';
+import { fields, flag, list, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import { nameText } from '../contracts/request-checks.ts';
 import { knownNode } from './node-calls.ts';
+import { narrowedBy, oneName } from './places.ts';
 import type { NewRepair } from './repair-calls.ts';
 
 /** Describes, upgrades and recovers the cluster as a whole. */
@@ -50,9 +50,10 @@ const RECOVERY = fields<RecoverClusterRequest>({
   acceptDataLoss: (value, field) => flag(value ?? false, field),
 });
 const ONLY = fields<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
-  { topic: optional(nameText), subscription: optional(nameText) },
+  { topic: oneName, subscription: oneName },
   ['cause', 'resolution', 'retrying', 'trial', 'groupsPerSecond', 'groupsMax'],
 );
+const onlyIn = narrowedBy((given = {}) => ONLY(given, 'only'), 'topic', 'subscription');
 
 /** Makes the calls of `cluster.admin.cluster`. */
 export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender): ClusterCalls {
@@ -72,7 +73,7 @@ export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender
     },
 
     async overview(only, options = {}) {
-      const { topic = '', subscription: name = '' } = ONLY(only ?? {}, 'only');
+      const { topic = '', subscription: name = '' } = onlyIn(only);
       const answer = await sender.majorityView(
         'GetOverview',
         { topic, name },
@@ -102,7 +103,7 @@ export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender
 }
 
 /** Looks a request type up in the capabilities. A node that cannot list them supports none. */
-export async function supportsRequest(
+async function supportsRequest(
   request: keyof typeof REQUEST_TYPES,
   capabilities: () => Promise<GetCapabilitiesResponse>,
 ): Promise<boolean> {

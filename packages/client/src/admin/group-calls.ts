@@ -15,16 +15,9 @@ import {
   STATE_CHOICES,
 } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
-import { groupIn, placeOf, topicGroup } from './places.ts';
+import { groupIn, narrowedBy, oneName, placeOf, topicGroup } from './places.ts';
 import { type GroupExplanation, stateName } from './subscription-info.ts';
-import { droppingUnknown } from './unknown-field.ts';
-import {
-  type RetryingGroupsOptions,
-  type WaitingGroup,
-  type WaitingGroupsOptions,
-  type WaitingOrRetryingGroup,
-  waitingGroups,
-} from './waiting-groups.ts';
+import { type WaitingGroup, type WaitingGroupsOptions, waitingGroups } from './waiting-groups.ts';
 
 /**
  * The groups of one subscription. Each call may throw UNKNOWN_TOPIC and UNKNOWN_SUBSCRIPTION.
@@ -45,16 +38,10 @@ export interface GroupCalls {
     options?: ParkedGroupsOptions,
   ): AsyncGenerator<ParkedGroup, void, void>;
 
-  /** Gives the waiting groups with the retrying ones, or only these, sorted by name. */
-  listWaiting(
-    topic: string,
-    name: string,
-    options: RetryingGroupsOptions & ({ readonly kind: 'retrying' } | { readonly withRetrying: boolean }),
-  ): AsyncGenerator<WaitingOrRetryingGroup, void, void>;
-
   /**
-   * Gives the groups that are parked, paused by name, postponed or blocked, sorted by name. The
-   * timeout applies to each page of 1,000 groups. Throws UNSUPPORTED below feature level 9.
+   * Gives the groups that are parked, paused by name, postponed, blocked or retrying, sorted by
+   * name. The timeout applies to each page of 1,000 groups. Throws UNSUPPORTED below feature
+   * level 9.
    */
   listWaiting(
     topic: string,
@@ -63,13 +50,12 @@ export interface GroupCalls {
   ): AsyncGenerator<WaitingGroup, void, void>;
 
   /**
-   * Acts on the head of a group that is parked, paused, postponed or blocked. The group continues,
+   * Acts on the head of a group that `listWaiting` gives, of any kind of wait. The group continues,
    * unless it is paused or blocked. Resolves with the number of messages that were settled without
    * delivery, and the number that wait now. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED,
    * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED. A group that is
    * neither parked nor postponed needs the `headSequence` of `get`. So does a postponed one, if the
    * call might repeat an earlier one. The empty group must be parked, unless `parkedOnly` is false.
-   * A retrying group needs `withRetrying`.
    *
    * While a group moves, a discard fails with STALE_ROUTE. If the discard of a moved group fails,
    * the group is still parked, and you can repeat the discard.
@@ -124,7 +110,7 @@ export interface GroupCalls {
 /** Options of `groups.listParked`. A group must match all that are given. */
 export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
   /** Only groups with this cause: the id of a cause, or `all`. */
-  readonly cause?: string | undefined;
+  readonly cause?: string;
   /** Only groups whose names begin with this text. */
   readonly prefix?: string | undefined;
   /**
@@ -141,13 +127,16 @@ export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
 }
 
 const rewindOptions = optionsReader<RewindOptions>(REWIND);
-const parkedOptions = optionsReader<ParkedGroupsOptions & CallOptions>({
-  ...CALL_OPTIONS,
-  cause: optional(nameText),
-  prefix: optional(nameText),
-  after: optional(nameText),
-  limit: optional(uint32()),
-});
+const parkedOptions = narrowedBy(
+  optionsReader<ParkedGroupsOptions & CallOptions>({
+    ...CALL_OPTIONS,
+    cause: oneName,
+    prefix: optional(nameText),
+    after: optional(nameText),
+    limit: optional(uint32()),
+  }),
+  'cause',
+);
 
 /** Each partition can have a group without a name. */
 const parkedKey = ({ group, partition }: ParkedGroup): string =>
@@ -185,9 +174,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
       });
     },
 
-    // The broker gives the kind `retrying` only on request.
-    listWaiting: ((topic: string, name: string, options: RetryingGroupsOptions = {}) =>
-      beginNow(() => waitingGroups(sender, topic, name, options))) as GroupCalls['listWaiting'],
+    listWaiting: (topic, name, options = {}) => beginNow(() => waitingGroups(sender, topic, name, options)),
 
     async discardSends(topic, name, group, options = {}) {
       const { who = '', why = '', ...call } = actorOptions(options);
@@ -201,7 +188,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
         why = '',
         headSequence = 0,
         parkedOnly,
-        withRetrying = false,
+        withRetrying = !parkedOnly && group !== '',
         ...call
       } = groupResolveOptions(options);
       const request = {
@@ -214,11 +201,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
         why,
         ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),
       };
-      const { settledMessages, waitingMessages } = await droppingUnknown(
-        request,
-        ['withRetrying', 'anyWaiting'],
-        (known) => sender.once('ResolveGroup', known, call),
-      );
+      const { settledMessages, waitingMessages } = await sender.once('ResolveGroup', request, call);
       return { settled: settledMessages, waiting: waitingMessages };
     },
 

@@ -37,7 +37,7 @@ const REPLACEMENT = nested<Extract<GroupResolution, { type: 'replace' }>>({
 /** Checks and copies a resolution. */
 export const RESOLUTION: Check<GroupResolution> = (value, field) => {
   const type = TYPE(object(value, field)['type'], `${field}.type`);
-  return type === 'replace' ? REPLACEMENT(value, field) : { type };
+  return type === 'replace' ? REPLACEMENT(value, field) : nested({ type: () => type })(value, field);
 };
 
 /** A resolution as requests have it. */

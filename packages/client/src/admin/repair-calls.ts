@@ -6,7 +6,6 @@ import { choice, fields, flag, object, optional } from '../contracts/arguments.t
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 import { type ActorOptions, actorOptions } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
-import { unsupportedIf } from './unknown-field.ts';
 
 /** A repair resolves the parked or the retrying groups of one cause. */
 export interface RepairCalls {
@@ -89,9 +88,7 @@ export function repairCalls(sender: RequestSender): RepairCalls {
         why,
         ...resolutionFields('', given.resolution),
       };
-      const answer = await sender
-        .once('StartRepair', request, call)
-        .catch(unsupportedIf(request.retrying, 'a repair of retrying groups'));
+      const answer = await sender.once('StartRepair', request, call);
       return present(answer.repair, 'the repair');
     },
 

@@ -1,25 +1,11 @@
 import { Buffer } from 'node:buffer';
-import {
-  type PartitionLag,
-  type PartitionReset,
-  REQUEST_TYPES,
-  type SubscriptionAction,
-} from '@seriatim/protocol';
-import {
-  beginNow,
-  CALL_OPTIONS,
-  type CreateOptions,
-  callOptions,
-  createOptions,
-  optionsReader,
-  present,
-  tellHint,
-} from '../connection/cluster-client.ts';
+import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
+import { beginNow, CALL_OPTIONS, callOptions, optionsReader, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { type Check, callback, flag, invalidArgument, optional } from '../contracts/arguments.ts';
+import { callback, flag, invalidArgument, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import { nameText, uint32 } from '../contracts/request-checks.ts';
+import { uint32 } from '../contracts/request-checks.ts';
 import {
   ACTOR,
   type ActorOptions,
@@ -30,14 +16,13 @@ import {
   resolveOptions,
   STATE_CHOICES,
 } from './action-options.ts';
+import { type Created, type DeclarationReport, declareSubscription } from './declarations.ts';
 import { content } from './group-resolution.ts';
-import { groupIn, placeOf } from './places.ts';
+import { groupIn, narrowedBy, oneName, placeOf } from './places.ts';
 import { type ListedState, listStates, type StateListOptions } from './state-list.ts';
 import {
   alterRequest,
-  createRequest,
   type LaggingGroup,
-  NEW_SUBSCRIPTION,
   type NewSubscription,
   START,
   type Subscription,
@@ -47,7 +32,6 @@ import {
   stateName,
   subscriptionOf,
 } from './subscription-info.ts';
-import { unsupportedIf } from './unknown-field.ts';
 
 /**
  * Creates, describes and changes subscriptions. Each call may throw UNKNOWN_TOPIC and
@@ -55,16 +39,41 @@ import { unsupportedIf } from './unknown-field.ts';
  *
  * While the cluster creates, resets or deletes a subscription, it refuses any other such request
  * for that subscription with SUBSCRIPTION_NOT_READY.
+ *
+ * Only options without the key `group` mean the whole subscription. An empty, null or undefined
+ * `group` is INVALID_ARGUMENT.
  */
 export interface SubscriptionCalls {
   /**
    * Creates a subscription. Resolves when every partition has stored its start, so the subscription
-   * gets all later messages. A program may do it at each start: a subscription that exists stays as
-   * it is, see {@link CreateOptions.onHint}. But from feature level 9 on, it gets the topics of
-   * `emitsTo` that it lacks. Throws INVALID_SUBSCRIPTION, or SUBSCRIPTION_EXISTS if it was created
-   * with another start or another `steps`. Steps throw UNSUPPORTED before feature level 8.
+   * gets all later messages. A program may do it at each start. A subscription that exists gets the
+   * topics of `emitsTo` that it lacks, and otherwise stays as it is. `kept` lists the settings that
+   * differ from yours.
+   *
+   * Throws INVALID_SUBSCRIPTION, or SUBSCRIPTION_EXISTS if the subscription:
+   * - was created with another start or other `steps`;
+   * - lacks the `retainUnread` or `timersInOrder` that you name;
+   * - skips a message where your `poisonPolicy`, `maxDeliveries` or `retryFor` would not.
    */
-  create(subscription: NewSubscription, options?: CreateOptions): Promise<Subscription>;
+  create(subscription: NewSubscription, options?: CallOptions): Promise<Created<Subscription>>;
+
+  /**
+   * Creates a subscription, or raises the settings that you name. A program calls it at each start.
+   * It lowers nothing, so an old process that restarts does not undo a newer deployment. If nothing
+   * needs a change, any right on the topic is enough.
+   *
+   * | Setting | Changes to |
+   * |---|---|
+   * | `maxDeliveries`, `lease` | a higher value; 0 counts as the default |
+   * | `retryFor` | a longer time; off counts as the sum of the back-offs up to `maxDeliveries` |
+   * | `retainUnread`, `timersInOrder` | true |
+   * | `poisonPolicy` | `park`, which also removes the dead-letter topic |
+   * | `emitsTo` | the present topics and yours |
+   * | `steps` | never; SUBSCRIPTION_EXISTS if it differs |
+   * | `start` | never, and the report leaves it out |
+   * | all others | never |
+   */
+  ensure(subscription: NewSubscription, options?: CallOptions): Promise<DeclarationReport>;
 
   /**
    * Gives the settings, the lag of each partition, and the groups that lag most. `topGroups` is
@@ -82,7 +91,7 @@ export interface SubscriptionCalls {
   /**
    * Changes some settings; consumers go on. `undefined` leaves a setting as it is, and 0 stands for
    * its default. The policy `park` removes the dead-letter topic. Throws INVALID_SUBSCRIPTION,
-   * and INVALID_REQUEST for an unknown setting.
+   * and INVALID_ARGUMENT for an unknown setting.
    *
    * A running lease keeps its time limit, and a parked group stays parked.
    */
@@ -113,15 +122,15 @@ export interface SubscriptionCalls {
   /**
    * Stops delivery of the whole subscription, or of one group. When it resolves, running handlers
    * may finish, but no other one begins. If a consumer or a partition has not confirmed that within
-   * 2.5 s, it resolves anyway, and `onHint` names them. Below feature level 9, consumers still
-   * handle all that they hold. Throws UNKNOWN_GROUP.
+   * 2.5 s, it throws DEADLINE and names them. The pause is stored then, and a repeat waits again.
+   * Below feature level 9, consumers still handle all that they hold. Throws UNKNOWN_GROUP.
    */
   pause(
     topic: string,
     name: string,
     options?: ActorOptions & {
-      readonly group?: string | undefined;
-      /** @defaultValue the hint goes to `process.emitWarning` */
+      readonly group?: string;
+      /** Gets the text that names who has not confirmed. The call then resolves without them. */
       readonly onHint?: ((hint: string) => void) | undefined;
     },
   ): Promise<void>;
@@ -130,11 +139,7 @@ export interface SubscriptionCalls {
    * Ends the pause of the whole subscription, or of one group. Groups that were paused by name stay
    * paused when the whole subscription continues. Throws UNKNOWN_GROUP.
    */
-  resume(
-    topic: string,
-    name: string,
-    options?: ActorOptions & { readonly group?: string | undefined },
-  ): Promise<void>;
+  resume(topic: string, name: string, options?: ActorOptions & { readonly group?: string }): Promise<void>;
 
   /**
    * Lists who did what and why, newest first, for the whole subscription or one group. `limit` is 1
@@ -143,7 +148,7 @@ export interface SubscriptionCalls {
   listActions(
     topic: string,
     name: string,
-    options?: CallOptions & { readonly group?: string | undefined; readonly limit?: number | undefined },
+    options?: CallOptions & { readonly group?: string; readonly limit?: number | undefined },
   ): Promise<readonly SubscriptionAction[]>;
 
   /** A group's committed state, if it has one. Throws INVALID_SUBSCRIPTION without steps. */
@@ -151,11 +156,9 @@ export interface SubscriptionCalls {
 
   /**
    * Gives the committed states of all groups, and wakes none. The list has no order and is no
-   * snapshot. A group that has a state all the time comes exactly once, unless it moves meanwhile.
-   * Throws INVALID_SUBSCRIPTION without steps, and RECORDS_DAMAGED at a state that is damaged.
-   *
-   * A group that moves meanwhile can appear twice, and after several moves not at all. The cluster
-   * moves groups by itself, so collect the states in a `Map` before you add them up.
+   * snapshot. A group that has a state all the time comes exactly once. If groups of the topic move
+   * meanwhile, it throws READ_RESET: drop what you have, and list again. Throws
+   * INVALID_SUBSCRIPTION without steps, and RECORDS_DAMAGED at a state that is damaged.
    */
   listStates(
     topic: string,
@@ -204,42 +207,34 @@ type OptionsOf<Name extends keyof SubscriptionCalls, Place extends number> = Non
   Parameters<SubscriptionCalls[Name]>[Place]
 >;
 
-/** In a request, the empty name means all groups. A caller must not get that by mistake. */
-const oneGroup: Check<string> = (value, field) => {
-  if (value !== '') return nameText(value, field);
-  throw invalidArgument(field, 'it must not be empty; leave it out to mean the whole subscription');
-};
 const describeOptions = optionsReader<OptionsOf<'get', 2>>({
   ...CALL_OPTIONS,
   topGroups: optional(uint32()),
 });
 const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...REWIND, dryRun: optional(flag) });
-const RESUME = { ...ACTOR, group: optional(oneGroup) };
-const resumeOptions = optionsReader<OptionsOf<'resume', 2>>(RESUME);
-const pauseOptions = optionsReader<OptionsOf<'pause', 2>>({ ...RESUME, onHint: optional(callback()) });
-const actionsOptions = optionsReader<OptionsOf<'listActions', 2>>({
-  ...CALL_OPTIONS,
-  group: optional(nameText),
-  limit: optional(uint32()),
-});
+const RESUME = { ...ACTOR, group: oneName };
+const resumeOptions = narrowedBy(optionsReader<OptionsOf<'resume', 2>>(RESUME), 'group');
+const pauseOptions = narrowedBy(
+  optionsReader<OptionsOf<'pause', 2>>({ ...RESUME, onHint: optional(callback()) }),
+  'group',
+);
+const actionsOptions = narrowedBy(
+  optionsReader<OptionsOf<'listActions', 2>>({ ...CALL_OPTIONS, group: oneName, limit: optional(uint32()) }),
+  'group',
+);
 
 /** Makes the calls of `cluster.admin.subscriptions`. */
 export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
   return {
     async create(subscription, options = {}) {
-      const request = createRequest(NEW_SUBSCRIPTION(subscription, 'subscription'));
-      const call = createOptions(options);
-      const needsSteps = request.steps || Boolean(request.emitsTo?.length);
-      if (needsSteps) await requireSteps(sender, call);
-      const answer = await sender
-        .call('CreateSubscription', request, call)
-        .catch(unsupportedIf(Boolean(request.retryForMs), 'retryFor'));
-      if (needsSteps && !answer.subscription?.steps) {
-        const message = `subscription "${request.name}" has no steps, because a node of an earlier release answered; upgrade the cluster, and then use another name`;
-        throw new SeriatimError('UNSUPPORTED', message, { outcome: 'unknown' });
-      }
-      tellHint(answer.hint, call);
-      return subscriptionOf(present(answer.subscription, request.name));
+      const mode = { ensure: false, firstOnly: false };
+      const { found, report } = await declareSubscription(sender, subscription, mode, options);
+      return { ...found, kept: report.kept };
+    },
+
+    async ensure(subscription, options = {}) {
+      const mode = { ensure: true, firstOnly: false };
+      return (await declareSubscription(sender, subscription, mode, options)).report;
     },
 
     async get(topic, name, options = {}) {
@@ -253,8 +248,8 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
       };
     },
 
-    async list(topic = '', options = {}) {
-      const request = { topic: nameText(topic ?? '', 'topic') };
+    async list(topic, options = {}) {
+      const request = { topic: oneName(topic, 'topic') ?? '' };
       return (
         await sender.majorityView('ListSubscriptions', request, callOptions(options))
       ).subscriptions.map(subscriptionOf);
@@ -263,9 +258,7 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
     async alter(topic, name, changes, options = {}) {
       const { who = '', why = '', ...call } = actorOptions(options);
       const request = { ...alterRequest(placeOf(topic, name), changes), who, why };
-      const answer = await sender
-        .call('AlterSubscription', request, call)
-        .catch(unsupportedIf(Boolean(request.subscription?.retryForMs), 'retryFor'));
+      const answer = await sender.call('AlterSubscription', request, call);
       return subscriptionOf(present(answer.subscription, name));
     },
 
@@ -288,13 +281,15 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
     },
 
     async pause(topic, name, options = {}) {
-      const { group = '', who = '', why = '', ...call } = pauseOptions(options);
+      const { group = '', who = '', why = '', onHint, ...call } = pauseOptions(options);
       const answer = await sender.call(
         'PauseSubscription',
         { ...placeOf(topic, name), group, who, why },
         call,
       );
-      tellHint(answer.hint, call);
+      if (answer.hint === '') return;
+      if (onHint === undefined) throw new SeriatimError('DEADLINE', answer.hint, { outcome: 'unknown' });
+      onHint(answer.hint);
     },
 
     async resume(topic, name, options = {}) {
@@ -322,12 +317,4 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
       await sender.once('SetState', { ...groupIn(topic, name, group), state, headSequence, who, why }, call);
     },
   };
-}
-
-/** An earlier release gives an unclear error. A cluster that still forms has no level yet. */
-async function requireSteps(sender: RequestSender, call: CallOptions): Promise<void> {
-  const { featureLevel, requestTypes } = await sender.call('GetCapabilities', {}, call);
-  if (featureLevel === 0 || requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;
-  const message = `steps need feature level 8, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
-  throw new SeriatimError('UNSUPPORTED', message);
 }

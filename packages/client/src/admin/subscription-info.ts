@@ -25,6 +25,7 @@ import {
   flag,
   type InMilliseconds,
   list,
+  nested,
   optional,
 } from '../contracts/arguments.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
@@ -88,9 +89,8 @@ export interface NewSubscription {
    */
   readonly deadLetterTopic?: string | undefined;
   /**
-   * A lease ends after this time if the consumer neither extends nor settles it. 1,000 to
-   * 3,600,000.
-   * @defaultValue 30,000
+   * A lease ends after this time if the consumer neither extends nor settles it. 1s to 1h.
+   * @defaultValue 30s
    */
   readonly lease?: Duration | undefined;
   /**
@@ -99,13 +99,13 @@ export interface NewSubscription {
    */
   readonly retainUnread?: boolean | undefined;
   /**
-   * Back-off after the first failure. It doubles with each further one. 1 to 86,400,000.
-   * @defaultValue 1,000
+   * Back-off after the first failure. It doubles with each further one. 1ms to 1d.
+   * @defaultValue 1s
    */
   readonly backoff?: Duration | undefined;
   /**
-   * The longest back-off, 1 to 86,400,000. A longer first back-off raises the default.
-   * @defaultValue 30,000
+   * The longest back-off, 1ms to 1d. A longer first back-off raises the default.
+   * @defaultValue 30s
    */
   readonly backoffMax?: Duration | undefined;
   /**
@@ -179,15 +179,17 @@ const PLACE = accepting<'earliest' | 'latest' | { readonly offset?: unknown; rea
     (typeof value === 'object' && value !== null && ('offset' in value || 'time' in value)),
 );
 const position = uint64('INVALID_ARGUMENT');
+const AT_OFFSET = nested<{ readonly offset: number }>({ offset: position });
+const AT_TIME = nested<{ readonly time: number }>({
+  time: (time, field) =>
+    position(typeof time === 'object' && typeof time?.valueOf === 'function' ? time.valueOf() : time, field),
+});
 
 /** Checks and copies a start. A time may be a Date, or the like from a library. */
 export const START: Check<SubscriptionStart> = (value, field) => {
   const start = PLACE(value, field);
   if (typeof start === 'string') return start;
-  if ('offset' in start) return { offset: position(start.offset, `${field}.offset`) };
-  const { time } = start;
-  const number = typeof time === 'object' && typeof time?.valueOf === 'function' ? time.valueOf() : time;
-  return { time: position(number, `${field}.time`) };
+  return 'offset' in start ? AT_OFFSET(start, field) : AT_TIME(start, field);
 };
 
 type Time = 'lease' | 'backoff' | 'backoffMax' | 'retryFor';

@@ -6,7 +6,7 @@ import type { RequestSender } from '../connection/request-sender.ts';
 import { optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { nameText, uint32 } from '../contracts/request-checks.ts';
-import { topicGroup } from './places.ts';
+import { narrowedBy, oneName, topicGroup } from './places.ts';
 
 /** Lists, reads and cancels the pending timers of a topic. */
 export interface TimerCalls {
@@ -39,7 +39,7 @@ export interface TimerWithMessage extends TimerMessage {
 /** Which timers to list. */
 export interface TimerListOptions extends CallOptions {
   /** @defaultValue all groups */
-  readonly group?: string | undefined;
+  readonly group?: string;
   /**
    * Up to 1,000.
    * @defaultValue 256, the most that a group can have
@@ -47,11 +47,10 @@ export interface TimerListOptions extends CallOptions {
   readonly limit?: number | undefined;
 }
 
-const timerListOptions = optionsReader<TimerListOptions>({
-  ...CALL_OPTIONS,
-  group: optional(nameText),
-  limit: optional(uint32()),
-});
+const timerListOptions = narrowedBy(
+  optionsReader<TimerListOptions>({ ...CALL_OPTIONS, group: oneName, limit: optional(uint32()) }),
+  'group',
+);
 
 /** Makes the calls of `cluster.admin.timers`. */
 export function timerCalls(sender: RequestSender): TimerCalls {

@@ -1,5 +1,4 @@
 import {
-  type AlterTopicResponse,
   type DeleteTopicResponse,
   type DescribeTopicResponse,
   type DescribeTrafficResponse,
@@ -9,19 +8,10 @@ import {
   protoName,
   TOPIC_SETTINGS,
   type TopicInfo,
-  type TopicSetting,
   type TopicSettings,
   topicSettings,
 } from '@seriatim/protocol';
-import {
-  CALL_OPTIONS,
-  type CreateOptions,
-  callOptions,
-  createOptions,
-  optionsReader,
-  present,
-  tellHint,
-} from '../connection/cluster-client.ts';
+import { CALL_OPTIONS, callOptions, optionsReader, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
 import {
@@ -34,8 +24,10 @@ import {
   invalidArgument,
   optional,
 } from '../contracts/arguments.ts';
-import { SeriatimError } from '../contracts/error.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
+import { type Created, type DeclarationReport, namedIn, reportOf } from './declarations.ts';
+import { oneName } from './places.ts';
+import { UpgradeSender } from './upgrade-sender.ts';
 
 /** The options of {@link TopicCalls.delete}. */
 export interface DeleteTopicOptions extends CallOptions {
@@ -57,12 +49,34 @@ const deleteOptions = optionsReader<DeleteTopicOptions>({
 /** Creates, describes and changes topics. */
 export interface TopicCalls {
   /**
-   * Creates a topic; resolves when each partition has a leader. A program may do it at each start:
-   * a topic that exists stays as it is, see {@link CreateOptions.onHint}. Throws TOPIC_EXISTS if it
-   * has another number of replicas; INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT,
-   * INVALID_REPLICA_COUNT.
+   * Creates a topic; resolves when each partition has a leader. A program may do it at each start.
+   * A topic that exists stays as it is, and `kept` lists the settings that differ from yours.
+   *
+   * Throws TOPIC_EXISTS if the topic has a shorter `retention` or `idWindow` than you name, a lower
+   * `retentionBytes`, or other `replicas`. Also throws INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT
+   * and INVALID_REPLICA_COUNT.
    */
-  create(topic: NewTopic, options?: CreateOptions): Promise<TopicInfo>;
+  create(topic: NewTopic, options?: CallOptions): Promise<Created<TopicInfo>>;
+
+  /**
+   * Creates a topic, or raises the settings that you name. A program calls it at each start. It
+   * lowers nothing, so an old process that restarts does not undo a newer deployment. If nothing
+   * needs a change, any right on the topic is enough.
+   *
+   * | Setting | Changes to |
+   * |---|---|
+   * | `retention`, `retentionBytes` | a higher limit, or 0, which means no limit |
+   * | `idWindow`, `groupTtl`, `groupsMax` | a higher value; 0 counts as the default |
+   * | `partitions` | more; you can't remove them again |
+   * | all others | never |
+   *
+   * @example
+   * ```ts
+   * const { changed } = await cluster.admin.topics.ensure({ name: 'orders', idWindow: '1h' });
+   * console.log(changed); // [{ setting: 'idWindow', found: '10m', wanted: '1h' }]
+   * ```
+   */
+  ensure(topic: NewTopic, options?: CallOptions): Promise<DeclarationReport>;
 
   /** Gives the settings of a topic, and the state of its partitions. Throws UNKNOWN_TOPIC. */
   get(name: string, options?: CallOptions): Promise<DescribeTopicResponse>;
@@ -163,8 +177,6 @@ export interface RetentionChange {
   readonly deleted?: boolean | undefined;
 }
 
-const ID_WINDOW_FIELD = protoName('idWindowMs');
-
 const amount = optional(rounded(uint64()));
 
 /** Other brokers write "no limit" as -1. */
@@ -174,7 +186,7 @@ const partitionCount = optional(uint32('INVALID_PARTITION_COUNT'));
 /** A bare number is refused, because a forgotten unit would remove messages. */
 function withUnit<T>(check: Check<T>): Check<T> {
   return (value, field) => {
-    if (['number', 'bigint'].includes(typeof value) && Number(value) > 0)
+    if (['number', 'bigint'].includes(typeof value) && ![0, -1].includes(Number(value)))
       throw invalidArgument(field, `${value} has no unit; give a text such as "7d" or "${value}ms"`);
     return duration(check)(value, field);
   };
@@ -183,59 +195,62 @@ function withUnit<T>(check: Check<T>): Check<T> {
 /** The checked changes. Durations are in milliseconds. */
 type Amounts = { readonly [Name in keyof TopicChanges]?: number | undefined };
 
-/** `null` stands for the default. */
-const orDefault =
-  (check: typeof amount): typeof amount =>
-  (value, field) =>
-    check(value === null ? 0 : value, field);
-
-const CHANGE_CHECKS: Checks<Amounts> = {
+const SETTINGS: Checks<Amounts> = {
   partitions: partitionCount,
-  retention: orDefault(withUnit(retention)),
-  retentionBytes: orDefault(retention),
-  groupsMax: orDefault(optional(uint64())),
-  groupTtl: orDefault(withUnit(amount)),
-  cleanupInterval: orDefault(withUnit(amount)),
-  idWindow: orDefault(withUnit(amount)),
-  autoBalance: orDefault(optional(uint64())),
-  holdTimers: orDefault(optional(uint64())),
-  compress: orDefault(optional(uint64())),
+  retention: withUnit(retention),
+  retentionBytes: retention,
+  groupsMax: optional(uint64()),
+  groupTtl: withUnit(amount),
+  cleanupInterval: withUnit(amount),
+  idWindow: withUnit(amount),
+  autoBalance: optional(uint64()),
+  holdTimers: optional(uint64()),
+  compress: optional(uint64()),
 };
-const CHANGES = fields<Amounts>(CHANGE_CHECKS);
-
-export const NEW_TOPIC: Check<Amounts & Pick<NewTopic, 'name' | 'replicas'>> = fields<
-  Amounts & Pick<NewTopic, 'name' | 'replicas'>
->({ name: nameText, replicas: optional(uint32('INVALID_REPLICA_COUNT')), ...CHANGE_CHECKS });
+const CHANGES = fields<Amounts>(SETTINGS);
+const NEW_TOPIC = fields<Amounts & Pick<NewTopic, 'name' | 'replicas'>>({
+  name: nameText,
+  replicas: optional(uint32('INVALID_REPLICA_COUNT')),
+  ...SETTINGS,
+});
 
 const RETENTION_CHANGE = fields<Omit<RetentionChange, 'retention'> & { readonly retention: number }>({
   topic: nameText,
   retention: withUnit(uint64()),
   retentionBytes: uint64(),
-  subscription: optional(nameText),
+  subscription: oneName,
   deleted: optional(flag),
 });
 
-/** The settings that a caller has given, under their names in the API. */
-export function settingsIn(given: Amounts): Partial<TopicSettings> {
-  const entries = Object.keys(TOPIC_SETTINGS).map((name) => [name, Reflect.get(given, optionName(name))]);
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
-}
+/** The value of a setting in a request. 0 stands for the default. */
+const amountIn = (given: Amounts, setting: string): number => Reflect.get(given, optionName(setting)) ?? 0;
 
 /** Makes the calls of `cluster.admin.topics`. */
 export function topicCalls(sender: RequestSender): TopicCalls {
+  const declare = async (topic: NewTopic, ensure: boolean, options: CallOptions) => {
+    const given = NEW_TOPIC(topic, 'topic');
+    const { name, partitions = 0, replicas = 0 } = given;
+    const request = {
+      topic: { name, partitions, replicas, ...topicSettings((setting) => amountIn(given, setting)) },
+      named: namedIn(given, Object.keys(TOPIC_SETTINGS)),
+      ensure,
+    };
+    const answer = await new UpgradeSender(sender.cluster).call(
+      'DeclareTopic',
+      request,
+      callOptions(options),
+    );
+    return { found: present(answer.topic, name), report: reportOf(answer.report) };
+  };
+
   return {
     async create(topic, options = {}) {
-      const given = NEW_TOPIC(topic, 'topic');
-      const call = createOptions(options);
-      const { name, partitions = 0, replicas = 0 } = given;
-      const settings = topicSettings((setting) => settingsIn(given)[setting] ?? 0);
-      const request = { name, partitions, replicas, ...settings };
-      const answer = await sender.call('CreateTopic', request, call).catch((error: unknown) => {
-        if (!refusesDefaultWindow(error, settings.idWindowMs)) throw error;
-        return sender.call('CreateTopic', { ...request, idWindowMs: 0 }, call);
-      });
-      tellHint(answer.hint, call);
-      return present(answer.topic, name);
+      const { found, report } = await declare(topic, false, options);
+      return { ...found, kept: report.kept };
+    },
+
+    async ensure(topic, options = {}) {
+      return (await declare(topic, true, options)).report;
     },
 
     async get(name, options = {}) {
@@ -248,19 +263,12 @@ export function topicCalls(sender: RequestSender): TopicCalls {
 
     async alter(name, changes, options = {}) {
       const given = CHANGES(changes, 'changes');
-      const request = {
-        name: nameText(name, 'name'),
-        partitions: given.partitions ?? 0,
-        settings: Object.entries(settingsIn(given)).map(([key, value]) => ({ name: protoName(key), value })),
-      };
-      const call = callOptions(options);
-      const send = (named: typeof request.settings): Promise<AlterTopicResponse> =>
-        sender.call('AlterTopic', { ...request, settings: named }, call).catch((error: unknown) => {
-          const others = named.filter((setting) => !refusesDefault(error, setting));
-          if (others.length === named.length) throw error;
-          return send(others);
-        });
-      return present((await send(request.settings)).topic, name);
+      // `null` stands for the default, and the checks leave it out.
+      const settings = Object.keys(TOPIC_SETTINGS)
+        .filter((setting) => Reflect.get(changes, optionName(setting)) !== undefined)
+        .map((setting) => ({ name: protoName(setting), value: amountIn(given, setting) }));
+      const request = { name: nameText(name, 'name'), partitions: given.partitions ?? 0, settings };
+      return present((await sender.call('AlterTopic', request, callOptions(options))).topic, name);
     },
 
     async delete(name, options = {}) {
@@ -311,22 +319,4 @@ export function topicCalls(sender: RequestSender): TopicCalls {
       );
     },
   };
-}
-
-/** True if a node of an earlier release has refused a change to the default of a later setting. */
-function refusesDefault(error: unknown, { name, value }: TopicSetting): boolean {
-  if (name === ID_WINDOW_FIELD)
-    return refusesDefaultWindow(error, value) && String(error).includes(`"${name}"`);
-  const isRefused = error instanceof SeriatimError && error.code === 'INVALID_REQUEST';
-  return isRefused && name === 'compress' && value === 0 && error.message.includes(name);
-}
-
-/**
- * True if a node of an earlier release has refused an id window that changes nothing. A program
- * sends one when it passes on the default settings, or those of a described topic.
- */
-function refusesDefaultWindow(error: unknown, window: number | undefined): boolean {
-  if (window !== 0 && window !== TOPIC_SETTINGS.idWindowMs.default) return false;
-  if (!(error instanceof SeriatimError) || error.code !== 'INVALID_REQUEST') return false;
-  return error.message.includes('unknown field') || error.message.includes(ID_WINDOW_FIELD);
 }

@@ -10,13 +10,18 @@ export class UpgradeSender extends RequestSender {
     request: SmallCalls[Name][0],
     options: CallOptions,
   ): Promise<SmallCalls[Name][1]> {
+    let refusal = '';
     for (let left = 2 * this.cluster.view.candidates.length; left > 0; left--) {
       try {
         return await super.call(name, request, options);
       } catch (error) {
         if (!(error instanceof SeriatimError && error.code === 'UNSUPPORTED')) throw error;
+        refusal = error.message;
       }
     }
-    throw new SeriatimError('UNSUPPORTED', 'these nodes run an earlier version; upgrade them first');
+    throw new SeriatimError(
+      'UNSUPPORTED',
+      `these nodes run an earlier version; upgrade them first (${refusal})`,
+    );
   }
 }

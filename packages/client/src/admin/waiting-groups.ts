@@ -4,8 +4,7 @@ import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
 import { choice, flag, optional } from '../contracts/arguments.ts';
 import { nameText, uint32 } from '../contracts/request-checks.ts';
-import { placeOf } from './places.ts';
-import { droppingUnknown, unsupportedIf } from './unknown-field.ts';
+import { narrowedBy, oneName, placeOf } from './places.ts';
 
 /** In the order of their numbers in the API, from 1. */
 const WAIT_KINDS = ['parked', 'paused', 'postponed', 'blocked', 'retrying'] as const;
@@ -13,19 +12,14 @@ const PAGE_GROUPS = 1_000;
 
 /**
  * Why a group waits. `blocked`: one of its steps has committed a send that the target does not
- * store. If several kinds apply, the first one in this order counts.
+ * store. `retrying`: its head has failed, and gets another attempt. If several kinds apply, the
+ * first one in this order counts.
  */
-export type WaitKind = Exclude<(typeof WAIT_KINDS)[number], 'retrying'>;
+export type WaitKind = (typeof WAIT_KINDS)[number];
 
 /** A group that `groups.resolve` can act on. Times are in milliseconds since 1970, or 0. */
 export interface WaitingGroup extends Omit<ListedGroup, 'kind'> {
   readonly kind: WaitKind;
-}
-
-/** A group in a list that includes the retrying groups. */
-export interface WaitingOrRetryingGroup extends Omit<ListedGroup, 'kind'> {
-  /** `retrying`: its head has failed, and gets another attempt. Any other kind counts first. */
-  readonly kind: WaitKind | 'retrying';
 }
 
 /** Options of `groups.listWaiting`. A group must match all that are given. */
@@ -33,7 +27,7 @@ export interface WaitingGroupsOptions extends CallOptions {
   /** Only groups to which this kind applies, even if another one counts first. */
   readonly kind?: WaitKind | undefined;
   /** Only parked or retrying groups with this cause: its id, or `all`. Needs feature level 10. */
-  readonly cause?: string | undefined;
+  readonly cause?: string;
   /** Only groups whose names begin with this text. */
   readonly prefix?: string | undefined;
   /** Only groups whose names sort after this one. */
@@ -43,40 +37,36 @@ export interface WaitingGroupsOptions extends CallOptions {
    * @defaultValue all
    */
   readonly limit?: number | undefined;
-}
-
-/** Options of `groups.listWaiting` that can ask for the retrying groups. */
-export interface RetryingGroupsOptions extends Omit<WaitingGroupsOptions, 'kind'> {
-  /** Only groups to which this kind applies. `retrying` needs feature level 10. */
-  readonly kind?: WaitKind | 'retrying' | undefined;
   /**
-   * Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
-   * can be missing.
-   * @defaultValue false
+   * False: without a `kind`, leave out the groups that are only retrying.
+   * @defaultValue true
    */
   readonly withRetrying?: boolean | undefined;
 }
 
-const waitingOptions = optionsReader<RetryingGroupsOptions>({
-  ...CALL_OPTIONS,
-  kind: optional(choice(...WAIT_KINDS)),
-  withRetrying: optional(flag),
-  cause: optional(nameText),
-  prefix: optional(nameText),
-  after: optional(nameText),
-  limit: optional(uint32()),
-});
+const waitingOptions = narrowedBy(
+  optionsReader<WaitingGroupsOptions>({
+    ...CALL_OPTIONS,
+    kind: optional(choice(...WAIT_KINDS)),
+    withRetrying: optional(flag),
+    cause: oneName,
+    prefix: optional(nameText),
+    after: optional(nameText),
+    limit: optional(uint32()),
+  }),
+  'cause',
+);
 
 /** Checks the arguments at once, and asks for each page when it is needed. */
 export function waitingGroups(
   sender: RequestSender,
   topic: string,
   name: string,
-  options: RetryingGroupsOptions,
-): AsyncGenerator<WaitingOrRetryingGroup, void, void> {
+  options: WaitingGroupsOptions,
+): AsyncGenerator<WaitingGroup, void, void> {
   const {
     kind,
-    withRetrying = false,
+    withRetrying = true,
     cause = '',
     prefix = '',
     after = '',
@@ -84,20 +74,17 @@ export function waitingGroups(
     ...call
   } = waitingOptions(options);
   const number = kind === undefined ? 0 : WAIT_KINDS.indexOf(kind) + 1;
-  // An empty text would be sent too, and an earlier release would refuse its field.
-  const byCause = cause === '' ? {} : { cause };
-  const filter = { ...placeOf(topic, name), kind: number, ...byCause, prefix, limit: limit || PAGE_GROUPS };
-  const isOnlyRetrying = kind === 'retrying';
-  // With the kind, the flag only makes an earlier release refuse the request in a known way.
-  const pageAfter = (last: string) =>
-    droppingUnknown(
-      { ...filter, withRetrying: withRetrying || isOnlyRetrying, after: last },
-      isOnlyRetrying ? [] : ['withRetrying'],
-      (request) => sender.call('ListWaitingGroups', request, call),
-    ).catch(unsupportedIf(isOnlyRetrying || cause !== '', 'this filter of waiting groups'));
+  const filter = {
+    ...placeOf(topic, name),
+    kind: number,
+    withRetrying,
+    cause,
+    prefix,
+    limit: limit || PAGE_GROUPS,
+  };
   return (async function* () {
     for (let last = after; ; ) {
-      const { groups } = await pageAfter(last);
+      const { groups } = await sender.call('ListWaitingGroups', { ...filter, after: last }, call);
       for (const group of groups) yield { ...group, kind: WAIT_KINDS[group.kind - 1] ?? 'parked' };
       if (limit > 0 || groups.filter(({ group }) => group !== '').length < PAGE_GROUPS) return;
       last = groups.at(-1)?.group ?? '';

@@ -1,8 +1,6 @@
-import type { SmallCalls } from '@seriatim/protocol';
 import {
   abortSignal,
   type Checks,
-  callback,
   duration,
   fields,
   milliseconds,
@@ -10,26 +8,13 @@ import {
   optional,
   options as optionsOf,
 } from '../contracts/arguments.ts';
-import { SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
-import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
-import { emitWarning } from '../contracts/standard-error.ts';
+import { SeriatimError } from '../contracts/error.ts';
 import {
   type CallOptions,
   ClusterConnection,
   type ConnectOptions,
   sharedCluster,
 } from './cluster-connection.ts';
-import { RequestSender } from './request-sender.ts';
-
-/** Options of a call that creates something. */
-export interface CreateOptions extends CallOptions {
-  /**
-   * Called if the topic or subscription already exists with other settings, which stay unchanged.
-   * `hint` says how to change the settings.
-   * @defaultValue the hint goes to `process.emitWarning`
-   */
-  readonly onHint?: ((hint: string) => void) | undefined;
-}
 
 /** The checks of {@link CallOptions}. A call whose time has run out still gets one attempt. */
 export const CALL_OPTIONS: Checks<CallOptions> = {
@@ -45,11 +30,6 @@ export function optionsReader<T>(checks: Checks<T>): (given: unknown) => T {
 
 export const callOptions: (given: unknown) => CallOptions = optionsReader<CallOptions>(CALL_OPTIONS);
 
-export const createOptions: (given: unknown) => CreateOptions = optionsReader<CreateOptions>({
-  ...CALL_OPTIONS,
-  onHint: optional(callback()),
-});
-
 const SHARED = fields<{ readonly cluster: ClusterConnection }>({ cluster: sharedCluster });
 
 /**
@@ -64,13 +44,6 @@ export function beginNow<T>(begin: () => AsyncGenerator<T, void, void>): AsyncGe
       yield await Promise.reject<T>(error);
     })();
   }
-}
-
-/** Passes the broker's hint on, if it gave one. */
-export function tellHint(hint: string, { onHint }: CreateOptions): void {
-  if (hint === '') return;
-  if (onHint === undefined) emitWarning(hint, 'SeriatimWarning');
-  else onHint(hint);
 }
 
 /**
@@ -91,62 +64,6 @@ export abstract class ClusterClient {
   /** Closes the cluster connection if this client opened it. */
   close(): void {
     if (this.#ownsCluster) this.cluster.close();
-  }
-
-  /** A subclass can replace `cluster`, so this is made for each call. */
-  get #sender(): RequestSender {
-    return new RequestSender(this.cluster);
-  }
-
-  /** See {@link RequestSender.call}. */
-  protected call<Name extends keyof SmallCalls>(
-    name: Name,
-    request: SmallCalls[Name][0],
-    options: CallOptions,
-  ): Promise<SmallCalls[Name][1]> {
-    return this.#sender.call(name, request, options);
-  }
-
-  /** See {@link RequestSender.once}. */
-  protected once<Name extends keyof SmallCalls>(
-    name: Name,
-    request: SmallCalls[Name][0],
-    options: CallOptions,
-  ): Promise<SmallCalls[Name][1]> {
-    return this.#sender.once(name, request, options);
-  }
-
-  /** See {@link RequestSender.remove}. */
-  protected remove<Name extends keyof SmallCalls>(
-    name: Name,
-    request: SmallCalls[Name][0],
-    options: CallOptions,
-    missing: SeriatimErrorCode,
-    onAnswer?: (answer: SmallCalls[Name][1]) => void,
-  ): Promise<void> {
-    return this.#sender.remove(name, request, options, missing, onAnswer);
-  }
-
-  /** See {@link RequestSender.majorityView}. */
-  protected majorityView<Name extends keyof SmallCalls>(
-    name: Name,
-    request: SmallCalls[Name][0],
-    options: CallOptions,
-    reachedIn?: (answer: SmallCalls[Name][1]) => readonly boolean[],
-  ): Promise<SmallCalls[Name][1]> {
-    return this.#sender.majorityView(name, request, options, reachedIn);
-  }
-
-  /** See {@link RequestSender.items}. */
-  protected items<Page, Item>(
-    name: string,
-    topic: string,
-    options: CallOptions,
-    open: (connection: BrokerConnection) => IncomingStream<Page>,
-    itemsOf: (page: Page) => readonly Item[],
-    keyOf?: (item: Item) => string,
-  ): AsyncGenerator<Item, void, void> {
-    return this.#sender.items(name, topic, options, open, itemsOf, keyOf);
   }
 }
 

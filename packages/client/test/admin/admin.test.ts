@@ -59,7 +59,7 @@ describe('cluster.admin', () => {
     const { clock, admin, hooks } = setUp();
     let lost = 0;
     hooks.after = (name) => {
-      if ((name === 'CreateTopic' || name === 'DeleteTopic') && lost++ === 0) {
+      if ((name === 'DeclareTopic' || name === 'DeleteTopic') && lost++ === 0) {
         throw new UnreachableError('PEER_UNREACHABLE', 'broken', { outcome: 'unknown' });
       }
     };
@@ -71,16 +71,19 @@ describe('cluster.admin', () => {
     expect(lost).toBe(1);
   });
 
-  it('finds a topic that exists, and passes on how to change it', async () => {
-    const { clock, admin } = setUp();
-    const hints: string[] = [];
-    const create = (partitions: number) =>
-      clock.until(
-        admin.topics.create({ name: 't', partitions, replicas: 1 }, { onHint: (hint) => hints.push(hint) }),
-      );
-    const made = await create(2);
-    expect([await create(2), await create(3)]).toEqual([made, made]);
-    expect(hints).toEqual(['it has other partitions']);
+  it('asks another node if one is too old for a declaration, and fails if all are', async () => {
+    const { clock, admin, hooks } = setUp();
+    let oldAnswers = 1;
+    hooks.after = (name) => {
+      if (name === 'DeclareTopic' && oldAnswers-- > 0) throw new RefusalError('UNSUPPORTED', 'unknown call');
+    };
+    const create = () => clock.until(admin.topics.create({ name: 't', partitions: 2, replicas: 1 }));
+    expect(await create()).toMatchObject({ name: 't' });
+    oldAnswers = Number.POSITIVE_INFINITY;
+    await expect(create()).rejects.toMatchObject({
+      code: 'UNSUPPORTED',
+      message: expect.stringContaining('upgrade'),
+    });
   });
 
   it('retries what may get better until its deadline and follows the hint to the leader', async () => {

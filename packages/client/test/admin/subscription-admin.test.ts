@@ -25,6 +25,8 @@ const INFO = {
   ready: false,
 };
 
+const report = { created: true, changed: [], kept: [] };
+
 type Answers = {
   readonly [Name in keyof SmallCalls]?: (request: SmallCalls[Name][0]) => SmallCalls[Name][1];
 };
@@ -72,11 +74,11 @@ const BUSY = new RefusalError('NO_LEADER', 'no leader', { outcome: 'not-applied'
 
 describe('the calls for subscriptions and groups', () => {
   it('says words where the wire has numbers, and 0 where nothing is chosen', async () => {
-    const { clock, asked, admin } = setUp({ CreateSubscription: () => ({ subscription: INFO, hint: '' }) });
+    const { clock, asked, admin } = setUp({ DeclareSubscription: () => ({ subscription: INFO, report }) });
     const made = await clock.until(
       admin.subscriptions.create({ topic: 't', name: 's', start: { offset: 9 } }),
     );
-    expect(asked[0]?.request).toEqual({
+    const subscription = {
       topic: 't',
       name: 's',
       steps: false,
@@ -92,8 +94,10 @@ describe('the calls for subscriptions and groups', () => {
       retainUnread: false,
       backoffMs: 0,
       backoffMaxMs: 0,
-    });
+    };
+    expect(asked[0]?.request).toEqual({ subscription, named: [], ensure: false, firstOnly: false });
     expect(made).toEqual({
+      kept: [],
       topic: 't',
       name: 's',
       id: 7,
@@ -157,18 +161,49 @@ describe('the calls for subscriptions and groups', () => {
     expect(paused.asked.at(-1)?.request).toEqual({ topic: 't', name: 's', group: 'g', who: '', why: 'look' });
   });
 
-  it('does not pause everything when a group is named that is empty', async () => {
-    const { clock, asked, admin } = setUp({
-      PauseSubscription: () => ({ hint: '' }),
-      ResumeSubscription: () => ({}),
-    });
-    for (const work of [
-      admin.subscriptions.pause('t', 's', { group: '' }),
-      admin.subscriptions.resume('t', 's', { group: '' }),
-    ]) {
-      expect(await failure(clock.until(work))).toMatchObject({ code: 'INVALID_ARGUMENT' });
-    }
+  it.each(['', null, undefined])('does not take the name %j for all', async (name) => {
+    const { clock, asked, admin } = setUp({});
+    const empty = name as string;
+    const calls = [
+      () => admin.subscriptions.pause('t', 's', { group: empty }),
+      () => admin.subscriptions.resume('t', 's', { group: empty }),
+      () => admin.subscriptions.listActions('t', 's', { group: empty }),
+      () => admin.timers.list('t', { group: empty }),
+      () => admin.groups.listParked('t', 's', { cause: empty }).next(),
+      () => admin.groups.listWaiting('t', 's', { cause: empty }).next(),
+      () => admin.audit.list({ who: empty }),
+      () => admin.cluster.overview({ topic: empty, subscription: 's' }),
+      () => admin.cluster.overview({ topic: 't', subscription: empty }),
+    ];
+    const change = { topic: 't', retention: '1h', retentionBytes: 0, subscription: empty };
+    const ofValues = [() => admin.subscriptions.list(empty), () => admin.topics.previewRetention(change)];
+    for (const call of name === undefined ? calls : [...calls, ...ofValues])
+      expect(await failure(clock.until<unknown>(call())), `${call}`).toMatchObject({
+        code: 'INVALID_ARGUMENT',
+      });
     expect(asked).toEqual([]);
+  });
+
+  it('refuses fields that a start or a resolution does not have', async () => {
+    const { clock, admin } = setUp({});
+    const calls = [
+      () => admin.subscriptions.reset('t', 's', { offset: 1, time: 2 }),
+      () => admin.groups.resolve('t', 's', 'g', { type: 'skip', value: 'new' } as never),
+    ];
+    for (const call of calls)
+      expect(await failure(clock.until<unknown>(call()))).toMatchObject({ code: 'INVALID_ARGUMENT' });
+  });
+
+  it('fails a pause that is not confirmed, unless the caller takes the hint', async () => {
+    const { clock, admin } = setUp({ PauseSubscription: () => ({ hint: 'nothing from w1' }) });
+    await expect(clock.until(admin.subscriptions.pause('t', 's'))).rejects.toMatchObject({
+      code: 'DEADLINE',
+      outcome: 'unknown',
+      message: 'nothing from w1',
+    });
+    const hints: string[] = [];
+    await clock.until(admin.subscriptions.pause('t', 's', { onHint: (hint) => hints.push(hint) }));
+    expect(hints).toEqual(['nothing from w1']);
   });
 
   it('takes a subscription for deleted when the answer was lost and it is gone', async () => {
@@ -223,49 +258,17 @@ describe('the calls for subscriptions and groups', () => {
   });
 });
 
-it('resolves a parked group at a node of an earlier release, which refuses unknown fields', async () => {
-  const { clock, admin } = setUp({
-    ResolveGroup: ({ anyWaiting }) => {
-      if (!anyWaiting) return { settledMessages: 1, waitingMessages: 2 };
-      throw new RefusalError('INVALID_REQUEST', 'ResolveGroupRequest: unknown field 8 at byte 11');
-    },
-  });
-  const result = await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'skip' }));
-  expect(result).toEqual({ settled: 1, waiting: 2 });
-});
-
 it.each([
   ['60d', 5_184_000_000],
   ['forever', Number.MAX_SAFE_INTEGER],
   [Number.POSITIVE_INFINITY, Number.MAX_SAFE_INTEGER],
-])('creates and alters with retryFor %s, and takes the result back', async (retryFor, retryForMs) => {
-  const answer = () => ({ subscription: { ...INFO, retryForMs }, hint: '' });
-  const { clock, asked, admin } = setUp({ CreateSubscription: answer, AlterSubscription: answer });
-  const made = await clock.until(admin.subscriptions.create({ topic: 't', name: 's', retryFor }));
-  await clock.until(admin.subscriptions.create(made));
+])('creates and alters with retryFor %s', async (retryFor, retryForMs) => {
+  const answer = () => ({ subscription: { ...INFO, retryForMs }, report });
+  const { clock, asked, admin } = setUp({ DeclareSubscription: answer, AlterSubscription: answer });
+  await clock.until(admin.subscriptions.create({ topic: 't', name: 's', retryFor }));
   await clock.until(admin.subscriptions.alter('t', 's', { retryFor }));
   expect(asked.map(({ request }) => request)).toMatchObject([
-    { retryForMs },
-    { retryForMs },
+    { subscription: { retryForMs }, named: ['retry_for_ms'] },
     { subscription: { retryForMs }, changed: ['retry_for_ms'] },
   ]);
-});
-
-it('does without retrying groups at a node of an earlier release, unless the call needs them', async () => {
-  const refuse = (): never => {
-    throw new RefusalError('INVALID_REQUEST', 'unknown field 9 at byte 11');
-  };
-  const { clock, asked, admin } = setUp({
-    ResolveGroup: ({ withRetrying }) =>
-      withRetrying ? refuse() : { settledMessages: 1, waitingMessages: 2 },
-    ListWaitingGroups: (request) => (request.withRetrying || 'cause' in request ? refuse() : { groups: [] }),
-    CreateSubscription: refuse,
-  });
-  await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'skip' }, { withRetrying: true }));
-  expect(asked.at(-1)?.request).toMatchObject({ anyWaiting: true, withRetrying: false });
-  const list = (options: object) => clock.until(admin.groups.listWaiting('t', 's', options).next());
-  expect(await list({ withRetrying: true })).toMatchObject({ done: true });
-  await expect(list({ kind: 'retrying' })).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  const created = clock.until(admin.subscriptions.create({ topic: 't', name: 's', retryFor: '1d' }));
-  await expect(created).rejects.toMatchObject({ code: 'UNSUPPORTED' });
 });

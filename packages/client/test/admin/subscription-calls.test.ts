@@ -19,10 +19,12 @@ const parkedGroup = (group: string): ParkedGroup => ({
   sinceMs: 9,
 });
 
+const report = { created: true, changed: [], kept: [] };
+
 describe('requests for subscriptions and groups', () => {
   it('says all that is chosen, and shows it in words', async () => {
     const { clock, admin, requests } = setUp({
-      CreateSubscription: (request) => ({ subscription: { ...INFO, ...request }, hint: '' }),
+      DeclareSubscription: ({ subscription }) => ({ subscription: { ...INFO, ...subscription }, report }),
     });
     const chosen: NewSubscription = {
       topic: 't',
@@ -36,9 +38,23 @@ describe('requests for subscriptions and groups', () => {
       backoff: 5,
       backoffMax: 50,
     };
-    expect(await clock.until(admin.subscriptions.create(chosen))).toMatchObject(chosen);
-    expect(requests('CreateSubscription')).toMatchObject([
-      { start: 3, startTimeMs: 1_700_000_000_000, poisonPolicy: 1, deadLetterTopic: 'dead', leaseMs: 1_000 },
+    const { lease, backoff, backoffMax, ...others } = chosen;
+    expect(await clock.until(admin.subscriptions.create(chosen))).toMatchObject({
+      ...others,
+      leaseMilliseconds: lease,
+      backoffMilliseconds: backoff,
+      backoffMaxMilliseconds: backoffMax,
+    });
+    expect(requests('DeclareSubscription')).toMatchObject([
+      {
+        subscription: {
+          start: 3,
+          startTimeMs: 1_700_000_000_000,
+          poisonPolicy: 1,
+          deadLetterTopic: 'dead',
+          leaseMs: 1_000,
+        },
+      },
     ]);
   });
 
@@ -51,7 +67,7 @@ describe('requests for subscriptions and groups', () => {
     expect(requests('AlterSubscription')).toMatchObject([
       {
         subscription: { topic: 't', name: 's', leaseMs: 5_000, maxDeliveries: 0 },
-        changed: ['lease_ms', 'max_deliveries'],
+        changed: ['max_deliveries', 'lease_ms'],
         who: 'ada',
       },
     ]);
@@ -139,7 +155,6 @@ describe('requests for subscriptions and groups', () => {
       ...explained,
       headSequence: explained.settledSequence + 1,
       state: 'held',
-      life: explained.routeEpoch,
     });
     expect(await clock.until(admin.subscriptions.listActions('t', 's'))).toEqual([action]);
     await clock.until(admin.subscriptions.listActions('t', 's', { group: 'g', limit: 3 }));
@@ -172,7 +187,7 @@ describe('requests for subscriptions and groups', () => {
       group: 'g',
       headSequence: 0,
       anyWaiting: true,
-      withRetrying: false,
+      withRetrying: true,
       who: '',
       why: '',
       replacement: null,
@@ -243,7 +258,7 @@ describe('calls on their way to a node', () => {
     const { clock, admin, asked, world } = setUp({
       ResetSubscription: () => ({ generation: 1, partitions: [] }),
       PauseSubscription: () => ({ hint: '' }),
-      CreateSubscription: () => ({ subscription: INFO, hint: '' }),
+      DeclareSubscription: () => ({ subscription: INFO, report }),
     });
     const lost = new Set<Name>();
     world.after = (name) => {
@@ -344,21 +359,6 @@ describe('parked groups', () => {
 });
 
 describe('steps', () => {
-  it.each([
-    ['creates nothing', 7, 0],
-    ['notices the missing setting', 0, 1],
-  ])('%s at a released node with feature level %i', async (_what, featureLevel, creations) => {
-    const { clock, admin, requests } = setUp({
-      GetCapabilities: () => ({ featureLevel, requestTypes: [] }) as never,
-      CreateSubscription: () => ({ subscription: INFO, hint: '' }),
-    });
-    const refusal = await clock.until(
-      failure(admin.subscriptions.create({ topic: 't', name: 's', steps: true })),
-    );
-    expect(refusal).toMatchObject({ code: 'UNSUPPORTED' });
-    expect(requests('CreateSubscription')).toHaveLength(creations);
-  });
-
   it('reads a state through a move and a fail-over', async () => {
     const { clock, admin, world } = setUp({ GetState: () => ({ state: Buffer.from('7') }) });
     const refusals = [new RefusalError('STALE_ROUTE', ''), new RefusalError('NOT_LEADER', '')];

@@ -2,7 +2,7 @@ import type { Buffer } from 'node:buffer';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import {
   brokerService,
-  type CreateTopicRequest,
+  type DeclareTopicRequest,
   type DescribeClusterRequest,
   type DescribeTopicRequest,
   type DescribeTrafficResponse,
@@ -50,9 +50,9 @@ export async function serveFake(
       if (broker.stalled) await new Promise(() => {});
       return { topics: [...broker.topics.values()].map(({ info }) => info) };
     }),
-    CreateTopic: unaryHandler(async ({ name, partitions, replicas }: CreateTopicRequest) => ({
-      topic: broker.createTopic(name, partitions, replicas),
-      hint: '',
+    DeclareTopic: unaryHandler(async ({ topic }: DeclareTopicRequest) => ({
+      topic: topic && broker.createTopic(topic.name, topic.partitions, topic.replicas),
+      report: { created: true, changed: [], kept: [] },
     })),
     DescribeTopic: unaryHandler(async ({ name }: DescribeTopicRequest) => ({
       topic: broker.topic(name).info,

@@ -391,10 +391,10 @@ export interface SubscriptionsService extends ServiceDefinition {
   /**
    * Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
    * it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
-   * has no order and is no snapshot. A group that has a state all the time comes exactly once,
-   * unless it moves meanwhile. With one move it comes once or twice. With more moves it can also be
-   * missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or
-   * limit.
+   * has no order and is no snapshot. A group that has a state all the time comes exactly once. If
+   * groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
+   * later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
+   * Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
    */
   readonly ListStates: MethodDefinition<ListStatesRequest, ListStatesResponse>;
   /**
@@ -3134,8 +3134,8 @@ export interface ListWaitingGroupsRequest {
   /** As in ListParkedGroupsRequest, but 0 means 1,000. */
   readonly limit: number;
   /**
-   * Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
-   * can be missing.
+   * Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. Below
+   * feature level 10, some or all of them can be missing.
    */
   readonly withRetrying?: boolean;
   /**

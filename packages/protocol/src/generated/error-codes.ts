@@ -37,7 +37,7 @@ export const CODES = {
   UNKNOWN_PARTITION: ['NOT_FOUND', false],
   /** The group has no route, and does not sleep. */
   UNKNOWN_GROUP: ['NOT_FOUND', false],
-  /** A topic of that name exists. */
+  /** A topic of that name exists, with settings that don't fit the request. */
   TOPIC_EXISTS: ['ALREADY_EXISTS', false],
   /** The offset is below the first stored offset, or above the high watermark. */
   OFFSET_OUT_OF_RANGE: ['OUT_OF_RANGE', false],
@@ -117,7 +117,7 @@ export const CODES = {
   INVALID_SUBSCRIPTION: ['INVALID_ARGUMENT', false],
   /** No such subscription of the topic. */
   UNKNOWN_SUBSCRIPTION: ['NOT_FOUND', false],
-  /** A subscription of that name exists with another start or another `steps`. */
+  /** A subscription of that name exists, with settings that don't fit the request. */
   SUBSCRIPTION_EXISTS: ['ALREADY_EXISTS', false],
   /** The subscription is being created, reset or deleted. */
   SUBSCRIPTION_NOT_READY: ['UNAVAILABLE', true],

@@ -1,14 +1,12 @@
-import { type ClusterAdmin, Reader } from '@seriatim/client';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { ClusterAdmin } from '@seriatim/client';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
 let broker: TestBroker;
 let admin: ClusterAdmin;
 let subscriptions: ClusterAdmin['subscriptions'];
-let warnings: unknown[][];
 
 beforeEach(async () => {
-  warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {}).mock.calls;
   broker = await TestBroker.start();
   admin = broker.cluster.admin;
   subscriptions = broker.cluster.admin.subscriptions;
@@ -18,7 +16,6 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await broker.close();
-  vi.restoreAllMocks();
 });
 
 /** What a program without types may pass. */
@@ -30,29 +27,36 @@ describe('wrong arguments of administrative calls', () => {
   it.each<[string, string, () => Promise<unknown>]>([
     ['name', 'INVALID_ARGUMENT', () => topic({ name: 4.2 })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: '7d' })],
-    ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: 0.5 })],
-    ['retentionMs', 'INVALID_ARGUMENT', () => admin.topics.alter('t', { retention: `${Number.NaN}ms` })],
+    ['retention', 'INVALID_ARGUMENT', () => topic({ retention: 7 })],
+    ['retention', 'INVALID_ARGUMENT', () => admin.topics.alter('t', { retention: `${Number.NaN}ms` })],
     ['retainUnread', 'INVALID_ARGUMENT', () => subscription({ retainUnread: 'false' })],
     ['start.time', 'INVALID_ARGUMENT', () => subscription({ start: { time: null } })],
     ['partition', 'INVALID_ARGUMENT', () => admin.routes.pin('t', 'g', untyped(undefined))],
     ['options', 'INVALID_ARGUMENT', () => subscriptions.pause('t', 's', untyped('one-group'))],
-    ['from', 'INVALID_ARGUMENT', () => new Reader(broker).read({ topic: 't', from: untyped('last') }).next()],
+    [
+      'from',
+      'INVALID_ARGUMENT',
+      () =>
+        broker.cluster
+          .reader()
+          .read({ topic: 't', from: untyped('last') })
+          .next(),
+    ],
     ['partitions', 'INVALID_PARTITION_COUNT', () => topic({ partitions: -1 })],
     ['partitions', 'INVALID_PARTITION_COUNT', () => topic({ partitions: 2 ** 32 + 2 })],
     ['maxDeliveries', 'INVALID_SUBSCRIPTION', () => subscription({ maxDeliveries: -1 })],
     ['toPartition', 'UNKNOWN_PARTITION', () => admin.routes.move('t', ['g'], -1)],
     ['poisonPolicy', 'INVALID_REQUEST', () => subscription({ poisonPolicy: 'drop' })],
     ['group', 'INVALID_REQUEST', () => admin.routes.get('t', `${'x'.repeat(50)}\ud800`)],
-    ['replicas', 'INVALID_REQUEST', () => admin.topics.alter('t', untyped({ replicas: 1 }))],
-    ['leaseMs', 'INVALID_REQUEST', () => subscriptions.alter('t', 's', untyped({ leaseMs: 5000 }))],
+    ['replicas', 'INVALID_ARGUMENT', () => admin.topics.alter('t', untyped({ replicas: 1 }))],
+    ['leaseMs', 'INVALID_ARGUMENT', () => subscriptions.alter('t', 's', untyped({ leaseMs: 5000 }))],
   ])('names %s with %s (%#)', async (field, code, call) => {
     await expect(call()).rejects.toMatchObject({ code, outcome: 'not-applied', details: { field } });
   });
 
-  it('warns once about a misspelt option', async () => {
-    await subscription({ retainUnraed: true });
-    await subscription({ retainUnraed: true });
-    expect(warnings).toEqual([[expect.stringMatching(/"retainUnraed".*"retainUnread"/), 'SeriatimWarning']]);
+  it('refuses a misspelt option, and creates nothing', async () => {
+    await expect(subscription({ retainUnraed: true })).rejects.toThrow(/retainUnraed.*"retainUnread"/);
+    expect(await subscriptions.list('t')).toHaveLength(1);
   });
 });
 
@@ -78,35 +82,25 @@ describe('wrong arguments of the test broker', () => {
 });
 
 describe('loose arguments whose meaning is clear', () => {
-  it('creates a described topic and subscription again, without a warning', async () => {
-    const [described] = await admin.topics.list();
-    expect(await topic({ ...described, name: 'copy' })).toMatchObject({ retentionMs: 60_000 });
-    const [listed] = await subscriptions.list('t');
-    expect(await subscription({ ...listed, topic: 'copy' })).toMatchObject({ maxDeliveries: 9 });
-    expect(warnings).toEqual([]);
-  });
-
-  it('takes digits, bigints, computed times, null, and -1 for unlimited retention', async () => {
+  it('takes digits, bigints, null, and -1 for unlimited retention', async () => {
     const given = {
       name: 42,
       partitions: '2',
       retentionBytes: 2n ** 31n,
-      groupTtlMs: 1e6 / 3,
       groupsMax: null,
     };
-    expect(await topic({ ...given, retentionMs: -1 })).toMatchObject({
+    expect(await topic({ ...given, retention: -1 })).toMatchObject({
       name: '42',
       partitions: 2,
       retentionBytes: 2 ** 31,
-      groupTtlMs: 333_333,
       groupsMax: 2_000_000,
       retentionMs: 0,
     });
   });
 
   it('leaves an undefined setting as it is, and sets a null one to its default', async () => {
-    const retention = async (retentionMs: unknown) =>
-      (await admin.topics.alter('t', untyped({ retentionMs, groupsMax: 5 }))).retentionMs;
+    const retention = async (value: unknown) =>
+      (await admin.topics.alter('t', untyped({ retention: value, groupsMax: 5 }))).retentionMs;
     expect([await retention(undefined), await retention(null)]).toEqual([60_000, 0]);
     const deliveries = async (maxDeliveries: unknown) =>
       (await subscriptions.alter('t', 's', untyped({ maxDeliveries, retainUnread: true }))).maxDeliveries;

@@ -50,35 +50,38 @@ async function setUp(values: string, settings: Partial<NewSubscription> = {}, pa
     return all;
   };
   const resolve = (resolution: GroupResolution, headSequence?: number, group = 'a') =>
-    groups.resolve('t', 's', group, resolution, { withRetrying: true, headSequence });
+    groups.resolve('t', 's', group, resolution, {
+      headSequence,
+      ...(group === '' && { withRetrying: true }),
+    });
   const repair = (resolution: GroupResolution, more = {}) =>
     repairs.create({ topic: 't', subscription: 's', cause: 'all', retrying: true, resolution, ...more });
   return { broker, admin: cluster.admin, consumer, partner, waiting, resolve, repair };
 }
 
-it('lists retrying groups only on request, and by their cause', async () => {
+it('lists retrying groups with the others, and by their cause', async () => {
   const { admin, waiting } = await setUp('a1 b1 c1 x1 y1');
   await admin.subscriptions.pause('t', 's', { group: 'c' });
-  expect(await waiting()).toEqual(['c paused']);
-  expect(await waiting({ withRetrying: true, after: 'a', limit: 2 })).toEqual(['b retrying', 'c paused']);
+  expect(await waiting({ withRetrying: false })).toEqual(['c paused']);
+  expect(await waiting({ after: 'a', limit: 2 })).toEqual(['b retrying', 'c paused']);
   const all = ['a retrying', 'b retrying', 'x retrying', 'y retrying'];
   expect(await waiting({ kind: 'retrying' })).toEqual(all);
   expect(await waiting({ kind: 'retrying', cause: 'all' })).toEqual(all);
   expect((await admin.subscriptions.get('t', 's')).partitions).toMatchObject([{ groupsRetrying: 4 }]);
   const cause = (await admin.cluster.overview()).retryingCauses[0]?.id;
-  expect(await waiting({ withRetrying: true, cause })).toEqual(['a retrying', 'b retrying']);
-  expect(await waiting({ cause })).toEqual([]);
+  expect(await waiting({ cause })).toEqual(['a retrying', 'b retrying']);
+  expect(await waiting({ withRetrying: false, cause })).toEqual([]);
   await admin.subscriptions.resume('t', 's', { group: 'c' });
   expect(await waiting({ kind: 'retrying', cause: 'all' })).toContain('c retrying');
 });
 
 describe.each(RESOLUTIONS)('%j', (resolution, expected) => {
-  it('takes a retrying group only on request, and only at its head', async () => {
+  it('takes a retrying group only at its head, and not with parkedOnly', async () => {
     const { broker, admin, partner, resolve } = await setUp('a1 a2');
     partner.isDown = false;
-    await expect(admin.groups.resolve('t', 's', 'a', resolution, { headSequence: 1 })).rejects.toMatchObject(
-      NOT_PARKED,
-    );
+    await expect(
+      admin.groups.resolve('t', 's', 'a', resolution, { headSequence: 1, parkedOnly: true }),
+    ).rejects.toMatchObject(NOT_PARKED);
     await expect(resolve(resolution, 2)).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
     if (resolution.type !== 'retry') await expect(resolve(resolution)).rejects.toMatchObject(NOT_PARKED);
     await resolve(resolution, resolution.type === 'retry' ? undefined : 1);
@@ -178,15 +181,13 @@ it('begins retryFor again with each retry, and keeps the messages', async () => 
   expect(partner.attempts).toEqual(['a1', 'a1']);
 });
 
-it('refuses an invalid retryFor in a change, and takes it for a foreign field in a creation', async () => {
+it('refuses an invalid retryFor in a change and in a creation', async () => {
   const { subscriptions } = (await setUp('a1')).admin;
   const refusal = { details: { field: 'retryFor' } };
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  for (const retryFor of ['3 days', 'Forever', '3', -1])
+  for (const retryFor of ['3 days', 'Forever', '3', -1]) {
     await expect(subscriptions.alter('t', 's', { retryFor })).rejects.toMatchObject(refusal);
-  await subscriptions.create({ topic: 't', name: 'u', retryFor: '3 days' });
-  expect(warn.mock.calls.join()).toContain('retryFor');
-  warn.mockRestore();
+    await expect(subscriptions.create({ topic: 't', name: 'u', retryFor })).rejects.toMatchObject(refusal);
+  }
 });
 
 it.each(['a', ''])('a repeated skip in the group %j spares the next failing message', async (group) => {
@@ -223,7 +224,7 @@ it.each([2, 5])(
     await admin.repairs.alter(started, 'running');
     await broker.advance('10s');
     expect(await admin.repairs.list()).toMatchObject([{ state: 'done', succeeded: 3 }]);
-    expect(await waiting({ withRetrying: true })).toEqual([]);
+    expect(await waiting()).toEqual([]);
   },
 );
 
@@ -267,7 +268,7 @@ describe('a group that has moved', () => {
     await send('a4');
     await broker.advance('5s');
     expect(partner.attempts).toEqual(['a4']);
-    expect(await waiting({ withRetrying: true })).toEqual([]);
+    expect(await waiting()).toEqual([]);
     expect(await admin.repairs.list()).toMatchObject(how === 'a repair' ? [{ succeeded: 1 }] : []);
   });
 });

@@ -165,7 +165,7 @@ describe('a group that has moved', () => {
     expect(await awake()).toBe(0);
   });
 
-  it.each([0, 70])('is not missed if it moves behind the list, %i operations ago', async (operations) => {
+  it.each([0, 70])('ends the list if it moves behind it, %i operations ago', async (operations) => {
     const { admin, set, paged } = await setUp();
     const groups = names(12);
     await set(groups);
@@ -180,16 +180,29 @@ describe('a group that has moved', () => {
         await admin.subscriptions.create({ topic: 'other', name: `s${at}` });
     };
     expect(inPartition(2).length).toBeGreaterThan(0);
-    expect(await paged(1, move)).toEqual(own(groups));
+    await expect(paged(1, move)).rejects.toMatchObject({ code: 'READ_RESET' });
+    expect(await paged(1, async () => {})).toEqual(own(groups));
   });
 
-  it('comes at most twice if it moves ahead of the list', async () => {
+  it('ends the list if it moves ahead of it', async () => {
     const { admin, set, paged } = await setUp();
     await set(names(6));
     await admin.routes.move('t', names(6), 0);
-    const found = await paged(2, async (pages) => pages === 1 && admin.routes.move('t', names(6), 2));
-    expect([...new Set(found)]).toEqual(own(names(6)));
-    expect(found).toHaveLength(8);
+    const listed = paged(2, async (pages) => pages === 1 && admin.routes.move('t', names(6), 2));
+    await expect(listed).rejects.toMatchObject({ code: 'READ_RESET' });
+  });
+
+  it('in another topic does not end the list, and neither do many other operations', async () => {
+    const { broker, admin, set, paged } = await setUp();
+    await set(names(5));
+    await admin.topics.create({ name: 'other', partitions: 2 });
+    await broker.cluster.producer().send('other', { group: 'a', value: '' });
+    const disturb = async (pages: number): Promise<void> => {
+      await admin.routes.move('other', ['a'], pages % 2);
+      for (let at = 0; at < 20; at++)
+        await admin.subscriptions.create({ topic: 'other', name: `s${pages}-${at}` });
+    };
+    expect(await paged(1, disturb)).toEqual(own(names(5)));
   });
 });
 

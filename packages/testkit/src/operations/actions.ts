@@ -75,7 +75,8 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   pause: async (scene, group) => {
     const { state } = await scene.clients.admin.groups.get(...WORK, group);
     const asked = scene.now;
-    const pause = (why: string) => scene.clients.admin.subscriptions.pause(...WORK, { group, why });
+    const pause = (why: string) =>
+      scene.clients.admin.subscriptions.pause(...WORK, { group, why, onHint: () => {} });
     // Only these states show that the group is not paused yet, so that the pause gets an entry.
     await (['drained', 'ready', 'held'].includes(state) ? listed(scene, group, pause) : pause(''));
     scene.checker.waits('paused', group, asked);
@@ -83,7 +84,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   resume: (scene, group) => resume(scene, group),
   pauseAll: async (scene) => {
     const asked = scene.now;
-    await scene.clients.admin.subscriptions.pause(...WORK);
+    await scene.clients.admin.subscriptions.pause(...WORK, { onHint: () => {} });
     scene.checker.waits('paused', null, asked);
   },
   resumeAll: (scene) => resume(scene, null),
@@ -133,7 +134,7 @@ export async function retain(
 }
 
 export function resume(scene: Scene, group: string | null): Promise<void> {
-  const options = { group: group ?? undefined };
+  const options = group === null ? {} : { group };
   return scene.command({ type: 'resume', group }, () =>
     scene.clients.admin.subscriptions.resume(...WORK, options),
   );

@@ -99,12 +99,12 @@ it('retries a send that no worker understands for `retryFor`, and then parks it'
 });
 
 it('keeps the longer settings of a newer deploy, and changes nothing at a restart', async () => {
-  const { broker, cluster, serve, warnings } = await startBank();
+  const { cluster, serve, warnings } = await startBank();
   await serve();
   await cluster.entity('wallets', { ...WALLET, idWindow: '2h', retryFor: 'forever' }).serve(HANDLERS);
-  for (const call of ['CreateTopic', 'AlterTopic', 'CreateSubscription', 'AlterSubscription'] as const)
-    broker.failNext('PERMISSION_DENIED', { call });
+  const actions = await cluster.admin.subscriptions.listActions('wallets', 'entity');
   await serve();
+  expect(await cluster.admin.subscriptions.listActions('wallets', 'entity')).toEqual(actions);
   expect(await cluster.admin.topics.list()).toMatchObject([{ idWindowMs: 7_200_000, retentionMs: 0 }]);
   expect(await cluster.admin.subscriptions.list()).toMatchObject([
     { retryForMilliseconds: Number.MAX_SAFE_INTEGER },

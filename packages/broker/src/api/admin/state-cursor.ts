@@ -1,9 +1,9 @@
 /**
  * The place that a list of states has reached. The client keeps it, so any node can continue.
  *
- * A list walks the group numbers of one partition after the other. A group that moves to a place
- * that the walk has passed would be missed. So the first round leaves out the *arrivals*: groups
- * that came by a move which had not ended when the list began. A second round lists only those.
+ * A list walks the group numbers of one partition after the other. A group that moves meanwhile
+ * could come twice or never, so a move ends the list. Nodes of 0.2.0 read and write these cursors
+ * too. They list the groups that have moved in a second round.
  */
 import { RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../contracts/cluster.ts';
@@ -13,11 +13,11 @@ type Meta = Pick<MetaState, 'moves' | 'operations' | 'routeEpochMax'>;
 
 export interface StateCursor {
   readonly subscription: number;
-  /** A moved group with a higher route epoch is an arrival. */
+  /** The list leaves out a moved group with a higher route epoch. */
   readonly routeEpoch: number;
-  /** No operation with a lower id brings arrivals. 0: any operation can. */
+  /** No operation with a lower id has moved a group during the list. 0: any may have. */
   readonly operation: number;
-  /** 1 or 2. */
+  /** 1, or 2 from a node of 0.2.0. */
   readonly round: number;
   readonly partition: number;
   /** The next group number in that partition. */
@@ -27,7 +27,7 @@ export interface StateCursor {
 const FIELDS = ['subscription', 'routeEpoch', 'operation', 'round', 'partition', 'from'] as const;
 const CURSOR = /^(\d{1,15}-){3}[12](-\d{1,15}){2}$/;
 
-/** The beginning of a list. `meta` may be behind: that only makes more groups arrivals. */
+/** The beginning of a list. `meta` may be behind: that only makes more moves count. */
 export function firstCursor(meta: Meta, topic: TopicId, subscription: number): StateCursor {
   const running = meta.moves(topic);
   return {
@@ -40,13 +40,17 @@ export function firstCursor(meta: Meta, topic: TopicId, subscription: number): S
   };
 }
 
-/** False only if the cursor's partition has no arrival. `meta` must be up to date. */
-export function mayHaveArrivals(meta: Meta, topic: TopicId, { operation, partition }: StateCursor): boolean {
-  const later = meta.operations().filter(({ id }) => id >= operation);
+/**
+ * The cursor past all operations so far, or null if a group may have moved during the list. `meta`
+ * must be up to date.
+ */
+export function unlessMoved(meta: Meta, topic: TopicId, cursor: StateCursor): StateCursor | null {
+  const later = meta.operations().filter(({ id }) => id >= cursor.operation);
+  const last = lastOperation(meta);
   // Operation ids have no gaps, but the cluster keeps only the last operations that have ended.
-  const someAreForgotten = later.length <= lastOperation(meta) - operation;
-  if (someAreForgotten) return true;
-  return later.some((one) => one.kind === 'moveGroups' && one.topic === topic && one.to === partition);
+  const someAreForgotten = later.length <= last - cursor.operation;
+  const hasMoved = later.some((one) => one.kind === 'moveGroups' && one.topic === topic);
+  return someAreForgotten || hasMoved || cursor.round === 2 ? null : { ...cursor, operation: last + 1 };
 }
 
 export const writeCursor = (cursor: StateCursor): string => FIELDS.map((field) => cursor[field]).join('-');

@@ -15,7 +15,7 @@ import type { ApiContext } from '../context.ts';
 import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requirePartition } from '../look-up.ts';
 import { requireSteps } from './group-state.ts';
-import { firstCursor, mayHaveArrivals, readCursor, type StateCursor, writeCursor } from './state-cursor.ts';
+import { firstCursor, readCursor, type StateCursor, unlessMoved, writeCursor } from './state-cursor.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
 /** A page asks no further partition after this time, or after this many questions. */
@@ -51,9 +51,9 @@ export async function listStates(
         states.push({ group, state, code: isDamaged ? 'RECORDS_DAMAGED' : '' });
     }
     const isFull = states.length >= limit || bytes >= STATES_PAGE_BYTES_MAX;
-    if (found === null || isFull || walk.cursor === null || clock.now() >= end) break;
+    if (found === null || isFull || walk.isPastEnd || clock.now() >= end) break;
   }
-  return { states, nextCursor: walk.cursor === null ? '' : writeCursor(walk.cursor) };
+  return { states, nextCursor: await walk.confirm() };
 }
 
 function limitOf({ limit }: ListStatesRequest): number {
@@ -64,21 +64,19 @@ function limitOf({ limit }: ListStatesRequest): number {
 
 /** Moves a cursor through the partitions, during one call. */
 class StateWalk {
-  /** Null: the list has ended. */
-  cursor: StateCursor | null;
+  #cursor: StateCursor;
   readonly #context: ApiContext;
   readonly #request: ListStatesRequest;
   readonly #deadline: number;
-  #hasCaughtUp = false;
 
   constructor(context: ApiContext, request: ListStatesRequest, deadline: number) {
     const { topic, subscription } = requireSubscription(context.state, request.topic, request.name);
     requireSteps(subscription);
-    this.cursor =
+    this.#cursor =
       request.cursor === ''
         ? firstCursor(context.state, topic.id, subscription.id)
         : readCursor(request.cursor);
-    if (this.cursor.subscription !== subscription.id) {
+    if (this.#cursor.subscription !== subscription.id) {
       const message = `the cursor is of another subscription, or "${request.name}" was deleted and created again; begin the list again`;
       throw new AbsentError('INVALID_REQUEST', message);
     }
@@ -87,34 +85,36 @@ class StateWalk {
     this.#deadline = deadline;
   }
 
+  /** True if the cursor is behind the partitions that this node knows. */
+  get isPastEnd(): boolean {
+    return this.#cursor.partition >= this.#topic().partitions.length;
+  }
+
   /** Asks at most one partition. If it rejects, the cursor has passed no state. */
   async next(limit: number, bytesMax: number): Promise<StatePage['states']> {
-    const cursor = await this.#nextPlace();
-    this.cursor = cursor;
-    if (cursor === null) return [];
-    const { subscription, routeEpoch, round, partition, from } = cursor;
+    if (this.isPastEnd) return [];
+    const { subscription, routeEpoch, partition, from } = this.#cursor;
     const { prefix } = this.#request;
-    const question = { subscription, prefix, from, routeEpoch, arrivals: round === 2, limit, bytesMax };
+    const question = { subscription, prefix, from, routeEpoch, arrivals: false, limit, bytesMax };
     const { shard } = requirePartition(this.#topic(), partition);
     const { states, next } = await this.#context.administration.at(shard).statePage(question, this.#deadline);
-    this.cursor = { ...cursor, from: next, partition: next === 0 ? partition + 1 : partition };
+    this.#cursor = { ...this.#cursor, from: next, partition: next === 0 ? partition + 1 : partition };
     return states;
   }
 
-  /** The first place from the cursor on that can have states for the list. */
-  async #nextPlace(): Promise<StateCursor | null> {
-    let { cursor } = this;
-    if (cursor === null) return null;
-    const isPastEnd = ({ partition }: StateCursor): boolean => partition >= this.#topic().partitions.length;
-    if (cursor.round === 1 ? !isPastEnd(cursor) : cursor.from > 0) return cursor;
+  /** Checks that no group has moved so far. Gives the next cursor, or '' at the end of the list. */
+  async confirm(): Promise<string> {
+    const { catchUp, state } = this.#context;
     // This node might not know all partitions and moves yet.
-    if (!this.#hasCaughtUp) await this.#context.catchUp(this.#deadline);
-    this.#hasCaughtUp = true;
-    if (cursor.round === 1 && !isPastEnd(cursor)) return cursor;
-    if (cursor.round === 1) cursor = { ...cursor, round: 2, partition: 0, from: 0 };
-    for (; !isPastEnd(cursor); cursor = { ...cursor, partition: cursor.partition + 1 })
-      if (mayHaveArrivals(this.#context.state, this.#topic().id, cursor)) return cursor;
-    return null;
+    await catchUp(this.#deadline);
+    const { id, name } = this.#topic();
+    const cursor = unlessMoved(state, id, this.#cursor);
+    if (cursor !== null) return this.isPastEnd ? '' : writeCursor(cursor);
+    // Before the first page, the caller has nothing to drop, so its client can try again.
+    if (this.#request.cursor === '')
+      throw new RefusalError('STALE_ROUTE', `groups of topic "${name}" are moving; try again`);
+    const message = `groups of topic "${name}" may have moved during the list, so it could repeat or miss some; drop the states that you have, and list again`;
+    throw new RefusalError('READ_RESET', message);
   }
 
   #topic(): ReturnType<typeof requireSubscription>['topic'] {

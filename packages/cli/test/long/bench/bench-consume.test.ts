@@ -1,5 +1,5 @@
 import {
-  type CreateSubscriptionRequest,
+  type DeclareSubscriptionRequest,
   type DeleteSubscriptionRequest,
   RefusalError,
   unaryHandler,
@@ -28,10 +28,10 @@ beforeEach(async () => {
   asked = [];
   failCreate = false;
   served = await serveConsume('t', 2, {
-    CreateSubscription: unaryHandler(async ({ name }: CreateSubscriptionRequest) => {
-      asked.push(`create ${name}`);
+    DeclareSubscription: unaryHandler(async ({ subscription }: DeclareSubscriptionRequest) => {
+      asked.push(`create ${subscription?.name}`);
       if (failCreate) throw new RefusalError('NOT_COMMITTED', 'perhaps', { outcome: 'unknown' });
-      return { subscription: DESCRIBED.subscription };
+      return { subscription: DESCRIBED.subscription, report: { created: true, changed: [], kept: [] } };
     }),
     DeleteSubscription: unaryHandler(async ({ name }: DeleteSubscriptionRequest) => {
       asked.push(`delete ${name}`);

@@ -1,7 +1,7 @@
 /** DeclareTopic and DeclareSubscription through all nodes of a cluster, before and after level 11. */
 import type { NodeId } from '@seriatim/multiraft';
 import { type DeclarationReport, requestFromJson, type SmallCalls } from '@seriatim/protocol';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type ServingNode, SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../../src/simulation/random.ts';
 
@@ -157,6 +157,55 @@ describe.each([10, 11])('at feature level %d', (level) => {
     expect((await declare()).report).toEqual(NOTHING);
   });
 
+  it('ensure asks for the right admin only if it has something to change', async () => {
+    const { caller } = world.nodes.get(IDS[0] as NodeId) as ServingNode;
+    await finish(subscription({ name: 'rights', steps: true }));
+    const { identity } = caller;
+    onTestFinished(() => void Object.assign(caller, { identity }));
+    const grant = (...grants: string[]) => Object.assign(caller, { identity: { ...identity, grants } });
+    const ensure = { ensure: true };
+    grant('produce:t');
+    expect((await finish(topic({ name: 't', idWindowMs: 60_000 }, ensure))).report?.kept).toHaveLength(1);
+    expect((await finish(subscription({ name: 'rights' }, ensure))).report).toEqual(NOTHING);
+    const denied = [
+      () => topic({ name: 't' }),
+      () => topic({ name: 'a' }, ensure),
+      () => topic({ name: 't', idWindowMs: HOUR }, ensure),
+      () => subscription({ name: 'rights', steps: true }),
+      () => subscription({ name: 'missing' }, ensure),
+      () => subscription({ name: 'rights', maxDeliveries: 9 }, ensure),
+    ];
+    for (const call of denied)
+      await expect(finish(call())).rejects.toMatchObject({ code: 'PERMISSION_DENIED' });
+    grant('admin:t', 'produce:new');
+    await expect(finish(topic({ name: 'new' }, ensure))).rejects.toThrow('admin:new');
+    await expect(finish(subscription({ name: 'rights', emitsTo: ['a'] }, ensure))).rejects.toThrow(
+      'produce:a',
+    );
+  });
+
+  it('ensure waits while the subscription is being created', async () => {
+    const creating = subscription({ name: 'slow' });
+    const { state } = world.nodes.get(IDS[1] as NodeId) as ServingNode;
+    const find = () => state.subscription(state.topic('t')?.id as never, 'slow');
+    const ensuring = new Promise<void>((resolve) => state.onChange(() => find() && resolve())).then(() => {
+      expect(find()?.ready).toBe(false);
+      return subscription({ name: 'slow' }, { ensure: true }, 1);
+    });
+    const [, answer] = await finish(Promise.all([creating, ensuring]));
+    expect(answer).toMatchObject({ subscription: { ready: true }, report: NOTHING });
+  });
+
+  it('the calls of 0.2.0 add targets, and name those that the request lacks', async () => {
+    const create = (emitsTo: string[]) =>
+      finish(ask('CreateSubscription', { topic: 't', name: 'old', steps: true, emitsTo }));
+    await create(['a']);
+    expect(await create(['b'])).toMatchObject({
+      subscription: { emitsTo: ['a', 'b'] },
+      hint: expect.stringMatching(/^subscription t old can also emit to a\..* --emits-to b$/),
+    });
+  });
+
   it('the audit log gets an ensure only if it has changed something', async () => {
     const { caller } = world.nodes.get(IDS[0] as NodeId) as ServingNode;
     const acted = vi.spyOn(caller, 'acted');
@@ -167,4 +216,28 @@ describe.each([10, 11])('at feature level %d', (level) => {
     }
     expect(counts).toEqual([1, 1, 2, 2]);
   });
+});
+
+it('a declaration that needs a higher feature level fails at once, and changes nothing', async () => {
+  const world = new SimulatedCluster(new Random('declaration 9'));
+  world.olderLevel = 9;
+  for (const id of IDS) world.start(id, IDS);
+  const ask = (name: keyof SmallCalls, fields: object) =>
+    world.call(({ answer }, end) =>
+      answer(name, requestFromJson(name, JSON.stringify(fields)) as never, end),
+    );
+  const ensure = (fields: object) =>
+    ask('DeclareSubscription', { subscription: { topic: 't', name: 's', ...fields }, ensure: true });
+  const run = async (): Promise<void> => {
+    await world.scheduler.sleep(5_000);
+    await ask('DeclareTopic', { topic: { name: 't', partitions: 1 } });
+    for (const created of [true, false]) {
+      await expect(ensure({ retryForMs: HOUR, maxDeliveries: 9 })).rejects.toMatchObject({
+        code: 'UNSUPPORTED',
+        outcome: 'not-applied',
+      });
+      expect(await ensure({})).toMatchObject({ subscription: { maxDeliveries: 5 }, report: { created } });
+    }
+  };
+  await world.scheduler.finish(run(), 60_000);
 });

@@ -71,22 +71,18 @@ test('each group comes once while nodes die, and groups sleep and wake', () =>
     expect(found).toEqual(GROUPS.toSorted());
   }));
 
-test.each(['a', 'b', 'c'])('no group is missed that moves once during a list (seed %s)', (seed) =>
+test.each(['a', 'b', 'c'])('a list beside moves is whole, or fails (seed %s)', (seed) =>
   withStates(seed, async ({ cluster, random, list }) => {
-    const moves: Promise<unknown>[] = [];
-    const moved = new Set<string>();
-    // The moves run beside the pages, so a page also meets groups that are between two partitions.
-    const found = await list(2, async (page) => {
-      if (page >= 25 || page % 2 > 0) return;
-      const groups = GROUPS.filter((_, at) => at % 30 === page);
-      for (const group of groups) moved.add(group);
-      moves.push(cluster.admin.routes.move('t', groups, random.pick([0, 1, 2])));
+    const move = () => cluster.admin.routes.move('t', GROUPS.slice(0, 10), random.pick([0, 1, 2]));
+    let moving: Promise<unknown> = Promise.resolve();
+    const found = list(2, async (page) => {
+      if (page === 10) moving = move();
     });
-    await Promise.all(moves);
-    for (const group of GROUPS) {
-      const times = found.filter((one) => one === group).length;
-      expect(moved.has(group) ? [1, 2] : [1], group).toContain(times);
-    }
+    await expect(found).rejects.toMatchObject({ code: 'READ_RESET' });
+    await moving;
+    // A list of one page waits for the move.
+    const [, whole] = await Promise.all([move(), list(1_000)]);
+    expect(whole).toEqual(GROUPS.toSorted());
     expect(await list(7)).toEqual(GROUPS.toSorted());
   }),
 );

@@ -1,5 +1,12 @@
 /** Compares the settings that a program declares with those that exist, and words the result. */
-import { type ErrorCode, protoName, RefusalError, type Setting, timeOption } from '@seriatim/protocol';
+import {
+  type ErrorCode,
+  optionName,
+  protoName,
+  RefusalError,
+  type Setting,
+  timeOption,
+} from '@seriatim/protocol';
 import { RETRY_FOREVER } from '../../../contracts/subscription.ts';
 
 /** A value as the API has it. */
@@ -85,14 +92,11 @@ export const hintOf = (what: string, differences: readonly Difference[]): string
 export function refuseRisks(code: ErrorCode, what: string, differences: readonly Difference[]): void {
   const risks = differences.filter(({ isRisk }) => isRisk);
   if (risks.length === 0) return;
-  const values = risks.map(({ name, found, wanted }) => `${shortName(name)} ${found} (not ${wanted})`);
+  const values = risks.map(({ name, found, wanted }) => `${optionName(name)} ${found} (not ${wanted})`);
   const remedy = `use ensure in place of create, or run: ${alterCommand(what, risks)}`;
   const message = `${what} exists with ${values.join(', ')}, which puts data or results at risk, and create changes no setting; ${remedy}`;
   throw new RefusalError(code, message);
 }
-
-/** A setting's name for people: `idWindow`, not `idWindowMs`. */
-export const shortName = (name: string): string => name.replace(/Ms$/, '');
 
 function textOf({ option, words }: Pick<Setting, 'option' | 'words'>, value: SettingValue): string {
   if (typeof value !== 'number') return String(value);

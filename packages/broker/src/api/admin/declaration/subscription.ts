@@ -2,6 +2,7 @@
 import {
   type CreateSubscriptionRequest,
   EMIT_TOPICS_MAX,
+  optionName,
   POISON_POLICY_PARK,
   POISON_POLICY_SKIP,
   protoName,
@@ -32,7 +33,6 @@ import {
   isHigher,
   namedFields,
   type Rules,
-  shortName,
 } from './comparison.ts';
 import { type Declared, declare } from './declare.ts';
 
@@ -91,7 +91,7 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
       async raise(found, differences) {
         const names = differences.map(({ name }) => name);
         const emitsTo = names.includes('emitsTo') ? (request.emitsTo ?? []) : [];
-        require({ topic: request.topic, emitsTo }, `raise ${names.map(shortName).join(', ')}`);
+        require({ topic: request.topic, emitsTo }, `raise ${names.map(optionName).join(', ')}`);
         await requireLevels(context, request, deadline);
         return raise(context, found, request, names, caller, deadline);
       },

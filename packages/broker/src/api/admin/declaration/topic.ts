@@ -1,6 +1,7 @@
 /** The calls that create a topic, and the rule for each of its settings. */
 import {
   type CreateTopicRequest,
+  optionName,
   RefusalError,
   TOPIC_SETTINGS,
   type TopicSettings,
@@ -17,7 +18,6 @@ import {
   isHigher,
   namedFields,
   type Rules,
-  shortName,
 } from './comparison.ts';
 import { type Declared, declare } from './declare.ts';
 
@@ -71,7 +71,7 @@ export const TOPIC_DECLARATION_HANDLERS: Handlers<'DeclareTopic' | 'CreateTopic'
       compare: (found) => compare(wanted, found),
       raise(found, differences) {
         const names = differences.map((one) => one.name);
-        requireAdmin(`raise ${names.map(shortName).join(', ')}`);
+        requireAdmin(`raise ${names.map(optionName).join(', ')}`);
         return admin.raiseTopic(found, Object.fromEntries(names.map((one) => [one, wanted[one]])), deadline);
       },
     };
