@@ -51,17 +51,14 @@ export type {
 export type { AuditCalls } from './admin/audit-calls.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
 export type { ClusterCalls } from './admin/cluster-calls.ts';
-export type { EnsureReport } from './admin/ensure.ts';
-export type { EnsuringAdmin } from './admin/ensuring-admin.ts';
+export type { Created, DeclarationReport, SettingDifference } from './admin/declarations.ts';
 export type { GroupCalls, ParkedGroupsOptions } from './admin/group-calls.ts';
 export type { GroupResolution } from './admin/group-resolution.ts';
 export type { IdentityCalls, NewIdentity } from './admin/identity-calls.ts';
-export { AccessAdmin, Admin, RepairDesk, SubscriptionAdmin } from './admin/legacy.ts';
 export type { NodeCalls } from './admin/node-calls.ts';
 export type { OperationCalls } from './admin/operation-calls.ts';
 export type { NewRepair, RepairCalls } from './admin/repair-calls.ts';
 export type { RouteCalls, RouteFilter } from './admin/route-calls.ts';
-export type { SettingDifference } from './admin/safe-direction.ts';
 export type { ListedState, StateListOptions } from './admin/state-list.ts';
 export type {
   SubscriptionCalls,
@@ -86,16 +83,13 @@ export type {
   TopicChanges,
 } from './admin/topic-calls.ts';
 export type {
-  RetryingGroupsOptions,
   WaitingGroup,
   WaitingGroupsOptions,
-  WaitingOrRetryingGroup,
   WaitKind,
 } from './admin/waiting-groups.ts';
 export { type AwaitedReceipt, CallError, type CallReceipt } from './calls/call-error.ts';
 export type { MessageCallOptions, ReplyOptions } from './calls/call-options.ts';
 export { Cluster } from './cluster.ts';
-export type { CreateOptions } from './connection/cluster-client.ts';
 export {
   type CallOptions,
   type ClusterOptions,
@@ -200,9 +194,8 @@ export type { HttpHandlerOptions } from './web/http-handler-options.ts';
 export { fetchHandler, nodeHandler } from './web/http-handlers.ts';
 export { type ServeEventsOptions, serveEvents } from './web/serve-events.ts';
 
-// For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.
+// For the other packages of this repository. `./internal` has these names too.
 
-export { NodeAdmin } from './admin/legacy.ts';
 export {
   argumentChecks,
   type BrokerConnection,

@@ -157,7 +157,7 @@ export class QueueCatalog {
     requireTagRoom(new Map(), tags);
     await this.#check(name, DEFAULT_ATTRIBUTES, given);
     await this.#untilStarted();
-    const topic = await this.#topics.create({ name }, { onHint: () => {} });
+    const topic = await this.#topics.create({ name });
     const { partitions } = await this.#topics.get(name);
     if (subscriptions.length > 0 || partitions.some(({ highWatermark }) => highWatermark > 0)) {
       // Another caller may have created the queue and sent to it meanwhile.
@@ -170,7 +170,7 @@ export class QueueCatalog {
     const queue = await this.#read(name, topic.id);
     await this.#retain(name, queue.attributes);
     const subscription = { topic: name, name: SUBSCRIPTION, ...subscriptionChanges(queue.attributes) };
-    await this.#subscriptions.create(subscription, { onHint: () => {} });
+    await this.#subscriptions.create(subscription);
     await this.announce(name, queue.attributes);
     requireSame(queue, given);
   }
@@ -307,7 +307,7 @@ export class QueueCatalog {
     const { attributes = {}, ...facts } = change;
     const headers = [{ name: FACTS_HEADER, value: JSON.stringify(facts) }];
     const message = { group: String(group), value: JSON.stringify(attributes), headers };
-    await this.#topics.create({ name: ATTRIBUTES_TOPIC, partitions: 1 }, { onHint: () => {} });
+    await this.#topics.create({ name: ATTRIBUTES_TOPIC, partitions: 1 });
     const producer = this.#cluster.producer({ timeout: STORE_MILLISECONDS });
     try {
       await producer.send(ATTRIBUTES_TOPIC, message, { expectedSequence });

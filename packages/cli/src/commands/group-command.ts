@@ -244,7 +244,11 @@ interface ParkedOptions extends GroupsOptions {
 export async function parkedGroups(terminal: Terminal, options: ParkedOptions): Promise<void> {
   const { topic, subscription, cause, prefix } = options;
   await reading(terminal, options, async (admin, call) => {
-    const groups = admin.groups.listParked(topic, subscription, { ...call, cause, prefix });
+    const groups = admin.groups.listParked(topic, subscription, {
+      ...call,
+      ...(cause !== undefined && { cause }),
+      prefix,
+    });
     if (options.json) {
       for await (const one of groups) await writeJson(terminal, one);
       return;

@@ -102,10 +102,7 @@ async function findStuckDrains(admin: ClusterAdmin, options: CommonOptions): Pro
 }
 
 /** `group causes` */
-export function listCauses(
-  terminal: Terminal,
-  options: GroupsOptions & { readonly withRetrying?: boolean },
-): Promise<void> {
+export function listCauses(terminal: Terminal, options: GroupsOptions): Promise<void> {
   const { topic, subscription } = options;
   return reading(terminal, options, async (admin, call, outage) => {
     const {
@@ -117,7 +114,7 @@ export function listCauses(
     if (options.json)
       return writeJson(terminal, {
         causes,
-        ...(options.withRetrying && { retryingCauses }),
+        retryingCauses,
         ...unknownField(outage, silent),
       });
     const empty = noneText(outage, 'parked groups', 'No group waits for an operator.', silent);

@@ -13,6 +13,7 @@ import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from 
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
 import { sumCell, sumText, UNKNOWN } from '../output/figures.ts';
+import { noteKept } from '../output/kept-settings.ts';
 import {
   type Cell,
   type Columns,
@@ -130,10 +131,10 @@ export async function createSubscription(
   },
 ): Promise<void> {
   const { topic, name, from: start, steps, settings } = options;
-  const onHint = (hint: string): void => note(terminal, hint);
   const made = await withAdmin(options, (admin, call) =>
-    admin.subscriptions.create({ topic, name, start, steps, ...settings }, { ...call, onHint }),
+    admin.subscriptions.create({ topic, name, start, steps, ...settings }, call),
   );
+  noteKept(terminal, 'subscription', [topic, name], made.kept);
   if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
 }
@@ -345,7 +346,7 @@ export async function pauseSubscription(
   options: SubscriptionOptions & { readonly paused: boolean; readonly group?: string },
 ): Promise<void> {
   const { topic, name, paused, group } = options;
-  const how = { ...actorOf(terminal, options), group };
+  const how = { ...actorOf(terminal, options), ...(group !== undefined && { group }) };
   let hint: string | undefined;
   const onHint = (text: string): void => {
     hint = text;
@@ -372,7 +373,11 @@ export async function subscriptionActions(
 ): Promise<void> {
   const { topic, name, group, limit } = options;
   await reading(terminal, options, async (admin, call, outage) => {
-    const actions = await admin.subscriptions.listActions(topic, name, { ...call, group, limit });
+    const actions = await admin.subscriptions.listActions(topic, name, {
+      ...call,
+      ...(group !== undefined && { group }),
+      limit,
+    });
     if (options.json) await writeJson(terminal, { actions, ...unknownField(outage) });
     else await writeTable(terminal, actions, ACTIONS, 'Nobody has done anything to this group.');
   });

@@ -11,6 +11,7 @@ import { say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
 import { sumCell, UNKNOWN } from '../output/figures.ts';
+import { noteKept } from '../output/kept-settings.ts';
 import { type Columns, prose, writeLines, writeSummary, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { isSilent, noneText, noteSilent, reading, unknownField } from './outage.ts';
@@ -50,10 +51,8 @@ export async function createTopic(
   terminal: Terminal,
   options: CommonOptions & { readonly wanted: NewTopic },
 ): Promise<void> {
-  const onHint = (hint: string): void => note(terminal, hint);
-  const made = await withAdmin(options, (admin, call) =>
-    admin.topics.create(options.wanted, { ...call, onHint }),
-  );
+  const made = await withAdmin(options, (admin, call) => admin.topics.create(options.wanted, call));
+  noteKept(terminal, 'topic', [made.name], made.kept);
   if (made.replicas === 2) note(terminal, TWO_REPLICAS);
   if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], TOPICS);

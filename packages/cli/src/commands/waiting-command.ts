@@ -1,5 +1,5 @@
 /** The commands that list all waiting groups, and free those with stuck sends. */
-import type { RetryingGroupsOptions, WaitingOrRetryingGroup } from '@seriatim/client';
+import type { WaitingGroup, WaitingGroupsOptions } from '@seriatim/client';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { actorOf, say, withAdmin } from '../options/clients.ts';
 import { confirm } from '../output/confirmation.ts';
@@ -10,7 +10,7 @@ import { commandText, quoted, withoutStack } from '../output/text.ts';
 import type { GroupsOptions } from './group-command.ts';
 import { reading } from './outage.ts';
 
-const WAITING: Columns<WaitingOrRetryingGroup> = {
+const WAITING: Columns<WaitingGroup> = {
   Group: groupCell,
   Kind: ({ kind, stuckSend }) => (stuckSend !== null && kind !== 'blocked' ? `${kind}, blocked` : kind),
   Since: ({ sinceMs }) => (sinceMs === 0 ? UNKNOWN : fromNow(sinceMs)),
@@ -23,19 +23,18 @@ const WAITING: Columns<WaitingOrRetryingGroup> = {
 /** `group waiting`: sorted by name; with `--json` as they arrive. */
 export async function waitingGroups(
   terminal: Terminal,
-  options: GroupsOptions & Pick<RetryingGroupsOptions, 'kind' | 'cause' | 'prefix' | 'withRetrying'>,
+  options: GroupsOptions & Pick<WaitingGroupsOptions, 'kind' | 'cause' | 'prefix'>,
 ): Promise<void> {
-  const { topic, subscription, kind, cause, prefix, withRetrying = !options.json } = options;
-  const filter = { kind, cause, prefix, withRetrying };
+  const { topic, subscription, kind, cause, prefix } = options;
+  const filter = { kind, ...(cause !== undefined && { cause }), prefix };
   await reading(terminal, options, async (admin, call) => {
-    const all: WaitingOrRetryingGroup[] = [];
+    const all: WaitingGroup[] = [];
     for await (const one of admin.groups.listWaiting(topic, subscription, { ...call, ...filter })) {
       if (options.json) await writeJson(terminal, one);
       else all.push(one);
     }
     if (options.json) return;
-    // It says nothing of retrying groups, because an earlier release does not list them.
-    const none = `No ${prefix || cause ? 'such ' : ''}group is ${kind ?? 'parked, paused, postponed or blocked'}.`;
+    const none = `No ${prefix || cause ? 'such ' : ''}group is ${kind ?? 'parked, paused, postponed, blocked or retrying'}.`;
     await writeTable(terminal, all, WAITING, none);
     // No shell can pass a name with a NUL.
     const example = all.find(({ group }) => group !== '' && !group.includes('\0'))?.group;

@@ -23,8 +23,8 @@ export function addSettings<Name extends string>(
     );
 }
 
-function optionOf({ option, help, description, words, min = 0, max }: Setting): Option {
-  const made = new Option(option, description ?? help);
+function optionOf({ option, help, words, min = 0, max }: Setting): Option {
+  const made = new Option(option, help);
   if (words !== undefined) return made.choices(words);
   if (option.endsWith('<time>')) return made.argParser((text) => timeOf(made, text));
   if (option.endsWith('<topics>'))

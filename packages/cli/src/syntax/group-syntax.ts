@@ -16,10 +16,7 @@ const HEAD = [
   "act only if this is the group's next message; `group explain` shows its sequence",
   wholeNumber(1),
 ] as const;
-const WITH_RETRYING = [
-  '--with-retrying',
-  'with --json: include the retrying groups, as the table does',
-] as const;
+const WITH_RETRYING = ['--with-retrying', 'include the retrying groups (the default)'] as const;
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
 /** Adds the commands `group …` to the program. */

@@ -30,7 +30,7 @@ const ALTERED_SETTINGS = {
   ...SUBSCRIPTION_SETTINGS,
   emitsTo: {
     ...SUBSCRIPTION_SETTINGS.emitsTo,
-    description: `${SUBSCRIPTION_SETTINGS.emitsTo.help}; replaces the whole list, so also name the topics that you want to keep`,
+    help: `${SUBSCRIPTION_SETTINGS.emitsTo.help}; replaces the whole list, so also name the topics that you want to keep`,
   },
 };
 

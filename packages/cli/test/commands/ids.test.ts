@@ -32,7 +32,10 @@ async function setUp() {
       const statuses = [bytes.includes('old-id') ? MESSAGE_STATUS_REPEAT : MESSAGE_STATUS_STORED];
       return encodeOrderedProduceResponse({ statuses, partitions: [2], offsets: [5], sequences: [3] });
     }),
-    CreateTopic: answerTopic,
+    DeclareTopic: unaryHandler(async (request: { topic: unknown }) => {
+      asked.push(request.topic);
+      return { topic, report: { created: true, changed: [], kept: [] } };
+    }),
     AlterTopic: answerTopic,
     DescribeTopic: answerTopic,
   });

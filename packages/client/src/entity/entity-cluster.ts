@@ -1,4 +1,4 @@
-import type { EnsuringAdmin } from '../admin/ensuring-admin.ts';
+import type { ClusterAdmin } from '../admin/cluster-admin.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { StepConsumer } from '../consumer/consumer.ts';
 import type { ConsumerOptions } from '../consumer/consumer-config.ts';
@@ -7,7 +7,7 @@ import type { TypedTopic } from '../typed/typed-topic.ts';
 
 /** What entities need of a `Cluster`. */
 export interface EntityCluster extends ClusterConnection {
-  readonly admin: EnsuringAdmin;
+  readonly admin: ClusterAdmin;
   consumer(options: ConsumerOptions & { readonly steps: true }): StepConsumer;
   topic(name: string, options: { readonly schema: StandardSchema }): TypedTopic<unknown>;
 }

@@ -8,8 +8,6 @@ import { ENTITY_SUBSCRIPTION } from './envelope.ts';
  * `retryFor` on after the upgrade.
  */
 const DELIVERIES_WITHOUT_RETRY_FOR = 100;
-/** The settings of an entity are lower bounds, so a higher one is worth no warning. */
-const QUIET = { onHint: (): void => {} };
 
 /** Where a step sends to. */
 export interface Target {
@@ -34,8 +32,8 @@ export class EntitySetup {
 
   async ensureEntity(): Promise<void> {
     const { name, emitsTo, idWindowMs, retryForMilliseconds } = this.#definition;
-    await this.#admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` }, QUIET);
-    for (const topic of emitsTo) await this.#admin.topics.ensure({ name: topic }, QUIET);
+    await this.#admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` });
+    for (const topic of emitsTo) await this.#admin.topics.ensure({ name: topic });
     const targets = [name, ...emitsTo];
     try {
       await this.#ensureSubscription(targets, { retryFor: retryForMilliseconds });
@@ -88,6 +86,6 @@ export class EntitySetup {
   ): Promise<void> {
     const place = { topic: this.#definition.name, name: ENTITY_SUBSCRIPTION };
     const settings = { steps: true, timersInOrder: true, emitsTo, ...retries };
-    await this.#admin.subscriptions.ensure({ ...place, ...settings }, QUIET);
+    await this.#admin.subscriptions.ensure({ ...place, ...settings });
   }
 }

@@ -1,14 +1,12 @@
 import type { TopicInfo } from '@seriatim/protocol';
-import type { EnsureReport } from '../admin/ensure.ts';
-import type { EnsuringAdmin } from '../admin/ensuring-admin.ts';
+import type { ClusterAdmin } from '../admin/cluster-admin.ts';
+import type { Created, DeclarationReport } from '../admin/declarations.ts';
 import { type ListedState, STATE_LIST_OPTIONS } from '../admin/state-list.ts';
-import type { SubscriptionDeclaration } from '../admin/subscription-declaration.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
-import type { NewTopic, TopicChanges } from '../admin/topic-calls.ts';
-import type { TopicDeclaration } from '../admin/topic-declaration.ts';
+import type { NewTopic } from '../admin/topic-calls.ts';
 import type { AwaitedReceipt } from '../calls/call-error.ts';
-import { beginNow, type CreateOptions, optionsReader } from '../connection/cluster-client.ts';
-import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { beginNow, optionsReader } from '../connection/cluster-client.ts';
+import type { CallOptions, ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
 import { invalidArgument, object, optional } from '../contracts/arguments.ts';
@@ -41,7 +39,7 @@ export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> 
 
 /** What a topic uses of its `Cluster`. */
 type Cluster = ClusterConnection & {
-  readonly admin: EnsuringAdmin;
+  readonly admin: ClusterAdmin;
   consumer(options: ConsumerOptions): Consumer;
 };
 
@@ -91,9 +89,7 @@ export class TypedTopic<Input, Output = Input> {
   }
 
   /** Creates the topic unless it exists. See `cluster.admin.topics.create`. */
-  async create(
-    settings: Omit<NewTopic, 'name'> | Omit<NewTopic & TopicChanges, 'name'> = {},
-  ): Promise<TopicInfo> {
+  async create(settings: Omit<NewTopic, 'name'> = {}): Promise<Created<TopicInfo>> {
     object(settings ?? {}, 'settings');
     return this.#cluster.admin.topics.create({ ...settings, name: this.name });
   }
@@ -102,26 +98,23 @@ export class TypedTopic<Input, Output = Input> {
   async createSubscription(
     name: string,
     settings: Omit<NewSubscription, 'topic' | 'name'> = {},
-  ): Promise<Subscription> {
+  ): Promise<Created<Subscription>> {
     object(settings ?? {}, 'settings');
     return this.#cluster.admin.subscriptions.create({ ...settings, topic: this.name, name });
   }
 
-  /** Creates the topic, or raises its settings. See {@link EnsuringAdmin}. */
-  async ensure(
-    settings: Omit<TopicDeclaration, 'name'> = {},
-    options?: CreateOptions,
-  ): Promise<EnsureReport> {
+  /** Creates the topic, or raises its settings. See `cluster.admin.topics.ensure`. */
+  async ensure(settings: Omit<NewTopic, 'name'> = {}, options?: CallOptions): Promise<DeclarationReport> {
     object(settings ?? {}, 'settings');
     return this.#cluster.admin.topics.ensure({ ...settings, name: this.name }, options);
   }
 
-  /** Creates a subscription, or raises its settings. See {@link EnsuringAdmin}. */
+  /** Creates a subscription, or raises its settings. See `cluster.admin.subscriptions.ensure`. */
   async ensureSubscription(
     name: string,
-    settings: Omit<SubscriptionDeclaration, 'topic' | 'name'> = {},
-    options?: CreateOptions,
-  ): Promise<EnsureReport> {
+    settings: Omit<NewSubscription, 'topic' | 'name'> = {},
+    options?: CallOptions,
+  ): Promise<DeclarationReport> {
     object(settings ?? {}, 'settings');
     return this.#cluster.admin.subscriptions.ensure({ ...settings, topic: this.name, name }, options);
   }

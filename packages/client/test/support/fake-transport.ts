@@ -122,9 +122,9 @@ export class FakeTransport implements BrokerTransport {
       }),
       GetRoute: ({ topic, group }) => ({ route: broker.route(topic, group) }),
       ListTopics: () => ({ topics: [...broker.topics.values()].map(({ info }) => info) }),
-      CreateTopic: ({ name: topic, partitions, replicas }) => ({
-        topic: broker.createTopic(topic, partitions, replicas),
-        hint: broker.topic(topic).info.partitions === partitions ? '' : 'it has other partitions',
+      DeclareTopic: ({ topic }) => ({
+        topic: topic && broker.createTopic(topic.name, topic.partitions, topic.replicas),
+        report: { created: true, changed: [], kept: [] },
       }),
       DescribeTopic: ({ name: topic }) => ({
         topic: broker.topic(topic).info,

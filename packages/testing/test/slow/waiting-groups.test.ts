@@ -497,29 +497,20 @@ describe('postponing', () => {
 });
 
 describe('declaring a subscription again', () => {
-  it('warns of targets that it leaves out, apart from its other settings', async () => {
+  it('reports its other settings, but no targets that it leaves out', async () => {
     const { subscriptions } = await setUp(STEPS);
-    const hintsOf = async (settings: Partial<NewSubscription>) => {
-      const hints: string[] = [];
-      const onHint = (hint: string) => hints.push(...hint.split('\n'));
-      await subscriptions.create({ topic: 't', name: 's', steps: true, ...settings }, { onHint });
-      return hints;
-    };
-    const ofTargets =
-      'subscription t s can also emit to full. If no running program needs that: npx seriatim subscription alter t s --emits-to t';
-    expect(await hintsOf({ emitsTo: ['t', 'full'] })).toEqual([]);
-    expect(await hintsOf({ emitsTo: [] })).toEqual([]);
-    expect(await hintsOf({ emitsTo: ['t'] })).toEqual([ofTargets]);
-    expect(await hintsOf({ emitsTo: ['t'], maxDeliveries: 7 })).toEqual([
-      expect.stringMatching(/alter t s --max-deliveries 7$/),
-      ofTargets,
+    const keptOf = async (settings: Partial<NewSubscription>) =>
+      (await subscriptions.create({ topic: 't', name: 's', steps: true, ...settings })).kept;
+    for (const emitsTo of [['t', 'full'], [], ['t']]) expect(await keptOf({ emitsTo })).toEqual([]);
+    expect(await keptOf({ emitsTo: ['t'], maxDeliveries: 7 })).toMatchObject([
+      { setting: 'maxDeliveries', wanted: 7 },
     ]);
   });
 
   it('adds topics to emitsTo, also at the same time, and removes none', async () => {
     const { broker, cluster, subscriptions, send, consumer } = await setUp(STEPS);
     const declare = (...emitsTo: string[]) =>
-      subscriptions.create({ topic: 't', name: 's', steps: true, emitsTo }, { onHint: () => {} });
+      subscriptions.create({ topic: 't', name: 's', steps: true, emitsTo });
     await cluster.admin.topics.create({ name: 'mail' });
     await Promise.all([declare('mail'), declare('full', 't')]);
     expect([...((await declare('full')).emitsTo ?? [])].sort()).toEqual(['full', 'mail', 't']);

@@ -23,15 +23,10 @@ test('the targets can change, and a topic stays while another one emits to it', 
   for (const name of ['in', 'out']) await topics.create({ name, partitions: 1 });
   await run('subscription create in s --steps --emits-to in,out');
   const place = { topic: 'in', name: 's' };
-  const hints: string[] = [];
   for (const emitsTo of [[], ['out', 'in'], ['out']]) {
-    const found = await subscriptions.create(
-      { ...place, steps: true, emitsTo },
-      { onHint: (hint) => hints.push(hint) },
-    );
-    expect(found).toMatchObject({ steps: true, retainUnread: true, emitsTo: ['in', 'out'] });
+    const found = await subscriptions.create({ ...place, steps: true, emitsTo });
+    expect(found).toMatchObject({ steps: true, retainUnread: true, emitsTo: ['in', 'out'], kept: [] });
   }
-  expect(hints).toEqual([expect.stringMatching(/alter in s --emits-to out$/)]);
   await expect(subscriptions.create(place)).rejects.toThrow('exists with steps');
   await expect(subscriptions.create({ topic: 'in', name: 'plain', emitsTo: ['out'] })).rejects.toThrow(
     'with steps',

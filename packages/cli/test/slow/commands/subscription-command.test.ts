@@ -84,7 +84,7 @@ describe('seriatim subscription', () => {
       ...['--backoff-max', '2s'],
     );
     const unsaid = { startOffset: 0, startTimeMs: 0 };
-    expect(requests()).toEqual([
+    expect(requests().map((request) => Reflect.get(request as object, 'subscription'))).toEqual([
       {
         ...PLACE,
         ...unsaid,
@@ -118,6 +118,14 @@ describe('seriatim subscription', () => {
         emitsTo: [],
       },
     ]);
+  });
+
+  it('says which settings an existing one keeps, and how to change them', async () => {
+    const kept = [{ setting: 'lease_ms', found: '30s', wanted: '1m' }];
+    broker.answers.set('DeclareSubscription', { subscription: DESCRIBED.subscription, report: { kept } });
+    const { code, err } = await seriatim('subscription', 'create', 't', 's', '--lease', '1m');
+    expect(code).toBe(0);
+    expect(err).toMatch(/--lease 30s \(not 1m\).*subscription alter t s --lease 1m/s);
   });
 
   it.each([
@@ -288,9 +296,12 @@ describe('seriatim subscription', () => {
     ['3d', 259_200_000, 'after 3 days of failures'],
     ['forever', Number.MAX_SAFE_INTEGER, 'is retried for ever'],
   ])('takes and shows --retry-for %s', async (time, retryForMs, text) => {
-    broker.answers.set('CreateSubscription', { subscription: { ...DESCRIBED.subscription, retryForMs } });
+    broker.answers.set('DeclareSubscription', {
+      subscription: { ...DESCRIBED.subscription, retryForMs },
+      report: {},
+    });
     expect((await seriatim('subscription', 'create', 't', 's', '--retry-for', time)).out).toContain(text);
-    expect(requests()).toMatchObject([{ retryForMs }]);
+    expect(requests()).toMatchObject([{ subscription: { retryForMs } }]);
   });
 
   it('counts retrying groups beside other trouble', async () => {
@@ -299,7 +310,7 @@ describe('seriatim subscription', () => {
     expect((await seriatim('subscription', 'lag', 't', 's')).out).toMatch(/\tRetrying\n.*\t3\n/);
   });
 
-  it('shows retrying groups and their causes in tables, but in JSON only on request', async () => {
+  it('shows retrying groups and their causes in tables and in JSON', async () => {
     const retryingCauses = [
       { id: 'c0', text: 'HTTP 503', groups: 2, waiting: 2, firstMs: 1, lastMs: 1, examples: [] },
     ];
@@ -310,7 +321,7 @@ describe('seriatim subscription', () => {
       shown.push((await seriatim('group', 'causes', 't', 's', ...flags)).out.includes('HTTP 503'));
       await seriatim('group', 'waiting', 't', 's', ...flags);
     }
-    expect(shown).toEqual([true, false, true]);
+    expect(shown).toEqual([true, true, true]);
     expect(requests()).toMatchObject(shown.map((withRetrying) => ({ withRetrying })));
   });
 

@@ -6,7 +6,6 @@ import { inspect } from 'node:util';
 import * as client from '@seriatim/client';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { LEGACY_EXPORTS, LEGACY_SUBJECTS } from './legacy-calls.ts';
 import { type Arguments, EXPORTS, type PublicCall, SUBJECTS, type Subject } from './public-calls.ts';
 import { content, Scene } from './scene.ts';
 import { DOUBTFUL, kindOf, type Path, pathsIn, replaced, spoil, valueAt, wrongAt } from './wrong-values.ts';
@@ -46,9 +45,6 @@ const INTERNAL = [
   'seriatim.pinSequence',
 ];
 
-const ALL_EXPORTS = { ...EXPORTS, ...LEGACY_EXPORTS };
-const ALL_SUBJECTS = { ...SUBJECTS, ...LEGACY_SUBJECTS };
-
 interface Case extends PublicCall {
   readonly title: string;
   readonly method: string;
@@ -56,8 +52,8 @@ interface Case extends PublicCall {
 }
 
 const CASES: readonly Case[] = Object.entries({
-  export: { make: () => client, calls: ALL_EXPORTS },
-  ...ALL_SUBJECTS,
+  export: { make: () => client, calls: EXPORTS },
+  ...SUBJECTS,
 }).flatMap(([subject, { make, calls }]) =>
   Object.entries(calls).map(([name, call]) => ({
     title: `${subject}: ${name}`,
@@ -74,14 +70,14 @@ it('knows every export and every public method', async () => {
   const functions = Object.entries(client).filter(
     ([, value]) => typeof value === 'function' && !(value.prototype instanceof Error),
   );
-  expect(Object.keys(ALL_EXPORTS).sort()).toEqual(functions.map(([name]) => name).sort());
-  const classes = Object.keys(ALL_EXPORTS).filter(isClass);
-  expect(Object.keys(ALL_SUBJECTS)).toEqual(expect.arrayContaining(classes));
+  expect(Object.keys(EXPORTS).sort()).toEqual(functions.map(([name]) => name).sort());
+  const classes = Object.keys(EXPORTS).filter(isClass);
+  expect(Object.keys(SUBJECTS)).toEqual(expect.arrayContaining(classes));
 
   await using scene = await Scene.start();
   const adminSubjects = Object.keys(scene.cluster.admin).map((subject) => `admin.${subject}`);
   expect(Object.keys(SUBJECTS)).toEqual(expect.arrayContaining(adminSubjects));
-  for (const [subject, { make }] of Object.entries(ALL_SUBJECTS)) {
+  for (const [subject, { make }] of Object.entries(SUBJECTS)) {
     const covered = CASES.filter(({ title }) => firstWord(title) === firstWord(subject));
     const known = [...INTERNAL, ...covered.map(({ method }) => method)];
     const missing = methodsOf(await make(scene)).filter((name) => !known.includes(name));
@@ -98,9 +94,7 @@ describe('a value of a wrong type fails its call alone, and the error names the 
     // `send` takes one message or a list.
     const alsoRight = (path: Path) =>
       one.method === 'send' && /^messages?$/.test(path.join()) ? (['array', 'object', 'bytes'] as const) : [];
-    const takesIds =
-      firstWord(one.title) in LEGACY_SUBJECTS ||
-      /^(admin|Reader|TypedTopic: (create|ensure|read|state))/.test(one.title);
+    const takesIds = /^(admin|Reader|TypedTopic: (create|ensure|read|state))/.test(one.title);
     const values = fc.tuple(
       ...paths.map((path) => wrongAt(one.given(scene), path, alsoRight(path), takesIds)),
     );

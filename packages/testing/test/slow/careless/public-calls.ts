@@ -272,11 +272,11 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       create: () => ({
         topic: { name: 'new', replicas: 1, ...topicSettings() },
-        options: { ...call(), onHint: () => {} },
+        options: call(),
       }),
       ensure: () => ({
         topic: { name: topic, ...topicSettings() },
-        options: { ...call(), onHint: () => {} },
+        options: call(),
       }),
       get: () => ({ name: topic, options: call() }),
       list: onlyOptions,
@@ -299,7 +299,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       create: () => ({
         subscription: { topic, name: 'new', start: { offset: 0 }, ...subscriptionSettings() },
-        options: { ...call(), onHint: () => {} },
+        options: call(),
       }),
       ensure: () => ({ subscription: { ...place, ...subscriptionSettings() }, options: call() }),
       get: () => ({ ...place, options: { ...call(), topGroups: 5 } }),
