@@ -2,7 +2,7 @@ import type { RepairInfo } from '@seriatim/protocol';
 import { callOptions, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { choice, fields, flag, object, optional } from '../contracts/arguments.ts';
+import { choice, fields, flag, optional } from '../contracts/arguments.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 import { type ActorOptions, actorOptions } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
@@ -67,6 +67,25 @@ const NEW_REPAIR = fields<NewRepair>({
   groupsPerSecond: optional(rounded(uint32())),
   groupsMax: (value, field) => count(value === Number.POSITIVE_INFINITY ? 0 : value, field),
 });
+/** A caller can pass a whole repair as `create` and `list` give it. */
+const WHICH = fields<Pick<RepairInfo, 'topic' | 'id'>>({ topic: nameText, id: uint64('UNKNOWN_REPAIR') }, [
+  'subscription',
+  'cause',
+  'text',
+  'resolution',
+  'state',
+  'note',
+  'groups',
+  'succeeded',
+  'failed',
+  'pending',
+  'trial',
+  'groupsPerSecond',
+  'who',
+  'why',
+  'startedMs',
+  'retrying',
+] satisfies (keyof RepairInfo)[]);
 const STATE = word(choice('running', 'paused', 'cancelled'));
 
 /** Makes the calls of `cluster.admin.repairs`. */
@@ -98,8 +117,7 @@ export function repairCalls(sender: RequestSender): RepairCalls {
 
     async alter(repair, state, options = {}) {
       const { who = '', why = '', ...call } = actorOptions(options);
-      const { topic, id } = object(repair, 'repair');
-      const which = { topic: nameText(topic, 'topic'), id: uint64('UNKNOWN_REPAIR')(id, 'id') };
+      const which = WHICH(repair, 'repair');
       await sender.call('ControlRepair', { ...which, state: STATE(state, 'state'), who, why }, call);
     },
   };
