@@ -30,7 +30,7 @@ export function requestAbout(name: MethodName, topic: string): object {
   const messages = [{ value: 'AA==', messageGroup: name === 'Produce' ? '' : 'g' }];
   const { fields } = typeOf(name);
   const all = {
-    topic,
+    topic: name === 'DeclareTopic' ? { name: topic } : topic,
     name: 'topic' in fields ? 'other' : topic,
     messages,
     request: { topic, messages },
