@@ -208,7 +208,7 @@ export class BenchRun {
     const check = this.#check;
     await this.#run.awaitTurn();
     this.#progress.end();
-    await this.#producer.close();
+    await this.#producer.close({ throwIfLost: false });
     await check
       ?.end()
       .catch(() => this.#note(`subscription ${check.subscription} of ${topic} could not be deleted`));
