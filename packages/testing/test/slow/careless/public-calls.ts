@@ -207,7 +207,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
   TypedTopic: {
     make: ({ typed }) => typed,
     calls: {
-      create: () => ({ settings: { ...topicSettings(), replicas: 1 } }),
+      create: () => ({ settings: { ...topicSettings(), idWindow: '5m', replicas: 1 } }),
       createSubscription: () => ({ name: 'new', settings: { ...subscriptionSettings(), start: 'latest' } }),
       ensure: () => ({ settings: topicSettings(), options: call() }),
       ensureSubscription: () => ({ name: 's', settings: subscriptionSettings(), options: call() }),
