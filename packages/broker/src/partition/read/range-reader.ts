@@ -16,8 +16,8 @@ const READS_MAX = 4;
 /**
  * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, or
  * READS_MAX reads, and returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like
- * LogReader.read. `known` has the group's stays in this partition, the oldest first. `keys` gets the
- * key of each run.
+ * LogReader.read. `known` has the group's stays in this partition, the oldest first. `keys` gets
+ * the key of each run.
  */
 export async function readRange(
   log: LogReader,
