@@ -37,7 +37,7 @@ from seriatim import (
     Timer,
     Worker,
 )
-from seriatim.admin import GroupResolution, WaitKind
+from seriatim.admin import GroupResolution
 
 Command = dict[str, Any]
 AnyStep = Step[Any, Any, Any]
@@ -113,7 +113,7 @@ def message_fields(record: Record[Any]) -> Command:
 
 
 def retry_for_of(command: Command) -> timedelta:
-    given = command.get("retryFor", 0)
+    given = command["retryFor"]
     return FOREVER if given == "forever" else timedelta(milliseconds=given)
 
 
@@ -237,12 +237,7 @@ def end_as(finish: Command) -> None:
         return
     error: Exception = Reject(reason) if outcome == "reject" else RuntimeError(reason)
     if outcome == "postpone":
-        error = Postpone(
-            finish["postponeMs"] * MILLISECOND,
-            reason,
-            keep_failures="keepFailures" in finish,
-            whole=finish.get("whole", False),
-        )
+        error = Postpone(finish["postponeMs"] * MILLISECOND, reason)
     if finish.get("wrapped"):
         inner = RuntimeError("a wrapper")
         inner.__cause__ = error
@@ -357,13 +352,13 @@ class Driver:
         self.answer_later(command, future, receipts_fields)
 
     def answer_later(self, command: Command, future: Any, fields_of: Callable[[Any], Command]) -> None:
-        """`close` leaves out what a program watches or reads. The base class leaves no mark."""
+        """`close` leaves out failures that a program has read. The base class leaves no mark."""
         base: Any = asyncio.Future if asyncio.isfuture(future) else Future
 
         def result() -> Any:
             return base.result(future) if self.is_closing else future.result()
 
-        base.add_done_callback(future, lambda _: answer(command, result, fields_of))
+        future.add_done_callback(lambda _: answer(command, result, fields_of))
         write(event="queued", id=command["id"])
 
     @staticmethod
@@ -421,7 +416,7 @@ class Driver:
         topic, after = self.client.topic(command["topic"]), command.get("after")
         read, follow = (topic.read_events, topic.follow_events) if "resets" in command else (topic.read, topic.follow)
         reader = (follow if "follow" in command else read)(
-            command.get("group"),
+            *([command["group"]] if "group" in command else []),
             after=Position(after["routeEpoch"], after["sequence"]) if after else command.get("position"),
             since=EPOCH + command["fromMs"] * MILLISECOND if "fromMs" in command else None,
             last=0 if command.get("from") == "latest" else command.get("last"),
@@ -431,9 +426,11 @@ class Driver:
     def question(self, command: Command) -> tuple[Callable[[], Any], Callable[[Any], Command]]:
         """Gives the call for a command, and what makes the answer's fields from its result."""
         producer, admin, group = self.producer, self.client.admin, command.get("group", "")
-        topic = self.client.topic(command.get("topic", ""))
+        topic = self.client.topic(command.get("topic", "unused"))
         subscription: Any = self.subscription(command) if "subscription" in command else None
         timeout = command.get("timeoutMs", 0) * MILLISECOND
+        retention = {"retention": command["retentionMs"] * MILLISECOND} if "retentionMs" in command else {}
+        retry_for = {"retry_for": retry_for_of(command)} if "retryFor" in command else {}
         positions = producer.positions_async if ASYNCIO else producer.positions
 
         def reply() -> Any:
@@ -452,23 +449,17 @@ class Driver:
                 lambda found: {"count": found[0].last_producer_sequence},
             ),
             "call": (
-                lambda: subscription.call(
-                    group,
-                    command["value"].encode(),
-                    id=command.get("sendId"),
-                    timeout=timeout,
-                    independent="independent" in command,
-                ),
+                lambda: subscription.call(group, command["value"].encode(), id=command.get("sendId"), timeout=timeout),
                 lambda value: {"reply": text_of(value)},
             ),
             "reply": (reply, lambda value: {"reply": text_of(value)}),
             "read": (lambda: self.read(command), nothing),
-            "createTopic": (lambda: topic.create(partitions=command["partitions"]), nothing),
+            "createTopic": (lambda: topic.create(partitions=command["partitions"], **retention), nothing),
             "listTopics": (admin.list_topics, lambda found: names(found.topics)),
             "describeTopic": (topic.describe, lambda found: {"count": found.partitions}),
             "deleteTopic": (topic.delete, nothing),
-            "createSubscription": (lambda: subscription.create(retry_for=retry_for_of(command)), nothing),
-            "alterSubscription": (lambda: subscription.alter(retry_for=retry_for_of(command)), nothing),
+            "createSubscription": (lambda: subscription.create(**retry_for), nothing),
+            "alterSubscription": (lambda: subscription.alter(**retry_for), nothing),
             "describeSubscription": (
                 lambda: subscription.describe(),
                 lambda found: retry_for_fields(found.subscription.retry_for),
@@ -483,20 +474,11 @@ class Driver:
                 lambda pages: names((one for page in pages for one in page.groups), "group"),
             ),
             "listWaiting": (lambda: collect(subscription.waiting_groups()), lambda found: names(found, "group")),
-            "listRetrying": (
-                lambda: collect(subscription.waiting_groups(kind=WaitKind.RETRYING)),
-                lambda found: names(found, "group"),
-            ),
             "explain": (
                 lambda: subscription.explain(group),
                 lambda one: {"state": one.state.name.lower(), "why": one.why},
             ),
-            "resolve": (
-                lambda: subscription.resolve(
-                    group, GroupResolution[command["resolution"].upper()], with_retrying="withRetrying" in command
-                ),
-                nothing,
-            ),
+            "resolve": (lambda: subscription.resolve(group, GroupResolution[command["resolution"].upper()]), nothing),
             "rewind": (lambda: subscription.rewind(group, command["sequence"]), lambda count: {"count": count}),
             "deleteGroup": (lambda: topic.delete_group(group), nothing),
             "state": (lambda: subscription.state(group), lambda state: {"state": text_of(state or b"")}),

@@ -15,6 +15,16 @@ const CLIENT_CODES = {
 };
 /** A call takes these as positional arguments, if they are its first fields. */
 const IDENTIFIERS = new Set(['topic', 'name', 'group', 'id']);
+/** The arguments that must not be empty. A call covers all only if the program leaves one out. */
+const NAMES = /\.(?:topic|name|group)$|^ListAuditEvents\.who$|^List\w+Groups\.cause$/;
+/** The lists give the messages without a group as the empty name, and programs pass that on. */
+const MAY_BE_EMPTY = 'ResolveGroup.group';
+/** These calls accept what exists with other settings. The client has the Declare calls instead. */
+const LEFT_OUT = /^Create(?:Topic|Subscription)(?:Response)?$/;
+/** Only the entities of TypeScript need this field. */
+const HIDDEN_FIELD = 'first_only';
+/** The protocol has this field off for the sake of earlier clients. */
+const ON_BY_DEFAULT = 'with_retrying';
 /** Types whose fields are also the keywords of `Topic.create` and `Subscription.create`. */
 const SETTINGS = { CreateTopicRequest: 'TopicSettings', CreateSubscriptionRequest: 'SubscriptionSettings' };
 const SCALARS = {
@@ -24,8 +34,14 @@ const SCALARS = {
   number: { type: 'int', zero: '0' },
 };
 
-/** @param {Model} model @returns {Record<string, string>} */
-export function pythonFiles(model) {
+/** @param {Model} whole @returns {Record<string, string>} */
+export function pythonFiles(whole) {
+  const isOffered = (/** @type {{ name: string }} */ { name }) => !LEFT_OUT.test(name);
+  const model = {
+    ...whole,
+    methods: whole.methods.filter(isOffered),
+    messages: whole.messages.filter(isOffered),
+  };
   const types = usedMessages(model);
   return {
     'src/seriatim/_error_codes.py': errorCodes(model.errors),
@@ -153,6 +169,7 @@ function callsOf({ methods, enums }) {
     'from collections.abc import Sequence',
     'from datetime import datetime, timedelta',
     '',
+    'from .._arguments import OMITTED, name_of',
     'from .._awaiting import awaitable',
     'from .._reader import Reader',
     'from .._time import Duration',
@@ -190,18 +207,24 @@ function callsOf({ methods, enums }) {
 
 /** @param {Method} method @param {Enum[]} enums */
 function methodOf({ service, name, comment, request, response, streams, repeatable }, enums) {
-  const { fields } = request;
-  const firstKeyword = fields.findIndex((field) => !IDENTIFIERS.has(field.name));
+  const fields = request.fields.filter((field) => field.name !== HIDDEN_FIELD);
+  const isName = (/** @type {Field} */ field) => {
+    const path = `${name}.${field.name}`;
+    return field.kind === 'string' && NAMES.test(path) && path !== MAY_BE_EMPTY;
+  };
+  const optional = (/** @type {Field} */ field) =>
+    isName(field) ? `${field.name}: str = OMITTED` : declared(field, enums, 'types.');
+  const firstKeyword = fields.findIndex((field) => !IDENTIFIERS.has(field.name) || field.kind === 'message');
   const positional = firstKeyword < 0 ? fields : fields.slice(0, firstKeyword);
   const firstOptional = positional.findIndex((field) => /\bempty:|^optional/i.test(field.comment));
   const isRequired = (/** @type {number} */ at) => firstOptional < 0 || at < firstOptional;
   const parameters = [
     'self',
     ...positional.map((field, at) =>
-      isRequired(at) ? `${field.name}: ${typeOf(field, '')}` : declared(field, enums, 'types.'),
+      isRequired(at) ? `${field.name}: ${typeOf(field, '')}` : optional(field),
     ),
     '*',
-    ...fields.slice(positional.length).map((field) => declared(field, enums, 'types.')),
+    ...fields.slice(positional.length).map(optional),
     'timeout: Duration = 30',
   ];
   const isEmpty = response.fields.length === 0;
@@ -210,13 +233,20 @@ function methodOf({ service, name, comment, request, response, streams, repeatab
   const invocation = [`"${service}"`, `"${name}"`, 'fields', ...(isEmpty ? [] : [result]), 'timeout'];
   if (!streams) invocation.push(`repeatable=${repeatable ? 'True' : 'False'}`);
   const documented = fields.filter((field) => field.comment !== '');
-  const entries = fields.map((field) => `"${field.name}": ${field.name}`);
+  const entries = fields.map((field) => {
+    const key = `"${field.name}"`;
+    return `${key}: ${isName(field) ? `name_of(${field.name}, ${key})` : field.name}`;
+  });
+  const about = (/** @type {Field} */ field) =>
+    isName(field)
+      ? field.comment.replace(/\bEmpty:/, 'Omitted:').replace(/\bempty:/, 'omitted:')
+      : commentOf(field);
   return [
     ...bracketed(`def ${snakeCase(name)}(`, parameters, `) -> ${streams ? `Reader[${result}]` : result}:`, 1),
     ...docstring(
       comment,
       2,
-      documented.map((field) => `${field.name}: ${commentOf(field)}`),
+      documented.map((field) => `${field.name}: ${about(field)}`),
     ),
     ...bracketed('fields: dict[str, object] = {', entries, '}', 2, true),
     ...bracketed(`${isEmpty ? '' : 'return '}self._invoker.${invoker}(`, invocation, ')', 2),
@@ -244,7 +274,7 @@ function declared(field, enums, prefix) {
     return `${name}: ${type} = ${type}.${enums.find((one) => one.name === field.type)?.values[0]?.name}`;
   if (kind === 'duration' || kind === 'instant' || kind === 'message')
     return `${name}: ${type} | None = None`;
-  return `${name}: ${type} = ${SCALARS[kind].zero}`;
+  return `${name}: ${type} = ${name === ON_BY_DEFAULT ? 'True' : SCALARS[kind].zero}`;
 }
 
 /** Puts a comment on milliseconds into the terms of Python's types. @param {Field} field */

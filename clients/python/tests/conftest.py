@@ -112,6 +112,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         self.before, self.after, self.refused = [], [], {}
         self.connections_max, self.connections = 1_000, set()
         self.states = {}  # By group: bytes, or a code that refuses the read.
+        self.report = {"created": True}  # For the Declare calls.
         self.greeting = {}  # The metadata of the last GetCapabilities.
         self.feature_level, self.first_of_id = 8, {}
         self.verdicts = []  # The responses to the next shared runs.
@@ -152,9 +153,17 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         partitions = self.partition_counts.pop(0) if self.partition_counts else 1
         return api.DescribeTopicResponse(topic={"name": request.name, "partitions": partitions})
 
-    def CreateTopic(self, request, context):
-        self.before.pop(0)(context)
-        return api.CreateTopicResponse(topic={"name": request.name, "partitions": request.partitions})
+    def DeclareTopic(self, request, context):
+        return api.DeclareTopicResponse(report=self._declare(request, context))
+
+    def DeclareSubscription(self, request, context):
+        return subscription_pb2.DeclareSubscriptionResponse(report=self._declare(request, context))
+
+    def _declare(self, request, context):
+        self.asked.put(request)
+        if self.before:
+            self.before.pop(0)(context)
+        return self.report
 
     def InitProducer(self, request, context):
         return api.InitProducerResponse(

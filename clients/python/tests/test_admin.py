@@ -11,10 +11,11 @@ from seriatim._awaiting import in_thread
 from seriatim._threads import ThreadPool
 from seriatim.admin import (
     AlterTopicResponse,
-    CreateTopicResponse,
     ExplainGroupResponse,
     ListWaitingGroupsResponse,
+    PoisonPolicy,
     SubscriptionInfo,
+    SubscriptionStart,
     TopicInfo,
     TopicSetting,
 )
@@ -86,10 +87,36 @@ def test_a_duration_is_no_instant(client):
         client.topic("t").create(retention=datetime(2030, 1, 1, tzinfo=UTC))
 
 
-def test_create_passes_the_hint_on(client, monkeypatch):
-    monkeypatch.setattr(client.admin, "create_topic", lambda _: CreateTopicResponse(topic=TopicInfo(), hint="differs"))
-    with pytest.warns(UserWarning, match="differs"):
-        client.topic("t").create()
+@pytest.mark.parametrize("method", ["create", "ensure"])
+def test_a_declaration_names_the_given_settings_also_if_they_are_0(node, client, method):
+    getattr(client.topic("t"), method)(retention=None, partitions=2)
+    getattr(client.topic("t").subscription("s", state=int), method)(start_offset=0, poison_policy=PoisonPolicy.PARK)
+    topic, subscription = node.asked.queue
+    assert (topic.named, topic.topic.name, topic.topic.partitions) == (["retention_ms", "partitions"], "t", 2)
+    assert sorted(subscription.named) == ["poison_policy", "start", "start_offset", "steps"]
+    assert (subscription.subscription.start, subscription.subscription.steps) == (SubscriptionStart.OFFSET, True)
+    assert topic.ensure == subscription.ensure == (method == "ensure")
+
+
+@pytest.mark.parametrize(
+    ("field", "texts", "values"),
+    [
+        ("retry_for_ms", ("0", "forever"), (None, FOREVER)),
+        ("lease_ms", ("1500ms", "3d"), (timedelta(seconds=1.5), timedelta(days=3))),
+        ("poison_policy", ("skip", "park"), (PoisonPolicy.SKIP, PoisonPolicy.PARK)),
+        ("emits_to", ("", "mail,audit"), ([], ["mail", "audit"])),
+        ("retain_unread", ("false", "true"), (False, True)),
+        ("max_deliveries", ("5", "7"), (5, 7)),
+        ("dead_letter_topic", ("", "true"), ("", "true")),
+    ],
+)
+def test_a_report_has_what_alter_takes(node, client, field, texts, values):
+    node.report = {"kept": [{"setting": field, "found": texts[0], "wanted": texts[1]}]}
+    subscription = client.topic("t").subscription("s")
+    [kept] = subscription.create().kept
+    assert repr((kept.found, kept.wanted)) == repr(values)
+    with pytest.raises(SeriatimError, match="UNSUPPORTED"):  # The request has reached the fake node.
+        subscription.alter(**{kept.setting: kept.wanted})
 
 
 @pytest.mark.parametrize("limit", [FOREVER, timedelta.max])
@@ -99,14 +126,14 @@ def test_forever_goes_to_the_node_and_back(limit):
     assert from_wire(SubscriptionInfo, subscription_pb2.SubscriptionInfo(**fields)).retry_for == FOREVER
 
 
-def test_includes_retrying_groups_only_on_request(client, monkeypatch):
+def test_includes_retrying_groups_by_default(client, monkeypatch):
     asked, page, subscription = [], ListWaitingGroupsResponse(), client.topic("t").subscription("s")
     for call in ("list_waiting_groups", "resolve_group"):
         monkeypatch.setattr(client.admin, call, lambda *_, with_retrying, **__: asked.append(with_retrying) or page)
-    for options in ({}, {"with_retrying": True}):
+    for options in ({}, {"with_retrying": False}):
         list(subscription.waiting_groups(**options))
         subscription.replace("g", b"v", **options)
-    assert asked == [False, False, True, True]
+    assert asked == [True, True, False, False]
 
 
 @pytest.mark.parametrize("waits_for_the_task", [True, False])

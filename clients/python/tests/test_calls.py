@@ -94,14 +94,16 @@ def test_stores_nothing_if_no_reply_can_come_and_halts_nothing(node, client, led
     assert client.topic("t").send("g", b"a").sequence == 1
 
 
-def test_a_call_keeps_its_place_among_sends(node):
+def test_a_call_that_is_not_independent_keeps_its_place_among_sends(node):
     node.feature_level = 9
     node.scripts.put([answer(reply=b"ok")])
 
     async def main():
         async with AsyncClient(node.address) as client, asyncio.timeout(WAIT):
             topic = client.topic("t")
-            await asyncio.gather(topic.send("g", b"a"), topic.subscription("s").call("g", b"b"), topic.send("g", b"c"))
+            await asyncio.gather(
+                topic.send("g", b"a"), topic.subscription("s").call("g", b"b", independent=False), topic.send("g", b"c")
+            )
 
     asyncio.run(main())
     assert node.stored["g"] == [b"a", b"b", b"c"]
@@ -141,11 +143,11 @@ def test_a_send_and_a_wait_ask_the_supplier_again(node):
         assert client.topic("t").subscription("s").call("g", b"a") == b"7"
 
 
-def test_an_independent_call_passes_a_halt(node, client, ledger):
+def test_a_call_passes_a_halt(node, client, ledger):
     with pytest.raises(SeriatimError, match="INVALID_MESSAGE"):
         client.topic("t").send("g", b"bad")
     node.scripts.put([answer(reply=b"7")])
-    assert ledger.call("g", 5, independent=True) == 7
+    assert ledger.call("g", 5) == 7
 
 
 def test_the_reason_is_in_no_text_of_the_error(node, ledger):
@@ -167,29 +169,37 @@ def test_no_reply_says_whether_the_step_was_committed(node, ledger, given):
     assert caught.value.step_outcome == (given if "committed" in given else "unknown")
 
 
-@pytest.mark.parametrize("is_async", [False, True])
-def test_only_a_call_from_a_running_step_warns_and_only_once(node, client, ledger, start, caplog, is_async):
-    contexts = []
+@pytest.mark.parametrize(("data", "reply"), [(b"7", 7), (b'{"refusal":"no money"}', None)])
+def test_a_refusal_is_an_error_with_the_reply(node, ledger, data, reply):
+    node.scripts.put([answer(reply=data, refused=True)])
+    with pytest.raises(CallError, match="REFUSED") as caught:
+        ledger.call("g", 5)
+    error = pickle.loads(pickle.dumps(caught.value))
+    assert (error.reply, error.reply_bytes, error.step_outcome, error.retryable) == (reply, data, "committed", False)
 
-    def call():
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_only_a_call_from_a_running_step_fails(node, client, ledger, start, is_async):
+    contexts = []
+    for _ in range(5):
         node.scripts.put([answer(reply=b"7")])
-        ledger.call("other", 5)
 
     def handle(task):
         contexts.append(contextvars.copy_context())
-        (contexts[-1] if task.group == "inside" else contextvars.Context()).run(call)
+        (contexts[-1] if task.group == "inside" else contextvars.Context()).run(ledger.call, "other", 5)
 
     async def handle_async(task):
         await asyncio.to_thread(handle, task)
 
-    def warnings_after(group, is_step):
+    def reason_of(group, is_step):
         stream.give(len(contexts) + 1, group, b"1", can_park=is_step)
-        assert not stream.result().reason
-        contexts[-1].run(call)
-        return caplog.text.count("use step.emit")
+        reason = stream.result().reason
+        assert contexts[-1].run(ledger.call, "later", 5) == 7
+        return reason
 
     worker = Worker(client, "t", "s", handle_async if is_async else handle)
     start(lambda: asyncio.run(worker.run_async()) if is_async else worker.run())
     stream = node.stream()
-    assert (warnings_after("inside", False), warnings_after("elsewhere", True)) == (0, 0)
-    assert (warnings_after("inside", True), warnings_after("inside", True)) == (1, 1)
+    assert (reason_of("inside", False), reason_of("elsewhere", True)) == ("", "")
+    assert "use step.emit" in reason_of("inside", True)
+    assert len(node.stored["other"]) == 2

@@ -71,7 +71,7 @@ def test_a_worker_takes_a_new_token_when_its_stream_is_revoked(node):
 
 
 def test_no_text_of_a_client_shows_its_token(client):
-    with client.connect() as lent:
+    with client._link.connect() as lent:
         parts = (client, lent, Worker(client, "t", "s", print), client.topic("t").subscription("s"))
         assert "secret" not in repr(parts)
 

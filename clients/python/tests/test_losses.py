@@ -222,32 +222,12 @@ def test_a_producer_that_is_made_while_its_client_closes_takes_no_send(node):
     asyncio.run(main())
 
 
-@pytest.mark.parametrize("reader", ["callback", "queue", "waiter", "nobody, but a conflict"])
-def test_close_is_silent_about_what_a_released_program_has_got(node, client, reader):
-    producer = Producer(client)
-    node.refused["g"] = "SEQUENCE_CONFLICT" if "conflict" in reader else "TOO_MANY_GROUPS"
-    with producer._pipeline._lock:
-        future = producer.submit("t", "g", "a")
-        if reader == "callback":
-            future.add_done_callback(lambda future: future.exception())
-        if reader == "queue":
-            future.add_done_callback([].append)
-        future._has_waiter = reader == "waiter"  # Its thread has not woken yet.
-        closed = producer._pipeline.flush(closes=True)
-    closed.ended.result(WAIT)
-    assert producer._pipeline.tell(closed) == []
-
-
-def test_close_on_the_loop_is_silent_about_a_send_that_a_task_awaits(node, client):
-    async def main():
-        producer = Producer(client)
-        with producer._pipeline._lock:
-            results = asyncio.gather(producer.send_async("t", "g", "a"), return_exceptions=True)
+@pytest.mark.parametrize("code", ["TOO_MANY_GROUPS", "SEQUENCE_CONFLICT"])
+def test_close_reports_an_unread_failure_of_submit_that_has_a_callback(node, client, code):
+    producer, node.refused["g"] = Producer(client), code
+    producer.submit("t", "g", "a").add_done_callback([].append)
+    with pytest.raises(SendsLostError, match=code):
         producer.close()
-        return await results
-
-    node.refused["g"] = "TOO_MANY_GROUPS"
-    assert asyncio.run(main())[0].code == "TOO_MANY_GROUPS"
 
 
 @pytest.mark.parametrize("parameters", ["number, frame", "*_"])
@@ -304,7 +284,7 @@ def test_an_ordinary_call_of_a_signal_handler_raises_the_loss(node, client):
 
 @pytest.mark.parametrize("end", ["flush_async", "close_async"])
 @pytest.mark.parametrize("use", ["callback", "late callback", "removed callback", "cancel"])
-def test_an_unread_failure_of_send_async_reaches_flush_and_reaches_close_if_dropped(node, client, use, end):
+def test_an_unread_failure_of_send_async_reaches_flush_and_close(node, client, use, end):
     async def main():
         producer = Producer(client)
         future = producer.send_async("t", "g", "a")
@@ -324,7 +304,7 @@ def test_an_unread_failure_of_send_async_reaches_flush_and_reaches_close_if_drop
         return 0
 
     node.refused["g"] = "TOO_MANY_GROUPS"
-    assert asyncio.run(main()) == (1 if end == "flush_async" or use == "removed callback" else 0)
+    assert asyncio.run(main()) == 1
 
 
 def test_a_callback_of_send_async_has_the_context_of_the_code_that_adds_it(node, client):

@@ -35,7 +35,7 @@ def test_clients_begin_at_different_endpoints(node, monkeypatch):
     monkeypatch.undo()
     monkeypatch.setattr(link, "chance", SimpleNamespace(randrange=lambda count: count - 1))
     last = node.address.replace("127.0.0.1", "localhost")
-    with Client([node.address, last]) as client, client.connect() as lent:
+    with Client([node.address, last]) as client, client._link.connect() as lent:
         assert lent.endpoint == last
 
 

@@ -249,9 +249,9 @@ def test_a_cancelled_wait_lets_no_send_pass_the_other_failures(node, client):
 
 def test_other_calls_retry_and_remember_an_unknown_outcome(node, client):
     node.before += [lose, lambda _: None, lose, lambda context: refuse(context, "TOPIC_EXISTS")]
-    assert client.create_topic("t", partitions=2).topic.partitions == 2
+    assert client.topic("t").create(partitions=2).created
     with pytest.raises(SeriatimError, match="TOPIC_EXISTS") as caught:
-        client.create_topic("t")
+        client.topic("t").create()
     assert caught.value.unknown
 
 
@@ -283,12 +283,12 @@ def test_a_short_limit_fails_no_send_behind_a_run_that_timed_out(node, client):
     assert later.result(WAIT)[0].sequence == 2
 
 
-@pytest.mark.parametrize(("call", "longer"), [("send", 21), ("large send", 26), ("create_topic", 21)])
+@pytest.mark.parametrize(("call", "longer"), [("send", 21), ("large send", 26), ("create", 21)])
 def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypatch, call, longer):
     timeouts, original = [], grpc._channel._UnaryUnaryMultiCallable.__call__
 
     def record(method, request, timeout, *rest):
-        if type(request).__name__ in ("OrderedProduceRequest", "CreateTopicRequest"):
+        if type(request).__name__ in ("OrderedProduceRequest", "DeclareTopicRequest"):
             timeouts.append(timeout)
         return original(method, request, timeout, *rest)
 
@@ -296,8 +296,8 @@ def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypat
     for module in (link, exchange):
         monkeypatch.setattr(module, "ATTEMPT_SECONDS_MIN", 20)
     node.before += [lose, lambda context: context.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "slow"), lose, id]
-    if call == "create_topic":
-        client.create_topic("t")
+    if call == "create":
+        client.topic("t").create()
     else:
         Producer(client).send("t", "g", "a" if call == "send" else "a" * 320 * 1024)
     assert timeouts == [20, 20, longer, longer]
@@ -408,7 +408,7 @@ setattr(owner, name, interrupted)
     [
         ("producer._pipeline._groups, 'add'", "producer.submit('t', 'g', 'b')"),
         ("future._condition, 'wait'", "future.result()"),
-        ("seriatim._transport.link, 'require'", "client.create_topic('t')"),
+        ("seriatim._transport.link, 'require'", "client.admin.list_topics()"),
     ],
 )
 def test_a_signal_handler_can_close_and_the_exit_waits(node, program, place, call):

@@ -15,7 +15,6 @@ from conftest import WAIT, Held, failure, lose, refuse
 from seriatim import AsyncClient, Position, Producer, SendsLostError, SeriatimError, Timer, Worker, _awaiting
 from seriatim._codecs import codec_for
 from seriatim._sending.futures import ThreadFuture
-from seriatim._topic import _read_of
 from seriatim._transport import link
 from seriatim._working import dispatcher
 from seriatim.v1 import work_pb2 as api
@@ -221,8 +220,10 @@ def test_refuses_a_duration_whose_unit_is_probably_wrong(client, call):
         call(client.topic("t"))
 
 
-def test_a_read_takes_the_text_of_a_position():
-    assert _read_of("t", "g", {"after": "1:17"}, follows=False).after == Position(1, 17)
+def test_a_read_takes_the_text_of_a_position(node, client):
+    node.scripts.put([])
+    assert list(client.topic("t").read("g", after=str(Position(1, 17)))) == []
+    assert node.asked.get().position == "1:17"
     with pytest.raises(ValueError, match="a position looks like"):
         Position.parse("junk")
 

@@ -95,7 +95,10 @@ def test_a_verdict_ends_a_late_call_but_no_stream_of_the_program(node, monkeypat
     monkeypatch.setattr("seriatim._sending.exchange.ATTEMPT_SECONDS_MIN", 2 * WAIT)
     requests = queue.Queue()
     requests.put(work_pb2.WorkRequest(open={}))
-    with Client([node.address, node.address.replace("127.0.0.1", "localhost")]) as client, client.connect() as lent:
+    with (
+        Client([node.address, node.address.replace("127.0.0.1", "localhost")]) as client,
+        client._link.connect() as lent,
+    ):
         responses = work_pb2_grpc.WorkersStub(lent.channel).Work(iter(requests.get, None), metadata=lent.metadata)
         stream, (arrived, release) = node.stream(), node.hold()
         monkeypatch.setattr(SilenceCheck, "compare", lambda *_: arrived.wait(WAIT))

@@ -3,7 +3,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from seriatim import Postpone, SeriatimError, Step, WorkerState
+from seriatim import SeriatimError, Step, WorkerState
 from seriatim.v1 import work_pb2 as api
 from seriatim.v1.message_pb2 import Effects
 
@@ -84,16 +84,13 @@ def test_a_passing_error_of_a_codec_is_an_ordinary_failure(node, client, start):
     assert worker.status.state == WorkerState.STOPPED
 
 
-def test_postpones_a_whole_step_if_the_node_can_and_otherwise_warns_once(node, client, start, caplog):
-    def handle(_step):
-        raise ExceptionGroup("", [Postpone(1, whole=True), Postpone(2)])
-
-    start(client.topic("t").subscription("s", state=bytes).worker(handle, messages_per_task=2).run)
-    stream, seen = node.stream(), []
-    for number, (can, count) in enumerate([(True, 2), (False, 1), (False, 2), (False, 2)], 1):
-        stream.give(number, "g", *[b"a"] * count, can_park=True, can_postpone_whole=can)
-        seen.append((stream.result().postpones_whole, caplog.text.count("`whole`")))
-    assert seen == [(True, 0), (False, 0), (False, 1), (False, 1)]
+def test_a_step_can_mark_its_reply_as_a_refusal(node, client, start):
+    steps = client.topic("t").subscription("s", state=bytes)
+    start(steps.worker(lambda step: step.reply(b"", refused=step.group == "no")).run)
+    stream = node.stream()
+    for number, group in enumerate(["yes", "no"], 1):
+        stream.give(number, group, b"a", can_park=True, can_reply=True)
+        assert [reply.refused for reply in stream.result().effects.replies] == [group == "no"]
 
 
 @pytest.mark.parametrize(

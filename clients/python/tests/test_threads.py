@@ -43,25 +43,3 @@ if os.fork() == 0:
 sys.exit(os.wait()[1] != 0)
 """)
     assert child.wait(WAIT) == 0
-
-
-def test_a_fork_warns_once_with_an_open_client_and_an_old_grpcio(node, program):
-    child = program(f"""
-import grpc, logging, os
-logging.basicConfig(stream=sys.stdout)
-def fork(version):
-    grpc.__version__ = version
-    if os.fork() == 0:
-        os._exit(0)
-    os.wait()
-fork("1.80.0rc1")
-fork("1.100.0")
-client.close()
-fork("1.62.3")
-with Client({node.address!r}):
-    fork("1.78.0")
-    fork("1.78.0")
-""")
-    [warning] = child.communicate(timeout=WAIT)[0].splitlines()
-    assert b"grpcio 1.78.0 can then hang or crash; install grpcio 1.80" in warning
-    assert child.returncode == 0

@@ -15,7 +15,13 @@ from seriatim import Postpone, Producer, Reject, SeriatimError, Worker
 from seriatim._transport import link
 from seriatim._working import session
 from seriatim.v1.message_pb2 import Effects
-from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
+from seriatim.v1.work_pb2 import (
+    TASK_OUTCOME_DONE,
+    TASK_OUTCOME_FAILED,
+    TASK_OUTCOME_POSTPONED,
+    TASK_OUTCOME_REJECTED,
+    WorkResponse,
+)
 
 
 def test_reports_how_each_handler_ended(node, client, start):
@@ -56,21 +62,37 @@ def test_postpones_for_a_millisecond_to_a_day_and_fails_without_a_number(node, c
     assert (results[0].done_messages, results[3].outcome) == (1, TASK_OUTCOME_FAILED)
 
 
-def test_keeps_failures_if_the_node_can_and_otherwise_warns_once(node, client, start, caplog):
-    keeps = Postpone(1, keep_failures=True)
-    errors = {"keeps": keeps, "plain": Postpone(1), "both": ExceptionGroup("", [keeps, Postpone(2)])}
+def test_a_postponement_keeps_failures_and_is_whole_by_default(node, client, start):
+    off = Postpone(2, keep_failures=False, whole=False)
+    errors = {"plain": Postpone(1), "off": off, "both": ExceptionGroup("", [Postpone(1), off])}
 
     def handle(task):
         raise errors[task.group]
 
     start(Worker(client, "t", "s", handle).run)
     stream, results = node.stream(), []
-    for number, group in enumerate([*errors, *errors], 1):
-        stream.give(number, group, b"a", can_keep_failures=number <= len(errors))
-        results.append(stream.result())
-    assert [one.postpone_ms for one in results] == [1000, 1000, 2000] * 2
-    assert [one.keeps_failures for one in results] == [True, False, True, False, False, False]
-    assert caplog.text.count("can't keep failures") == 1
+    for number, group in enumerate(errors, 1):
+        stream.give(number, group, b"a")
+        result = stream.result()
+        results.append((result.postpone_ms, result.keeps_failures, result.postpones_whole))
+    assert results == [(1000, True, True), (2000, False, False), (2000, True, True)]
+
+
+def test_escapes_users_text_in_the_log(node, client, start, caplog):
+    text = "\x1b[2J\r\x9b\u202e\nERROR forged"
+
+    def handle(_task):
+        raise RuntimeError(text) from ValueError(text)
+
+    ended = start(Worker(client, "t", text, handle).run)
+    stream = node.stream()
+    stream.give(1, text, b"a")
+    stream.result()
+    stream.end("UNKNOWN_SUBSCRIPTION")
+    assert ended.exception(WAIT)
+    lines = caplog.text.split("\n")
+    assert all(line.isprintable() and not line.startswith("ERROR forged") for line in lines)
+    assert r"  RuntimeError: \x1b[2J\r\x9b\u202e" in lines
 
 
 @pytest.mark.parametrize("is_async", [False, True])
@@ -376,16 +398,27 @@ def test_a_program_that_forgets_to_close_sends_all_and_logs_failures(node, progr
     assert b"TOO_MANY_GROUPS" in child.stderr.read()
 
 
-@pytest.mark.parametrize(("is_async", "returned"), [(False, Postpone(1)), (True, Reject("never"))])
-def test_warns_once_of_a_returned_signal(node, client, start, caplog, is_async, returned):
+@pytest.mark.parametrize("form", ["plain", "async", "future"])
+@pytest.mark.parametrize(
+    ("returned", "outcome"),
+    [
+        (Postpone(1), TASK_OUTCOME_POSTPONED),
+        (Reject("never"), TASK_OUTCOME_REJECTED),
+        (Reject, TASK_OUTCOME_REJECTED),
+        (ValueError("why"), TASK_OUTCOME_FAILED),
+    ],
+)
+def test_a_returned_exception_counts_as_raised(node, client, start, form, returned, outcome):
     def handle(task):
         task.effects = Effects(state=b"done")
-        return asyncio.sleep(0, returned) if is_async else returned
+        return asyncio.sleep(0, returned) if form == "future" else returned
 
-    worker = Worker(client, "t", "s", handle)
-    start(lambda: asyncio.run(worker.run_async()) if is_async else worker.run())
+    async def handle_async(task):
+        return handle(task)
+
+    worker = Worker(client, "t", "s", handle_async if form == "async" else handle)
+    start(lambda: worker.run() if form == "plain" else asyncio.run(worker.run_async()))
     stream = node.stream()
-    for number in (1, 2):
-        stream.give(number, "g", b"a")
-        assert stream.result().outcome == TASK_OUTCOME_DONE
-    assert caplog.text.count("raise it instead") == 1
+    stream.give(1, "g", b"a")
+    result = stream.result()
+    assert (result.outcome, result.effects) == (outcome, Effects())

@@ -71,8 +71,7 @@ class Handler(BaseHTTPRequestHandler):
         if not (key := self.headers["Idempotency-Key"]):
             return self.answer(HTTPStatus.BAD_REQUEST, why="The header Idempotency-Key is missing.")
         # A repeat with the same id stores nothing, and gets the first reply.
-        # With `independent`, a bad request fails alone.
-        reply = self.shop.checkout.call(group, request, id=key, independent=True, timeout=10)
+        reply = self.shop.checkout.call(group, request, id=key, timeout=10)
         return self.answer(HTTPStatus.OK if isinstance(reply, Accepted) else HTTPStatus.CONFLICT, **asdict(reply))
 
     def read_body(self) -> bytes | None:

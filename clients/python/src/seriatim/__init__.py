@@ -8,6 +8,7 @@ from ._async_subscription import AsyncSubscription
 from ._async_topic import AsyncTopic
 from ._client import Client
 from ._codecs import Codec, JsonCodec, PydanticCodec
+from ._declaration import Declaration, Difference
 from ._error_codes import ErrorCode
 from ._errors import CallError, InvalidArgumentError, Postpone, Reject, SendsLostError, SeriatimError
 from ._producer import Producer
@@ -34,7 +35,9 @@ __all__ = [
     "CancelTimer",
     "Client",
     "Codec",
+    "Declaration",
     "Delivery",
+    "Difference",
     "ErrorCode",
     "FiredTimer",
     "GroupPosition",

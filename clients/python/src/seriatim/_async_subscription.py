@@ -30,6 +30,7 @@ class AsyncSubscription(Generic[V, S, R]):
         return f"AsyncSubscription({self.topic!r}, {self.name!r})"
 
     create = awaitable(Subscription.create)
+    ensure = awaitable(Subscription.ensure)
     describe = awaitable(Subscription.describe)
     alter = awaitable(Subscription.alter)
     delete = awaitable(Subscription.delete)
@@ -47,7 +48,7 @@ class AsyncSubscription(Generic[V, S, R]):
         """Sends a message, and returns the reply of its step. Cancelling ends only the wait.
 
         Raises:
-            CallError: The message is stored, but there is no reply.
+            CallError: The message is stored, but there is no reply, or the step has refused it.
             SeriatimError: The send has failed. If its outcome is unknown, repeat it with its id.
         """
         reply: R = await self._blocking._caller.call_async(group, value, options)
@@ -76,12 +77,9 @@ class AsyncSubscription(Generic[V, S, R]):
         await in_thread(self._pool, lambda: blocking.set_state(group, state, head_sequence=head_sequence, **audit))
 
     def waiting_groups(
-        self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = False
+        self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = True
     ) -> AsyncIterator[WaitingGroup]:
-        """Lists the groups that are parked, paused, postponed or blocked, sorted by name.
-
-        `with_retrying` adds the retrying groups, and the kind RETRYING gives only those.
-        """
+        """Lists the groups that are parked, paused, postponed, blocked or retrying, by name."""
         return items_of(self._pool, self._blocking._waiting_pages(kind, prefix, with_retrying))
 
     async def replace(
@@ -91,10 +89,10 @@ class AsyncSubscription(Generic[V, S, R]):
         *,
         headers: Mapping[str, str] | None = None,
         head_sequence: int = 0,
-        with_retrying: bool = False,
+        with_retrying: bool = True,
         **audit: Unpack[Audit],
     ) -> ResolveGroupResponse:
-        """Lets a parked group go on with `value` in place of its failed message. See `resolve`."""
+        """Lets a group go on with `value` in place of its failed message. See `resolve`."""
         replace = self._blocking.replace
         return await in_thread(
             self._pool,

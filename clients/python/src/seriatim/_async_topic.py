@@ -4,16 +4,18 @@ import asyncio
 from collections.abc import Sequence
 from typing import Any, Generic, TypeVar, Unpack, overload
 
+from ._arguments import OMITTED
 from ._async_subscription import AsyncSubscription
 from ._awaiting import awaitable
 from ._codecs import Codec
 from ._read_event import ReadEvent
 from ._reader import AsyncReader
+from ._reading.read import ReadStart
 from ._receipt import Receipt
 from ._record import Record
 from ._sending.futures import LoopFuture
 from ._timers import Timer
-from ._topic import ReadStart, SendOptions, Topic
+from ._topic import SendOptions, Topic
 from .admin._invoker import streaming
 
 V = TypeVar("V")
@@ -38,6 +40,7 @@ class AsyncTopic(Generic[V]):
         return f"AsyncTopic({self.name!r})"
 
     create = awaitable(Topic.create)
+    ensure = awaitable(Topic.ensure)
     describe = awaitable(Topic.describe)
     alter = awaitable(Topic.alter)
     delete = awaitable(Topic.delete)
@@ -89,23 +92,23 @@ class AsyncTopic(Generic[V]):
         cancelled: bool | None = await self._producer._send_async(cancel)
         return cancelled
 
-    def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
+    def read(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
         """Gives the stored messages of a group, or of all partitions, up to the present end.
 
-        Without a group, only the messages of each partition keep their order. See `Topic.read`.
+        `Topic.read` has the rules.
         """
         return self._blocking.read(group, **start)._for_asyncio()
 
-    def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
+    def follow(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
         """Like `read`, but waits for new messages until you close it. It outlasts any outage."""
         return self._blocking.follow(group, **start)._for_asyncio()
 
-    def read_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[ReadEvent[V]]:
-        """Like `read`, and also reports positions, gaps and resets."""
+    def read_events(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> AsyncReader[ReadEvent[V]]:
+        """Like `read`, but gives gaps and resets as events, and also positions."""
         return self._blocking.read_events(group, **start)._for_asyncio()
 
-    def follow_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[ReadEvent[V]]:
-        """Like `follow`, and also reports positions, gaps and resets. See `Topic.follow_events`."""
+    def follow_events(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> AsyncReader[ReadEvent[V]]:
+        """Like `follow`, but gives gaps and resets as events. See `Topic.follow_events`."""
         return self._blocking.follow_events(group, **start)._for_asyncio()
 
     @overload

@@ -10,7 +10,7 @@ from typing import Any, Literal, TypedDict
 
 from ._client import Client
 from ._codecs import encoded
-from ._errors import CallError, SeriatimError, log, require, unknown_option
+from ._errors import CallError, SeriatimError, require, unknown_option
 from ._producer import Producer
 from ._receipt import Receipt
 from ._replies import ReplyWaits, Wait
@@ -26,8 +26,8 @@ EXPLANATION_SECONDS = 0.25
 # The caller withdraws its send. The producer fails it this much later, with those behind it.
 WITHDRAWAL_SECONDS = 1
 CALL_IN_STEP = (
-    "a call from inside a step is not part of the step: each retry of the step calls again, and groups that call "
-    "each other wait until they time out; use step.emit to send the message with the step"
+    "a step can't make a call, because each attempt of the step would call again; "
+    "use step.emit to send the message with the step"
 )
 
 
@@ -41,7 +41,7 @@ class CallOptions(TypedDict, total=False):
     key: Value | None
     headers: Mapping[str, str] | None
     independent: bool
-    """No order with other pending sends: it fails alone, and ignores a halt. For servers."""
+    """False: the call keeps its place among the group's pending sends, and fails behind one."""
 
 
 class Caller:
@@ -91,16 +91,14 @@ class Caller:
         """Withdraws the send if the block ends before it, and puts the id on each error."""
         if not given.keys() <= CallOptions.__optional_keys__:
             raise unknown_option(given, CallOptions.__optional_keys__)
-        if is_in_step() and not self._client._has_warned_of_call_in_step:
-            self._client._has_warned_of_call_in_step = True
-            log.warning("%s/%s: %s", self._topic, self._subscription, CALL_IN_STEP)
+        require(not is_in_step(), CALL_IN_STEP)
         is_drawn = given.get("id") is None
         call_id = uuid.uuid4().hex if is_drawn else given["id"]
         options: Options = {
             "id": call_id,
             "key": given.get("key"),
             "headers": given.get("headers"),
-            "independent": given.get("independent", False),
+            "independent": given.get("independent", True),
         }
         send = self._producer._make(
             self._topic, group, [encoded(self._codecs.message, value)], options, stored, is_call=True
@@ -123,13 +121,13 @@ class Caller:
     def _reply(self, receipt: Receipt, deadline: float) -> Any:
         with self._waiting(receipt, deadline) as wait:
             data = wait.reply.result(deadline + EXPLANATION_SECONDS - time.monotonic())
-        return self._decode(data, receipt)
+        return self._decode(data, wait)
 
     async def _reply_async(self, receipt: Receipt, deadline: float) -> Any:
         with self._waiting(receipt, deadline) as wait:
             async with asyncio.timeout(deadline + EXPLANATION_SECONDS - time.monotonic()):
                 data = await asyncio.wrap_future(wait.reply)
-        return self._decode(data, receipt)
+        return self._decode(data, wait)
 
     @contextlib.contextmanager
     def _waiting(self, receipt: Receipt, deadline: float) -> Iterator[Wait]:
@@ -151,7 +149,14 @@ class Caller:
         finally:
             wait.reply.cancel()
 
-    def _decode(self, data: bytes, receipt: Receipt) -> Any:
+    def _decode(self, data: bytes, wait: Wait) -> Any:
+        receipt = wait.receipt
+        if wait.is_refusal:
+            refusal = CallError("REFUSED", "its step has refused it, and `reply` says why", receipt)
+            refusal.step_outcome, refusal.reply_bytes = "committed", data
+            with contextlib.suppress(Exception):  # A refusal can have another type than a reply.
+                refusal.reply = self._codecs.reply.decode(data)
+            raise refusal
         try:
             return self._codecs.reply.decode(data)
         except Exception as error:

@@ -5,15 +5,13 @@ import contextlib
 import re
 import threading
 import weakref
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self, TypeVar, overload
 
-import grpc
-
+from ._arguments import instance_of, list_of, name_of
 from ._closing import close_without_deadlock, keeping
 from ._codecs import Codec, codec_for
-from ._connection import Connection
 from ._errors import SendsLostError, require
 from ._producer import Producer, flush_all
 from ._replies import ReplyWaits
@@ -23,15 +21,10 @@ from ._transport.link import Link
 from ._transport.stream_watch import StreamWatch
 from .admin import Admin
 from .admin._invoker import Invoker
-from .v1 import broker_pb2, subscription_pb2
-from .v1.broker_pb2_grpc import BrokerStub
-from .v1.subscription_pb2_grpc import SubscriptionsStub
 
 if TYPE_CHECKING:
     from ._topic import Topic
 
-In = TypeVar("In")
-Out = TypeVar("Out")
 V = TypeVar("V")
 
 
@@ -61,15 +54,16 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         allow_plaintext_token: bool = False,
         tracing: Tracing | None = None,
     ):
-        addresses = [one.strip() for one in (endpoints.split(",") if isinstance(endpoints, str) else endpoints)]
+        given = endpoints.split(",") if isinstance(endpoints, str) else list_of(endpoints, "endpoints")
+        addresses = [instance_of(str, one, "endpoints").strip() for one in given]
         is_valid = addresses and all(re.fullmatch(r"[^/\s]+:\d+", one) for one in addresses)
         require(is_valid, f"give at least one endpoint, each as host:port, not {endpoints!r}")
+        require(tracing is None or hasattr(tracing, "start_send"), "`tracing` must be a tracer such as OpenTelemetry()")
         self._link = Link(addresses, Credentials(addresses, token, tls, certificate, allow_plaintext_token))
         self._watch = StreamWatch(self._link)
         self._tracing = tracing
         self._producers: weakref.WeakSet[Producer] = weakref.WeakSet()
         self._shared_producer: Producer | None = None
-        self._has_warned_of_call_in_step = False
         self._is_closing = False
         self._lock = threading.RLock()
         self._reply_waits: weakref.WeakValueDictionary[tuple[str, str], ReplyWaits] = weakref.WeakValueDictionary()
@@ -91,7 +85,9 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         """
         from ._topic import Topic  # It imports this module.
 
-        require(producer is None or producer._client is self, "`producer` belongs to another client")
+        name_of(name, "name", "INVALID_TOPIC_NAME")
+        is_ours = producer is None or instance_of(Producer, producer, "producer")._client is self
+        require(is_ours, "`producer` belongs to another client")
         return Topic(self, name, codec_for(codec), producer or self._producer())
 
     def flush(self) -> None:
@@ -115,31 +111,6 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
     async def __aexit__(self, _type: object = None, raised: object = None, _traceback: object = None) -> None:
         with keeping(raised):
             await asyncio.to_thread(self.close)
-
-    def create_topic(self, name: str, **settings: Any) -> broker_pb2.CreateTopicResponse:
-        """Deprecated: use `Topic.create`. `settings` are fields of CreateTopicRequest."""
-        request = broker_pb2.CreateTopicRequest(name=name, **settings)
-        return self.call(lambda channel: BrokerStub(channel).CreateTopic, request)
-
-    def create_subscription(
-        self, topic: str, name: str, **settings: Any
-    ) -> subscription_pb2.CreateSubscriptionResponse:
-        """Deprecated: use `Subscription.create`. `settings` are fields of its request."""
-        request = subscription_pb2.CreateSubscriptionRequest(topic=topic, name=name, **settings)
-        return self.call(lambda channel: SubscriptionsStub(channel).CreateSubscription, request)
-
-    def call(self, method: "Callable[[grpc.Channel], grpc.UnaryUnaryMultiCallable[In, Out]]", request: In) -> Out:
-        """Deprecated: use `admin`. Calls a generated stub, and retries even an unknown outcome."""
-        link = self._link
-        return link.retry(
-            lambda node, seconds: link.ask(node, method(node.channel), request, seconds), may_lack_method=False
-        )
-
-    @contextlib.contextmanager
-    def connect(self) -> Iterator[Connection]:
-        """Lends the connection for one attempt with a generated stub of `seriatim.v1`."""
-        with self._link.connect() as node:
-            yield node
 
     @property
     def _blocking(self) -> "Client":

@@ -8,7 +8,8 @@ import traceback
 from collections.abc import Callable, Iterator
 from types import FrameType
 
-from ._errors import SendsLostError, log
+from ._errors import SendsLostError
+from ._log import log
 from ._threads import start_thread
 
 CLOSE_SECONDS_MAX = 2  # In a signal handler or a callback.

@@ -170,8 +170,12 @@ class ErrorCode(StrEnum):
     """This server does not know the request."""
     INTERNAL = "INTERNAL"
     """A bug; the node's log has the details."""
-    HOLD_LOST = "HOLD_LOST"
-    """A deprecated name of `LEASE_LOST`; no node sends it."""
+    REFUSED = "REFUSED"
+    """The step has refused the call. Its reply says why."""
+    READ_RESET = "READ_RESET"
+    """The messages that a reader has are no longer the stored history, for example after a
+    deletion or a restore. Drop them, and read again from the oldest message.
+    """
     INVALID_ARGUMENT = "INVALID_ARGUMENT"
     """The arguments of a call are wrong."""
     CLOSED = "CLOSED"

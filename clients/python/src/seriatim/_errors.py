@@ -1,15 +1,13 @@
 """The errors of the package, and the signals that a handler raises."""
 
-import logging
+import math
 from collections.abc import Iterable, Mapping, Set as AbstractSet
 from dataclasses import dataclass, field
 from datetime import timedelta
-from typing import Literal
+from typing import Any, Literal
 
 from ._error_codes import RETRYABLE
 from ._receipt import Receipt
-
-log = logging.getLogger("seriatim")
 
 
 @dataclass(eq=False)
@@ -60,7 +58,7 @@ class SeriatimError(Exception):
 
 
 class CallError(SeriatimError):
-    """The message of a call is stored, but the caller has no reply.
+    """The message of a call is stored, but the caller has no reply, or a refusal.
 
     Don't send the message again under another id. Repeat the call with the same id, or give
     `receipt` to `wait_for_reply`.
@@ -73,6 +71,10 @@ class CallError(SeriatimError):
     """
     step_outcome: Literal["committed", "not-committed", "unknown"] = "unknown"
     """With NO_REPLY: whether the step of the message has taken effect."""
+    reply: Any = None
+    """With REFUSED: the step's reply. None if it does not fit the type of the replies."""
+    reply_bytes: bytes = b""
+    """With REFUSED: the step's reply, as it is stored."""
 
     def __init__(self, code: str, text: str, receipt: Receipt):
         super().__init__(code, f"message {receipt.sequence} of group {receipt.group!r} was stored: {text}", True)
@@ -108,7 +110,7 @@ class BadTypeError(InvalidArgumentError, TypeError):
 
 
 class Reject(Exception):
-    """A handler raises this if no further attempt can help. The poison policy applies at once.
+    """A handler raises or returns this if no attempt can help. The poison policy applies at once.
 
     Like `Postpone`, it also works as the cause in `raise ... from`, and in an `ExceptionGroup` that
     has no other errors.
@@ -121,28 +123,26 @@ class Park(Reject):
 
 @dataclass(eq=False, init=False)
 class Postpone(Exception):
-    """A handler raises this to delay its group, by at most a day. No failure counts.
+    """A handler raises or returns this to delay its group, by at most a day. No failure counts.
 
-    The broker also forgets the message's earlier failures, unless you set `keep_failures`. Set it
-    if the handler has not tried, for example behind a circuit breaker. A node of an earlier release
-    forgets them anyway, and the worker then warns once.
-
-    The messages of a step with several come again at once, one by one. With `whole`, they all wait,
-    and can come again in one step.
+    The message keeps its earlier failures, unless you pass `keep_failures=False`. The messages of a
+    step with several all wait. With `whole=False`, they come again at once, one by one.
     """
 
     seconds: float
     reason: str = ""
-    keep_failures = False  # As a field, it would shift the arguments of a derived dataclass.
-    whole = False
+    keep_failures: bool = field(default=True, kw_only=True, repr=False)
+    whole: bool = field(default=True, kw_only=True, repr=False)
 
-    def __init__(
-        self, seconds: float | timedelta, reason: str = "", *, keep_failures: bool = False, whole: bool = False
-    ):
+    def __init__(self, seconds: float | timedelta, reason: str = "", *, keep_failures: bool = True, whole: bool = True):
         self.seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else seconds
         self.reason = reason
         self.keep_failures = keep_failures
         self.whole = whole
+        is_number = isinstance(self.seconds, int | float) and not isinstance(self.seconds, bool)
+        require(is_number and not math.isnan(self.seconds), "a delay must be a timedelta or a number of seconds")
+        require(isinstance(reason, str), "`reason` must be a text")
+        require(type(keep_failures) is type(whole) is bool, "`keep_failures` and `whole` must be True or False")
 
 
 def require(condition: object, text: str, code: str = "INVALID_ARGUMENT") -> None:

@@ -3,16 +3,18 @@
 import asyncio
 import atexit
 import functools
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Self, Unpack
 
+from ._arguments import count_of, list_of, name_of, unreadable
 from ._awaiting import in_thread
 from ._closing import close_without_deadlock, keeping
 from ._connection import Connection
-from ._errors import InvalidArgumentError, SendsLostError, SeriatimError, log, require
+from ._errors import InvalidArgumentError, SendsLostError, SeriatimError, require
+from ._log import log
 from ._receipt import GroupPosition
-from ._sending.futures import LoopFuture, SendFuture, SubmittedLoopFuture, ThreadFuture
+from ._sending.futures import LoopFuture, SendFuture, ThreadFuture
 from ._sending.losses import Flush, current_owner, raise_if_any
 from ._sending.pipeline import DEFAULT_LIMITS, Pipeline
 from ._sending.producer_name import ProducerName
@@ -55,9 +57,12 @@ class Producer:
         send_timeout: Duration = 30,
         buffer_bytes_max: int = 64 << 20,
     ):
-        timeout = seconds_of(send_timeout)
+        timeout = seconds_of(send_timeout, "send_timeout")
         require(0 < timeout <= 86_400, "`send_timeout` must be above 0, and at most a day")
         require(name is None or is_name(name), "`name` must be 1 to 256 bytes of UTF-8", "INVALID_PRODUCER_NAME")
+        count_of(buffer_bytes_max, "buffer_bytes_max", 1)
+        if not hasattr(client, "_blocking"):
+            raise unreadable("client", "a Client or an AsyncClient", client)
         self._client = client._blocking
         self._link = self._client._link
         self._name = ProducerName(self._link, name) if name else None
@@ -104,7 +109,7 @@ class Producer:
 
         If a client's first call sends over 1 MiB, it blocks until a node has told its limits.
         """
-        future = SubmittedLoopFuture(loop=asyncio.get_running_loop())
+        future = LoopFuture(loop=asyncio.get_running_loop())
         self._add(self._make(topic, group, values, options, future), waits=False)
         return future
 
@@ -125,7 +130,8 @@ class Producer:
         name = self._name
         if name is None:
             raise InvalidArgumentError("INVALID_ARGUMENT", "only a producer with a `name` has positions")
-        require(not isinstance(groups, str), "`groups` must be a list of groups")
+        name_of(topic, "topic", "INVALID_TOPIC_NAME")
+        groups = list_of(groups, "groups")
         for group in groups:
             check_group(group)
         found: list[GroupPosition] = []
@@ -141,7 +147,8 @@ class Producer:
 
     def resume_group(self, topic: str, group: str) -> None:
         """Lets a halted group take sends again."""
-        self._pipeline.resume((topic, group))
+        check_group(group)
+        self._pipeline.resume((name_of(topic, "topic", "INVALID_TOPIC_NAME"), group))
 
     def flush(self) -> None:
         """Waits until each earlier send is stored or has failed.
@@ -158,11 +165,7 @@ class Producer:
         await flush_all_async([self])
 
     def close(self) -> None:
-        """Takes no more sends, and flushes. The program's exit calls it, and logs lost sends.
-
-        For `submit` and `send_async`, it does not report conflicts or failures that you have read.
-        It also leaves out futures that have a callback or are cancelled.
-        """
+        """Takes no more sends, and flushes. The program's exit calls it, and logs lost sends."""
         close_without_deadlock(lambda: flush_all([self], closes=True))
 
     async def close_async(self) -> None:
@@ -202,10 +205,12 @@ class Producer:
         try:
             if not (tracing and values):
                 return Send(topic, group, values, options, future)
-            own = options.get("headers") or {}
+            own = {} if options.get("headers") is None else options["headers"]
+            if not isinstance(own, Mapping):
+                raise unreadable("headers", "a dict", own)
             traced, end_span = tracing.start_send(topic, group, len(values), own)
             if timers := options.get("timers"):  # Each try reads them.
-                options = {**options, "timers": list(timers)}
+                options = {**options, "timers": list_of(timers, "timers")}
             for headers in (traced, {**parent_only(traced), **own}, own):
                 send = Send(topic, group, values, {**options, "headers": headers}, future)
                 if send.fits(self._link.limits or DEFAULT_LIMITS):

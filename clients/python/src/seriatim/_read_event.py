@@ -12,8 +12,7 @@ V = TypeVar("V")
 class ReadEvent(Generic[V]):
     """A message, a reset, a gap, or only a position.
 
-    The first event says where the read has begun, unless the node is of an earlier release. Such a
-    node reports no resets either.
+    The first event says where the read has begun.
     """
 
     position: str

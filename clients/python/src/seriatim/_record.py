@@ -54,7 +54,7 @@ class Record(_IdParts, Generic[V]):
     timestamp_ms: int = 0
     """The broker's time, since 1970-01-01 UTC."""
     removed_before: int = 0
-    """In a read of one group: how many messages just before this one are not stored any more."""
+    """In the first record of a group's read: how many earlier messages the read has passed over."""
 
     def _computed_id(self) -> str:
         origin = (self._topic, self.group, self.partition, self.route_epoch)

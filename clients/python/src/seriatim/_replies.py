@@ -36,6 +36,7 @@ class Wait:
     obstacle: str = "no node has answered"
     answer: api.CallAnswer | None = field(default=None, repr=False)  # Of the last refusal.
     was_denied: bool = False
+    is_refusal: bool = False  # The step has marked the reply.
 
     def end(self, result: bytes | SeriatimError) -> None:
         with contextlib.suppress(InvalidStateError):
@@ -147,6 +148,7 @@ def _take_answers(waits: list[Wait], responses: Iterable[api.AwaitRepliesRespons
             refusals.append(SeriatimError(answer.code, answer.message))
             _refuse(waits[place], refusals[-1], answer)
         else:
+            waits[place].is_refusal = answer.refused
             waits[place].end(answer.reply)
     return refusals
 

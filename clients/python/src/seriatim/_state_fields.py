@@ -5,9 +5,10 @@ from collections.abc import Callable
 from typing import Any
 
 from ._codecs import Codec, TypedJson
-from ._errors import log, require
+from ._errors import require
 from ._json.exact import read_exactly, write_exactly
 from ._json.unknown_fields import Unknown, find_unknown, put_back
+from ._log import log
 
 WARNING_PATHS_MAX = 10
 

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
+from ._arguments import count_of, flag_of, instance_of, unreadable
 from ._codecs import Codec, UnreadableStateError
 from ._errors import Park, Reject, require
 from ._json.unknown_fields import Unknown
@@ -89,7 +90,7 @@ class Delivery(Generic[V]):
 
     def mark_done(self, count: int = 1) -> None:
         """Counts the next messages as done, even if the handler raises later. Not for steps."""
-        self._task.done_messages += count
+        self._task.done_messages += count_of(count, "count")
 
 
 class Step(Delivery[V], Generic[V, S, R]):
@@ -151,6 +152,8 @@ class Step(Delivery[V], Generic[V, S, R]):
         headers: Mapping[str, str] | None = None,
     ) -> None:
         """Sends a message, once, to one of the topics in the subscription's `emits_to`."""
+        if not hasattr(topic, "codec"):
+            raise unreadable("topic", "a Topic or an AsyncTopic", topic)
         check_group(group)
         message = message_of(group, topic.codec.encode(value), key, headers)
         self._task.effects.emits.add(topic=topic.name, message=message)
@@ -173,7 +176,7 @@ class Step(Delivery[V], Generic[V, S, R]):
         """
         timer = Timer(name, value, after=after, at=at, key=key, headers=headers)
         change = change_of(timer, self._codecs.message.encode)
-        if shared:
+        if flag_of(shared, "shared"):
             change.shared = self._must_ask_to_share()
         self._task.effects.timers.append(change)
 
@@ -189,9 +192,12 @@ class Step(Delivery[V], Generic[V, S, R]):
         """Removes a timer, if the group has one of this name."""
         self._task.effects.timers.append(change_of(CancelTimer(name)))
 
-    def reply(self, value: R, *, to: Record[V] | None = None) -> None:
-        """Answers the caller, with up to 64 KiB. With several messages, give `to`."""
-        sequence = (to or self.message).sequence
+    def reply(self, value: R, *, to: Record[V] | None = None, refused: bool = False) -> None:
+        """Answers the caller, with up to 64 KiB. With several messages, give `to`.
+
+        With `refused`, the caller gets the error REFUSED, which carries the reply.
+        """
+        sequence = (self.message if to is None else instance_of(Record, to, "to")).sequence
         replies = self._task.effects.replies
         require(all(one.sequence != sequence for one in replies), "this message has a reply already")
-        replies.add(sequence=sequence, value=self._codecs.reply.encode(value))
+        replies.add(sequence=sequence, value=self._codecs.reply.encode(value), refused=flag_of(refused, "refused"))

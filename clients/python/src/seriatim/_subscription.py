@@ -1,27 +1,28 @@
 """A subscription with the types of its messages, states and replies."""
 
 import itertools
-import warnings
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Executor
 from typing import Any, Generic, TypedDict, TypeVar, Unpack
 
+from ._arguments import OMITTED
 from ._caller import Caller, CallOptions
 from ._client import Client
-from ._errors import InvalidArgumentError, SeriatimError
+from ._codecs import encoded
+from ._declaration import Declaration, declaration_of
+from ._errors import InvalidArgumentError, SeriatimError, require
 from ._producer import Producer
 from ._receipt import Receipt
 from ._step import Codecs, Step
 from ._task import Task
-from ._time import Duration, checked_seconds
-from ._wire import group_or_all
+from ._time import Duration
+from ._wire import message_of
 from ._worker import Worker, is_coroutine_function
 from .admin import (
     CreateSubscriptionRequest,
     DescribeSubscriptionResponse,
     ExplainGroupResponse,
     GroupResolution,
-    Header,
     Message,
     ResolveGroupResponse,
     StateChoice,
@@ -31,7 +32,7 @@ from .admin import (
     WaitingGroup,
     WaitKind,
 )
-from .admin._conversion import changed_fields, present
+from .admin._conversion import changed_fields, from_wire, present
 from .v1 import subscription_pb2
 
 V = TypeVar("V")
@@ -39,6 +40,7 @@ S = TypeVar("S")
 R = TypeVar("R")
 PAGE_GROUPS = 1000
 CORRECTION_READ_SECONDS_MAX = 1
+_SETTINGS = subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR
 
 
 class WorkerOptions(TypedDict, total=False):
@@ -73,18 +75,18 @@ class Subscription(Generic[V, S, R]):
     def __repr__(self) -> str:
         return f"Subscription({self.topic!r}, {self.name!r})"
 
-    def create(self, **settings: Unpack[SubscriptionSettings]) -> SubscriptionInfo:
-        """Creates the subscription unless it exists. With a state or a reply type, it has steps."""
-        _wire_names(settings)
-        settings.setdefault("steps", self._has_steps)
-        if settings.get("start_time"):
-            settings.setdefault("start", SubscriptionStart.TIME)
-        elif settings.get("start_offset"):
-            settings.setdefault("start", SubscriptionStart.OFFSET)
-        response = self._admin.create_subscription(self.topic, self.name, **settings)
-        if response.hint:
-            warnings.warn(f"{response.hint} (In Python: `Subscription.alter`.)", stacklevel=2)
-        return present(response.subscription)
+    def create(self, **settings: Unpack[SubscriptionSettings]) -> Declaration:
+        """Creates the subscription unless it exists. With a state or a reply type, it has steps.
+
+        One that exists only gets the topics of `emits_to` that it lacks. Raises SUBSCRIPTION_EXISTS
+        if it has another start or other `steps`, or a setting that puts data or results at risk.
+        The result has all other differences.
+        """
+        return self._declare(settings, ensure=False)
+
+    def ensure(self, **settings: Unpack[SubscriptionSettings]) -> Declaration:
+        """Creates the subscription, or changes those settings for which yours are safer."""
+        return self._declare(settings, ensure=True)
 
     def describe(self, *, top_groups: int = 0) -> DescribeSubscriptionResponse:
         """Gives the settings, the lag of each partition, and the groups that lag most."""
@@ -92,7 +94,7 @@ class Subscription(Generic[V, S, R]):
 
     def alter(self, **settings: Unpack[SubscriptionSettings]) -> SubscriptionInfo:
         """Changes the given settings. The start and `steps` can't be changed."""
-        changed = _wire_names(settings)
+        changed = list(changed_fields(_SETTINGS, settings))
         values = CreateSubscriptionRequest(topic=self.topic, name=self.name, **settings)
         return present(self._admin.alter_subscription(subscription=values, changed=changed).subscription)
 
@@ -118,7 +120,6 @@ class Subscription(Generic[V, S, R]):
             return await handle(task)
 
         wrapper = handle_async if is_coroutine_function(handler) else handle
-        checked_seconds(options.get("task_timeout") or 0, "task_timeout")
         worker = Worker(self._client, self.topic, self.name, wrapper, **options)
         worker._session.refuses_steps = not self._has_steps
         return worker
@@ -126,11 +127,11 @@ class Subscription(Generic[V, S, R]):
     def call(self, group: str, value: V, **options: Unpack[CallOptions]) -> R:
         """Sends a message, and returns the reply of its step.
 
-        In a server, give `independent=True`, so that one visitor's call can't fail those of the
-        others. Inside a step, use `Step.emit`: a call there logs a warning.
+        A call fails alone, and has no order with other pending sends. Inside a step, it raises
+        INVALID_ARGUMENT: use `Step.emit` there.
 
         Raises:
-            CallError: The message is stored, but there is no reply.
+            CallError: The message is stored, but there is no reply, or the step has refused it.
             SeriatimError: The send has failed. If its outcome is unknown, repeat it with its id.
         """
         reply: R = self._caller.call(group, value, options)
@@ -147,7 +148,10 @@ class Subscription(Generic[V, S, R]):
         return self._decode_state(group, data) if data else None
 
     def states(self, *, prefix: str = "") -> Iterator[tuple[str, S]]:
-        """Gives each group that has a state, with that state. The list is no snapshot."""
+        """Gives each group that has a state, with that state. The list is no snapshot.
+
+        If groups of the topic move meanwhile, it raises READ_RESET. Then begin again.
+        """
         for group, data, code in itertools.chain.from_iterable(self._state_pages(prefix)):
             yield group, self._decode_state(group, data, code)
 
@@ -168,12 +172,9 @@ class Subscription(Generic[V, S, R]):
             fields.warn_of_correction(dropped)
 
     def waiting_groups(
-        self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = False
+        self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = True
     ) -> Iterator[WaitingGroup]:
-        """Lists the groups that are parked, paused, postponed or blocked, sorted by name.
-
-        `with_retrying` adds the retrying groups, and the kind RETRYING gives only those.
-        """
+        """Lists the groups that are parked, paused, postponed, blocked or retrying, by name."""
         return itertools.chain.from_iterable(self._waiting_pages(kind, prefix, with_retrying))
 
     def explain(self, group: str) -> ExplainGroupResponse:
@@ -187,16 +188,16 @@ class Subscription(Generic[V, S, R]):
         *,
         head_sequence: int = 0,
         any_waiting: bool = False,
-        with_retrying: bool = False,
+        with_retrying: bool = True,
         **audit: Unpack[Audit],
     ) -> ResolveGroupResponse:
-        """Lets a parked group go on: with RETRY, SKIP or DISCARD.
+        """Lets a parked or retrying group go on: with RETRY, SKIP or DISCARD.
 
         Args:
             head_sequence: The message that you have looked at. Another head gives HEAD_CHANGED.
+                In a retrying group, all resolutions but RETRY need it.
             any_waiting: The group may also be paused, postponed or blocked.
-            with_retrying: The group may also be retrying. RETRY then ends its pause, and the other
-                resolutions need `head_sequence`.
+            with_retrying: False refuses a retrying group.
         """
         return self._admin.resolve_group(
             self.topic,
@@ -216,17 +217,17 @@ class Subscription(Generic[V, S, R]):
         *,
         headers: Mapping[str, str] | None = None,
         head_sequence: int = 0,
-        with_retrying: bool = False,
+        with_retrying: bool = True,
         **audit: Unpack[Audit],
     ) -> ResolveGroupResponse:
-        """Lets a parked group go on with `value` in place of its failed message. See `resolve`."""
-        pairs = [Header(name=name, value=text.encode()) for name, text in (headers or {}).items()]
+        """Lets a group go on with `value` in place of its failed message. See `resolve`."""
+        message = message_of("", encoded(self._codecs.message, value), None, headers)
         return self._admin.resolve_group(
             self.topic,
             self.name,
             group,
             resolution=GroupResolution.REPLACE,
-            replacement=Message(value=self._codecs.message.encode(value), headers=pairs),
+            replacement=from_wire(Message, message),
             head_sequence=head_sequence,
             with_retrying=with_retrying,
             **audit,
@@ -242,13 +243,27 @@ class Subscription(Generic[V, S, R]):
         found = self._admin.rewind_group(self.topic, self.name, group, sequence=sequence, state=state, **audit)
         return found.repeated_messages
 
-    def pause(self, group: str | None = None, **audit: Unpack[Audit]) -> None:
-        """Stops the delivery of a group, or of the whole subscription."""
-        self._admin.pause_subscription(self.topic, self.name, group_or_all(group), **audit)
+    def pause(self, group: str = OMITTED, **audit: Unpack[Audit]) -> None:
+        """Stops the delivery of a group, or without `group` of the whole subscription."""
+        self._admin.pause_subscription(self.topic, self.name, group, **audit)
 
-    def resume(self, group: str | None = None, **audit: Unpack[Audit]) -> None:
-        """Ends the pause of a group, or of the whole subscription."""
-        self._admin.resume_subscription(self.topic, self.name, group_or_all(group), **audit)
+    def resume(self, group: str = OMITTED, **audit: Unpack[Audit]) -> None:
+        """Ends the pause of a group, or without `group` of the whole subscription."""
+        self._admin.resume_subscription(self.topic, self.name, group, **audit)
+
+    def _declare(self, settings: SubscriptionSettings, *, ensure: bool) -> Declaration:
+        if self._has_steps:
+            require(settings.setdefault("steps", True), "a subscription with a state or a reply type has steps")
+        if settings.get("start_time") is not None:
+            require("start_offset" not in settings, "give either `start_time` or `start_offset`")
+            settings.setdefault("start", SubscriptionStart.TIME)
+        elif "start_offset" in settings:
+            is_at_offset = settings.setdefault("start", SubscriptionStart.OFFSET) == SubscriptionStart.OFFSET
+            require(is_at_offset, "`start_offset` needs the start OFFSET")
+        named = list(changed_fields(_SETTINGS, settings))
+        values = CreateSubscriptionRequest(topic=self.topic, name=self.name, **settings)
+        response = self._admin.declare_subscription(subscription=values, named=named, ensure=ensure)
+        return declaration_of(response.report, _SETTINGS)
 
     def _decode_state(self, group: str, data: bytes, code: str = "") -> S:
         if code:
@@ -283,8 +298,3 @@ class Subscription(Generic[V, S, R]):
             if sum(one.group != "" for one in page.groups) < PAGE_GROUPS:
                 return
             after = page.groups[-1].group
-
-
-def _wire_names(settings: SubscriptionSettings) -> list[str]:
-    """It also checks the settings."""
-    return list(changed_fields(subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR, settings))

@@ -9,7 +9,7 @@ import weakref
 from collections import deque
 from collections.abc import Callable, Iterable
 
-from ._errors import log
+from ._log import log
 
 IDLE_SECONDS_MAX = 60
 

@@ -1,8 +1,10 @@
 """Converts between Python's times and the milliseconds of the protocol."""
 
+import math
 import random
 from datetime import UTC, datetime, timedelta
 
+from ._arguments import unreadable
 from ._errors import InvalidArgumentError, require
 
 Duration = float | timedelta
@@ -17,13 +19,17 @@ _MILLISECOND = timedelta(milliseconds=1)
 chance = random.SystemRandom()
 
 
-def seconds_of(duration: Duration) -> float:
-    return duration.total_seconds() if isinstance(duration, timedelta) else duration
+def seconds_of(duration: Duration, name: str = "timeout") -> float:
+    if isinstance(duration, timedelta):
+        return duration.total_seconds()
+    if not isinstance(duration, int | float) or isinstance(duration, bool) or math.isnan(duration):
+        raise unreadable(name, "a timedelta or a number of seconds", duration)
+    return duration
 
 
 def checked_seconds(duration: Duration, name: str, least: float = 0.001) -> float:
     """Refuses a duration above 0 that is too short to be meant."""
-    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    seconds = seconds_of(duration, name)
     if 0 < seconds < least:
         raise InvalidArgumentError(
             "INVALID_ARGUMENT", f"`{name}` is {seconds:g} s, which is below {least:g} s; check its unit"

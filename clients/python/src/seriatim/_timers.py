@@ -5,6 +5,7 @@ from dataclasses import KW_ONLY, dataclass
 from datetime import datetime, timedelta
 from typing import Any, Generic, TypeVar
 
+from ._arguments import unreadable
 from ._errors import require
 from ._time import Duration, checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
 from ._wire import Value, bytes_of, message_of
@@ -45,6 +46,8 @@ class FiredTimer:
 
 
 def change_of(timer: Timer[Any] | CancelTimer, encode: Callable[[Any], bytes] = bytes_of) -> TimerChange:
+    if not isinstance(timer, Timer | CancelTimer):
+        raise unreadable("timer", "a Timer or a CancelTimer", timer)
     is_name = isinstance(timer.name, str) and 0 < len(timer.name.encode(errors="replace")) <= 128
     require(is_name, "a timer's name must be 1 to 128 bytes of UTF-8", "INVALID_TIMER")
     if isinstance(timer, CancelTimer):

@@ -1,40 +1,47 @@
 """A topic with the type of its messages."""
 
-import dataclasses
 import functools
-import warnings
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Future
-from datetime import datetime
 from typing import Any, Generic, TypedDict, TypeVar, Unpack, overload
 
+from ._arguments import OMITTED, flag_of, list_of, name_of
 from ._client import Client
 from ._codecs import Codec, codec_for, encoded
-from ._errors import SeriatimError, require, unknown_option
+from ._declaration import Declaration, declaration_of
+from ._errors import SeriatimError
 from ._message_id import timer_parts
 from ._producer import Producer
 from ._read_event import ReadEvent
 from ._reader import Reader
-from ._reading.event_fetch import EventFetch, after_positions
 from ._reading.feed import Feed
-from ._reading.fetch import Fetch, Read, topic_source
+from ._reading.fetch import Fetch, topic_source
+from ._reading.read import ReadStart, read_of
 from ._receipt import Receipt
-from ._record import Position, Record
+from ._record import Record
 from ._sending.futures import SendFuture, ThreadFuture
 from ._sending.send import Send
 from ._state_fields import state_fields_for
 from ._step import Codecs
 from ._subscription import Subscription
-from ._time import timestamp_ms_of
 from ._timers import CancelTimer, Timer, change_of
-from ._wire import Value, group_or_all
-from .admin import DeleteGroupResponse, ListTimersResponse, Route, TopicInfo, TopicSetting, TopicSettings
+from ._wire import Value
+from .admin import (
+    CreateTopicRequest,
+    DeleteGroupResponse,
+    ListTimersResponse,
+    Route,
+    TopicInfo,
+    TopicSetting,
+    TopicSettings,
+)
 from .admin._conversion import changed_fields, from_wire, present
-from .v1.broker_pb2 import CreateTopicRequest
+from .v1 import broker_pb2
 
 V = TypeVar("V")
 S = TypeVar("S")
 R = TypeVar("R")
+_SETTINGS = broker_pb2.CreateTopicRequest.DESCRIPTOR
 
 
 class SendOptions(TypedDict, Generic[V], total=False):
@@ -52,20 +59,6 @@ class SendOptions(TypedDict, Generic[V], total=False):
     """No order with other pending sends: it fails alone, and ignores a halt. For servers."""
 
 
-class ReadStart(TypedDict, total=False):
-    """Where a read begins. Give at most one. Without any, it begins at the first stored message."""
-
-    after: Position | str | int | Mapping[int, int | str] | None
-    """In a group: the position of a record or an event, its text, or a sequence.
-
-    In a topic: an offset, or the position of an event, for each partition.
-    """
-    since: datetime | None
-    """At the first message that was stored at this time or later."""
-    last: int | None
-    """With a group's newest messages, at most this many. 0 means at the end, also in a topic."""
-
-
 class Topic(Generic[V]):
     """Sends, reads and manages one topic. `Client.topic` makes it, and asks no node for that."""
 
@@ -78,13 +71,17 @@ class Topic(Generic[V]):
     def __repr__(self) -> str:
         return f"Topic({self.name!r})"
 
-    def create(self, **settings: Unpack[TopicSettings]) -> TopicInfo:
-        """Creates the topic unless it exists. One that exists stays as it is, with a warning."""
-        _check_settings(settings)
-        response = self._client.admin.create_topic(self.name, **settings)
-        if response.hint:
-            warnings.warn(f"{response.hint} (In Python: `Topic.alter`.)", stacklevel=2)
-        return present(response.topic)
+    def create(self, **settings: Unpack[TopicSettings]) -> Declaration:
+        """Creates the topic unless it exists. One that exists stays as it is.
+
+        Raises TOPIC_EXISTS if it has a shorter `retention` or `id_window`, a smaller
+        `retention_bytes`, or other `replicas` than you give. The result has all other differences.
+        """
+        return self._declare(settings, ensure=False)
+
+    def ensure(self, **settings: Unpack[TopicSettings]) -> Declaration:
+        """Creates the topic, or raises its limits and partitions to yours. It lowers none."""
+        return self._declare(settings, ensure=True)
 
     def describe(self) -> TopicInfo:
         """Gives the topic's settings."""
@@ -92,7 +89,7 @@ class Topic(Generic[V]):
 
     def alter(self, **settings: Unpack[TopicSettings]) -> TopicInfo:
         """Changes the given settings, and adds partitions. `replicas` can't be changed."""
-        fields = _check_settings(settings)
+        fields = changed_fields(_SETTINGS, settings)
         partitions = fields.pop("partitions", 0)
         changes = [TopicSetting(name=name, value=value) for name, value in fields.items()]
         return present(self._client.admin.alter_topic(self.name, settings=changes, partitions=partitions).topic)
@@ -148,34 +145,37 @@ class Topic(Generic[V]):
         cancelled: bool | None = self._producer._send(cancel)
         return cancelled
 
-    def timers(self, group: str | None = None, *, limit: int = 256) -> ListTimersResponse:
+    def timers(self, group: str = OMITTED, *, limit: int = 256) -> ListTimersResponse:
         """Gives the earliest pending timers of a group or of the topic, and the number of all."""
-        return self._client.admin.list_timers(self.name, group_or_all(group), limit=limit)
+        return self._client.admin.list_timers(self.name, group, limit=limit)
 
-    def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
+    def read(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
         """Gives the stored messages of a group, or of all partitions, up to the present end.
 
-        Without a group, messages are in order within each partition, but not across partitions.
+        Only a call without `group` reads the whole topic: None and "" are refused. Each group is in
+        order, also one that has moved.
 
-        A message that can't be decoded raises INVALID_MESSAGE, and the reader can go on after it.
+        The reader raises READ_RESET after a deletion or a restore, and OFFSET_OUT_OF_RANGE if
+        unread messages are removed. A message that can't be decoded raises INVALID_MESSAGE, and the
+        reader can go on after it.
         """
-        return Reader(self._feed(_read_of(self.name, group, start, follows=False), Fetch), self._decoded)
+        return Reader(self._feed(group, start, follows=False, gives_events=False), self._decoded)
 
-    def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
+    def follow(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
         """Like `read`, but waits for new messages until you close it. It outlasts any outage."""
-        return Reader(self._feed(_read_of(self.name, group, start, follows=True), Fetch), self._decoded)
+        return Reader(self._feed(group, start, follows=True, gives_events=False), self._decoded)
 
-    def read_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[ReadEvent[V]]:
-        """Like `read`, and also reports positions, gaps and resets."""
-        return Reader(self._feed(_read_of(self.name, group, start, follows=False), EventFetch), self._decoded_event)
+    def read_events(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> Reader[ReadEvent[V]]:
+        """Like `read`, but gives gaps and resets as events, and also positions."""
+        return Reader(self._feed(group, start, follows=False, gives_events=True), self._decoded_event)
 
-    def follow_events(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[ReadEvent[V]]:
-        """Like `follow`, and also reports positions, gaps and resets. Use it to keep a copy.
+    def follow_events(self, group: str = OMITTED, **start: Unpack[ReadStart]) -> Reader[ReadEvent[V]]:
+        """Like `follow`, but gives gaps and resets as events. Use it to keep a copy.
 
         A client stays with its cluster. If only another one answers, as after a restore, the reader
         raises NEW_CLUSTER or WRONG_CLUSTER. Continue from the last position with a new client.
         """
-        return Reader(self._feed(_read_of(self.name, group, start, follows=True), EventFetch), self._decoded_event)
+        return Reader(self._feed(group, start, follows=True, gives_events=True), self._decoded_event)
 
     def groups(self, *, prefix: str = "") -> Reader[Route]:
         """Lists the groups, in no particular order."""
@@ -208,8 +208,11 @@ class Topic(Generic[V]):
         declare, while their object remains and has the same type. It keeps nothing inside arrays.
         The subscription warns once when a step loses such a field.
         """
+        name_of(name, "name", "INVALID_SUBSCRIPTION")
         state_codec = codec_for(state)
-        fields = state_fields_for(f"{self.name}/{name}", state_codec, keep_unknown_fields)
+        fields = state_fields_for(
+            f"{self.name}/{name}", state_codec, flag_of(keep_unknown_fields, "keep_unknown_fields")
+        )
         codecs = Codecs(self.codec, state_codec, codec_for(reply), fields)
         has_steps = state is not None or reply is not None
         return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)
@@ -217,20 +220,26 @@ class Topic(Generic[V]):
     def _make(self, group: str, values: Sequence[V], options: SendOptions[V], future: SendFuture) -> Send:
         plain: Any = options
         try:
-            require(not isinstance(values, str | bytes), "`values` must be a list of values")
-            if timers := options.get("timers"):
+            if (timers := options.get("timers")) is not None:
                 encode = functools.partial(encoded, self.codec)
-                plain = {**options, "timers": [change_of(timer, encode) for timer in timers]}
-            data = [encoded(self.codec, value) for value in values]
+                plain = {**options, "timers": [change_of(timer, encode) for timer in list_of(timers, "timers")]}
+            data = [encoded(self.codec, value) for value in list_of(values, "values")]
         except Exception as error:
             if not options.get("independent"):
                 self._producer._pipeline.note_refusal(self.name, group, error)
             raise
         return self._producer._make(self.name, group, data, plain, future)
 
-    def _feed(self, read: Read, fetch: type[Fetch]) -> Feed[Any]:
+    def _declare(self, settings: TopicSettings, *, ensure: bool) -> Declaration:
+        named = list(changed_fields(_SETTINGS, settings))
+        topic = CreateTopicRequest(name=self.name, **settings)
+        response = self._client.admin.declare_topic(topic=topic, named=named, ensure=ensure)
+        return declaration_of(response.report, _SETTINGS)
+
+    def _feed(self, group: str, start: ReadStart, *, follows: bool, gives_events: bool) -> Feed[Any]:
+        read = read_of(self.name, group, start, follows=follows, gives_events=gives_events)
         feed: Feed[Any] = Feed(self._client._link, self._client._watch)
-        feed.add(fetch(feed, read).batches() if read.group else topic_source(feed, read, fetch))
+        feed.add(Fetch(feed, read).batches() if read.group else topic_source(feed, read))
         return feed
 
     def _decoded_event(self, event: ReadEvent[Any]) -> ReadEvent[V]:
@@ -246,31 +255,3 @@ class Topic(Generic[V]):
             text = f"message {record.sequence} of group {record.group!r} can't be decoded: {error}"
             raise SeriatimError("INVALID_MESSAGE", text) from error
         return record
-
-
-def _check_settings(settings: TopicSettings) -> dict[str, Any]:
-    return changed_fields(CreateTopicRequest.DESCRIPTOR, settings)
-
-
-def _read_of(topic: str, group: str | None, start: ReadStart, *, follows: bool) -> Read:
-    if not start.keys() <= ReadStart.__optional_keys__:
-        raise unknown_option(start, ReadStart.__optional_keys__)
-    require(sum(value is not None for value in start.values()) <= 1, "give only one of `after`, `since` and `last`")
-    read = Read(topic, group_or_all(group), follows)
-    after, since, last = start.get("after"), start.get("since"), start.get("last")
-    if since is not None:
-        return dataclasses.replace(read, since_ms=timestamp_ms_of(since, "since"))
-    if last is not None:
-        require(last == 0 or (group and last > 0), "`last` must be a number of messages, and needs a group")
-        return dataclasses.replace(read, last=last)
-    if after is None:
-        return read
-    if isinstance(after, Mapping):
-        require(not group, "in a group, `after` must be a Position or a sequence")
-        offsets = {partition: one for partition, one in after.items() if not isinstance(one, str)}
-        positions = {partition: one for partition, one in after.items() if isinstance(one, str)}
-        return after_positions(dataclasses.replace(read, after_offsets=offsets), positions)
-    require(group, "in a topic, `after` must be a dict of offsets by partition")
-    if isinstance(after, str):
-        return after_positions(read, {0: after})
-    return dataclasses.replace(read, after=Position(0, after) if isinstance(after, int) else Position(*after))

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from ._arguments import unreadable
 from ._errors import BadTypeError, InvalidArgumentError
 from .v1.message_pb2 import Message
 
@@ -10,6 +11,7 @@ Value = bytes | bytearray | memoryview | str
 
 HEADERS_MAX = 64
 NAME_BYTES_MAX = 256
+_MAPPINGS = (dict, Mapping)  # The first is much faster to check.
 
 
 def bytes_of(value: Value, what: str = "a value") -> bytes:
@@ -38,7 +40,9 @@ def message_of(group: str, value: bytes, key: Value | None, headers: Mapping[str
     message = Message(message_group=group, value=value)
     if key is not None:
         message.key = bytes_of(key, "`key`")
-    if headers:
+    if headers is not None:
+        if not isinstance(headers, _MAPPINGS):
+            raise unreadable("headers", "a dict", headers)
         if len(headers) > HEADERS_MAX or not all(map(is_name, headers)):
             raise InvalidArgumentError("INVALID_MESSAGE", "at most 64 headers, with names of 1 to 256 bytes")
         for name, text in headers.items():
@@ -50,11 +54,3 @@ def headers_of(message: Message) -> dict[str, str]:
     """If a name repeats, its last value counts."""
     pairs = message.headers
     return {pair.name: pair.value.decode(errors="surrogateescape") for pair in pairs} if pairs else {}
-
-
-def group_or_all(group: str | None) -> str:
-    """On the wire, an empty group means all groups. A program has to say that with None."""
-    if group is None:
-        return ""
-    check_group(group)
-    return group

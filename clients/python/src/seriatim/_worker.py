@@ -10,15 +10,15 @@ import re
 import threading
 from collections.abc import Callable
 from concurrent.futures import Executor, Future, ProcessPoolExecutor
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Self
 
+from ._arguments import count_of, flag_of, instance_of, name_of
 from ._awaiting import in_thread, running_future
 from ._client import Client
 from ._errors import SeriatimError, require
 from ._task import Task
 from ._threads import start_thread
-from ._time import Duration, seconds_of
+from ._time import Duration, checked_seconds, seconds_of
 from ._worker_status import WorkerState, WorkerStatus
 from ._working.job import Setup
 from ._working.session import Session
@@ -29,7 +29,6 @@ if TYPE_CHECKING:
     from ._async_client import AsyncClient
 
 
-@dataclass(eq=False, init=False)
 class Worker:
     """Calls a handler for the tasks of a subscription, and reconnects by itself. It runs once.
 
@@ -41,6 +40,7 @@ class Worker:
         handler: A plain function runs in a thread. An `async def` runs on your loop. If either
             returns one future, such as that of `enqueue`, the worker waits for the future, and
             treats its error as if the handler had raised it. The worker waits for no other send.
+            An exception that the handler returns counts as raised.
         concurrency: The most tasks at a time, each of another group.
         messages_per_task: The most messages that one call of the handler gets.
         task_timeout: The time until a task fails and is cancelled. None or 0: no limit. The
@@ -49,43 +49,31 @@ class Worker:
         executor: Runs the plain handlers, in place of the worker's own threads. You shut it down.
     """
 
-    client: Client
-    topic: str
-    subscription: str
-    handler: Callable[[Task], object]
-    concurrency: int = 4
-    messages_per_task: int = 1
-    task_timeout: float = 0
-    stop_timeout: float = 30
-    executor: Executor | None = field(default=None, kw_only=True, repr=False)
-
     def __init__(
         self,
         client: "Client | AsyncClient",
         topic: str,
         subscription: str,
         handler: Callable[[Task], object],
+        *,
         concurrency: int = 4,
         messages_per_task: int = 1,
         task_timeout: Duration | None = 0,
         stop_timeout: Duration = 30,
-        *,
         executor: Executor | None = None,
     ):
-        self.client = client._blocking
-        self.topic = topic
-        self.subscription = subscription
+        self.client = instance_of(Client, getattr(client, "_blocking", client), "client")
+        self.topic = name_of(topic, "topic", "INVALID_TOPIC_NAME")
+        self.subscription = name_of(subscription, "subscription", "INVALID_SUBSCRIPTION")
         self.handler = handler
-        self.concurrency = concurrency
-        self.messages_per_task = messages_per_task
-        self.task_timeout = seconds_of(task_timeout or 0)
-        self.stop_timeout = seconds_of(stop_timeout)
+        self.concurrency = count_of(concurrency, "concurrency", 1, 1024)
+        self.messages_per_task = count_of(messages_per_task, "messages_per_task", 1, 2**32 - 1)
+        self.task_timeout = 0 if task_timeout is None else checked_seconds(task_timeout, "task_timeout")
+        self.stop_timeout = seconds_of(stop_timeout, "stop_timeout")
         self.executor = executor
-        self.__post_init__()
-
-    def __post_init__(self) -> None:
-        require(callable(self.handler), f"`handler` must be a function, not {self.handler!r}")
-        require(0 < self.concurrency <= 1024, "`concurrency` must be 1 to 1,024")
+        require(callable(handler), f"`handler` must be a function, not {handler!r}")
+        require(min(self.task_timeout, self.stop_timeout) >= 0, "a timeout must not be negative")
+        require(executor is None or hasattr(executor, "submit"), "`executor` must be an Executor")
         is_threaded = not isinstance(self.executor, ProcessPoolExecutor)
         require(is_threaded, "`executor` must use threads; a handler can return the future of a process pool")
         self._session = Session(self.client._link)
@@ -102,6 +90,7 @@ class Worker:
 
         A second signal has its usual effect. To handle signals yourself, pass `signals=False`.
         """
+        flag_of(signals, "signals")
         serve = self._prepare(None)
         with stop_on_signals(self.stop, signals):
             serve()
@@ -109,6 +98,7 @@ class Worker:
 
     async def run_async(self, *, signals: bool = True) -> None:
         """Like `run`, on the caller's loop. Cancelling it once is a graceful stop."""
+        flag_of(signals, "signals")
         serve = self._prepare(asyncio.get_running_loop())
         with stop_on_signals(self.stop, signals):
             start_thread(serve)
@@ -209,7 +199,7 @@ class Worker:
             name,
             self.topic,
             self.handler,
-            self.messages_per_task or 1,
+            self.messages_per_task,
             self.task_timeout,
             loop,
             context,

@@ -11,6 +11,7 @@ from collections.abc import AsyncIterator, Callable
 from datetime import datetime, timedelta
 from typing import IO, Any, Self
 
+from ._arguments import instance_of
 from ._async_client import AsyncClient
 from ._awaiting import awaitable, in_thread
 from ._client import Client
@@ -51,7 +52,7 @@ class TestBroker:
 
     def start_worker(self, worker: Worker) -> Worker:
         """Runs a worker in the background until the broker closes. Returns when it is connected."""
-        self._cleanup.enter_context(worker)
+        self._cleanup.enter_context(instance_of(Worker, worker, "worker"))
         self._workers.append(worker)
         worker.wait_until_connected()
         return worker
@@ -65,7 +66,7 @@ class TestBroker:
 
         The clock stops at each timer and each retry that becomes due, and drains.
         """
-        by_ms = milliseconds_of(timedelta(seconds=seconds_of(duration)))
+        by_ms = milliseconds_of(timedelta(seconds=seconds_of(duration, "duration")))
         require(by_ms >= 0, "the clock can't go back")
         return datetime_of(self._ask(lambda stub: stub.AdvanceClock, api.AdvanceClockRequest(by_ms=by_ms)).now_ms)
 
@@ -122,7 +123,7 @@ class AsyncTestBroker:
     @contextlib.asynccontextmanager
     async def running(self, worker: Worker) -> AsyncIterator[Worker]:
         """Runs a worker on the test's loop. The block begins when the worker is connected."""
-        async with worker:
+        async with instance_of(Worker, worker, "worker"):
             self._blocking._workers.append(worker)
             await worker.wait_until_connected_async()
             yield worker

@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 
-from seriatim import CallError, Reject, Timer
+from seriatim import FOREVER, CallError, Difference, Reject, SeriatimError, Timer
 from seriatim.admin import GroupResolution, GroupState, StateChoice, WaitKind
 from seriatim.testing import AsyncTestBroker, TestBroker
 
@@ -14,7 +14,12 @@ MINUTE = timedelta(minutes=1)
 
 def test_manages_topics_timers_and_groups(seriatim_broker: TestBroker) -> None:
     numbers = seriatim_broker.client.topic("numbers", int)
-    assert numbers.create(partitions=2, retention=60 * MINUTE).retention == 60 * MINUTE
+    assert numbers.create(partitions=2, retention=30 * MINUTE).created
+    with pytest.raises(SeriatimError, match="TOPIC_EXISTS"):
+        numbers.create(retention=60 * MINUTE)
+    assert numbers.ensure(retention=60 * MINUTE).changed == [Difference("retention", 30 * MINUTE, 60 * MINUTE)]
+    assert numbers.create(partitions=1).kept == [Difference("partitions", 2, 1)]
+    assert numbers.describe().retention == 60 * MINUTE
     altered = numbers.alter(partitions=3, id_window=20 * MINUTE, auto_balance=True)
     assert (altered.partitions, altered.id_window, altered.auto_balance) == (3, 20 * MINUTE, 1)
 
@@ -34,7 +39,9 @@ def test_repairs_groups_and_states(seriatim_broker: TestBroker) -> None:
     numbers = seriatim_broker.client.topic("numbers", int)
     sums = numbers.subscription("sums", state=int)
     numbers.create()
-    assert sums.create(start_time=seriatim_broker.now() - MINUTE).steps
+    assert sums.create(start_time=seriatim_broker.now() - MINUTE).created
+    assert sums.ensure(retry_for=FOREVER).changed == [Difference("retry_for", None, FOREVER)]
+    assert sums.alter(retry_for=None).steps
     assert sums.alter(max_deliveries=2, lease=MINUTE).lease == MINUTE
 
     def add(step):

@@ -6,7 +6,7 @@ from datetime import datetime, time
 from decimal import Decimal
 from typing import Any
 
-from .._errors import log
+from .._log import log
 from .contents import attributes_of, extras_of, leaves_of
 from .exact import EXACT_INTEGER_MAX, Number, may_have_large_float, read_exactly
 from .shapes import COLLECTIONS, Shape

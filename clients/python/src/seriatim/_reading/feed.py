@@ -25,7 +25,7 @@ class Feed(Generic[Item]):
         self.link = link
         self.closed = threading.Event()
         self._watch = watch
-        self._changed = threading.Condition()
+        self.changed = threading.Condition()
         self._batches: deque[list[Item]] = deque()
         self._sources = 0
         self._unopened = 0  # Sources that have yielded nothing yet.
@@ -34,7 +34,7 @@ class Feed(Generic[Item]):
         self._waiter: Future[None] | None = None
 
     def add(self, source: Iterator[list[Item]]) -> None:
-        with self._changed:
+        with self.changed:
             self.link.pool.submit(lambda: self._pump(source))
             self._sources += 1
             self._unopened += 1
@@ -60,22 +60,22 @@ class Feed(Generic[Item]):
 
     def take(self) -> list[Item] | Future[None] | None:
         """Gives a batch, or what to wait for, or None at the end. Raises a source's error once."""
-        with self._changed:
+        with self.changed:
             if self._batches:
-                self._changed.notify_all()
+                self.changed.notify_all()
                 return self._batches.popleft()
             self._raise_error()
             return None if self.closed.is_set() or not self._sources else self._new_waiter()
 
     def opening(self) -> Future[None] | None:
         """Gives what to wait for while a source has not begun."""
-        with self._changed:
+        with self.changed:
             if not self._batches:
                 self._raise_error()
             return self._new_waiter() if self._unopened and not self.closed.is_set() else None
 
     def close(self) -> None:
-        with self._changed:
+        with self.changed:
             self._batches.clear()
             self._error = None
             self._end()
@@ -85,7 +85,7 @@ class Feed(Generic[Item]):
         try:
             with contextlib.closing(source):  # type: ignore[type-var]
                 for batch in source:
-                    with self._changed:
+                    with self.changed:
                         self._unopened -= not is_open
                         is_open = True
                         self._wake()
@@ -93,26 +93,26 @@ class Feed(Generic[Item]):
                     if self.closed.is_set():
                         return
         except Exception as error:
-            with self._changed:
+            with self.changed:
                 if not self.closed.is_set():
                     self._error = error
                     self._end()
         finally:
-            with self._changed:
+            with self.changed:
                 self._unopened -= not is_open
                 self._sources -= 1
                 self._wake()
 
     def _put(self, batch: list[Item]) -> None:
         while batch and len(self._batches) >= BATCHES_MAX and not self.closed.is_set():
-            self._changed.wait()
+            self.changed.wait()
         if batch and not self.closed.is_set():
             self._batches.append(batch)
             self._wake()
 
     def _end(self) -> None:
         self.closed.set()
-        self._changed.notify_all()
+        self.changed.notify_all()
         self._wake()
         for call in self._calls.copy():
             call.cancel()

@@ -1,44 +1,36 @@
-"""Reads a group or a partition, and continues after the last message when a stream breaks."""
+"""Reads a group or a partition, and continues at the last position when a stream breaks."""
 
+import dataclasses
 import itertools
 import time
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Generator, Iterator
 from typing import Any
 
 from .._awaiting import CALL_SECONDS
-from .._errors import SeriatimError
-from .._record import Position, Record
+from .._errors import SeriatimError, require
+from .._read_event import ReadEvent
+from .._record import Record
 from .._time import pause_seconds
 from .._wire import headers_of
 from ..v1 import broker_pb2 as api
 from .feed import Feed
+from .read import Read
+from .topic_progress import TopicProgress, Verdict
 
 # A new leader knows the end of its log only after its first commit.
 BEHIND_SECONDS = 5
+# Only one endpoint might be of another cluster, so the others get this time to answer.
+OTHER_CLUSTER_SECONDS = 5
 PARTITIONS_CHECK_SECONDS = 5
+REPEAT_SECONDS = 1
 
 Batch = list[Record[Any]]
 
 
-@dataclass(frozen=True)
-class Read:
-    """What to read. At most one of `after`, `after_offsets`, `since_ms` and `last` is set."""
-
-    topic: str
-    group: str  # Empty: all groups.
-    follows: bool
-    after: Position | None = None
-    after_offsets: Mapping[int, int] | None = None
-    since_ms: int | None = None
-    last: int | None = None
-    # The texts behind `after` and `after_offsets`, by partition. A group's is at 0.
-    positions: Mapping[int, str] = field(default_factory=dict)
-
-
-def topic_source(feed: Feed[Any], read: Read, fetch: type["Fetch"]) -> Iterator[list[Any]]:
+def topic_source(feed: Feed[Any], read: Read) -> Iterator[list[Any]]:
     """Adds a source for each partition, also for those that the topic gets later."""
     link, known, request = feed.link, 0, api.DescribeTopicRequest(name=read.topic)
+    progress = TopicProgress(feed)
     while True:
         try:
             found = link.retry(lambda node, seconds: link.ask(node, node.broker.DescribeTopic, request, seconds))
@@ -46,126 +38,129 @@ def topic_source(feed: Feed[Any], read: Read, fetch: type["Fetch"]) -> Iterator[
             if not (known and error.retryable):
                 raise
         else:
+            count = max(known, found.topic.partitions)  # A node that lags can report fewer.
+            text = f"`after` names a partition that the topic lacks; it has {count}"
+            require(all(partition < count for partition in read.after), text, "UNKNOWN_PARTITION")
+            if not read.follows:
+                progress.partitions_end = count
             # All messages of an added partition are new.
-            its_read = Read(read.topic, "", read.follows, since_ms=read.since_ms) if known else read
-            for partition in range(known, found.topic.partitions):
-                feed.add(fetch(feed, its_read, partition).batches())
-            known = max(known, found.topic.partitions)  # A node that lags can report fewer.
+            its_read = dataclasses.replace(read, last=None) if known else read
+            for partition in range(known, count):
+                feed.add(Fetch(feed, its_read, partition, progress).batches())
+            known = count
         yield []
         if not read.follows or feed.closed.wait(PARTITIONS_CHECK_SECONDS):
             return
 
 
 class Fetch:
-    def __init__(self, feed: Feed[Any], read: Read, partition: int = 0):
+    """Gives records or events. Records can't show a reset or a gap, so those end their read."""
+
+    def __init__(self, feed: Feed[Any], read: Read, partition: int = 0, progress: TopicProgress | None = None):
         self._feed = feed
         self._read = read
-        self._request = first_request(read, partition)
+        self._progress = progress
+        self._request = read.request(partition)
         self._since_ms = read.since_ms  # None from the first message on that is not too early.
-        self._has_begun = False
-        self._last_sequence: int | None = None
-        self._removed = 0
+        self._takes_stored = read.begins_at_stored(partition)  # No message is unread so far.
+        self._responses = 0
+        self._removed = 0  # For the next record.
 
     def batches(self) -> Iterator[list[Any]]:
         failures, failing_since = 0, 0.0
         while not self._feed.closed.is_set():
-            is_open = False
+            responses = self._responses
             try:
-                for response in self._feed.responses(lambda node: node.broker.Fetch, self._next_request()):
-                    failures, is_open = 0, True
-                    yield self._items(response)
-                    if self._changes_request():
-                        break
-                else:
-                    if not self._read.follows:
-                        return
+                verdict = yield from self._stream()
             except SeriatimError as error:
                 error.unknown = False
-                failing_since = failing_since if failures else time.monotonic()
-                if not self._may_retry(error, time.monotonic() - failing_since, is_open):
-                    raise
-                self._feed.closed.wait(error.retry_after_seconds)
-            self._feed.closed.wait(pause_seconds(failures))
-            failures += 1
+                was_open = self._responses > responses
+                if was_open or not failures:
+                    failures, failing_since = 0, time.monotonic()
+                self._prepare_retry(error, time.monotonic() - failing_since, was_open)
+                self._feed.closed.wait(error.retry_after_seconds + pause_seconds(failures))
+                failures += 1
+                continue
+            if isinstance(verdict, SeriatimError):
+                raise verdict
+            if verdict == "end" and not self._read.follows:
+                break
+            failures = 0
+            self._feed.closed.wait(REPEAT_SECONDS if verdict == "repeat" else pause_seconds(0))
+        if self._progress:
+            self._progress.end(self._request.partition)
 
-    def _next_request(self) -> api.FetchRequest:
-        return self._request
+    def _stream(self) -> Generator[list[Any], None, Verdict | SeriatimError]:
+        """Reads one stream. It returns the error of a break, which no retry can fix."""
+        progress = self._progress
+        for response in self._feed.responses(lambda node: node.broker.Fetch, self._request):
+            self._responses += 1
+            if progress and response.after_partitions and (verdict := progress.hold(response)) != "pass":
+                return verdict
+            if broken := self._break_in(response):
+                return broken
+            yield self._messages(response) if response.messages else self._notice(response)
+            if progress:
+                progress.advance(response)
+        return "end"
 
-    def _changes_request(self) -> bool:
-        """True if a new stream must replace the open one."""
-        return False
+    def _prepare_retry(self, error: SeriatimError, seconds: float, was_open: bool) -> None:
+        """Raises if the read must end."""
+        has_begun = self._responses > 0
+        may_retry = error.retryable and (seconds < CALL_SECONDS or (self._read.follows and has_begun))
+        if error.code == "INVALID_REQUEST":  # The client has checked all that a node can know.
+            text = f"the node does not know this kind of read; upgrade the nodes ({error.text})"
+            raise SeriatimError("UNSUPPORTED", text) from error
+        if error.code in ("NEW_CLUSTER", "WRONG_CLUSTER"):
+            may_retry &= seconds < OTHER_CLUSTER_SECONDS
+        elif error.code == "UNAUTHENTICATED" and was_open:
+            may_retry = self._feed.link.credentials.has_supplier
+        elif error.code == "OFFSET_OUT_OF_RANGE":
+            may_retry = (has_begun or self._takes_stored) and seconds < BEHIND_SECONDS
+            if self._takes_stored:  # Retention has moved the start.
+                self._request = self._read.request(self._request.partition)
+        if not may_retry:
+            raise error
 
-    def _may_retry(self, error: SeriatimError, seconds: float, was_open: bool) -> bool:
-        read, start = self._read, getattr(self._request, "from")
-        if error.code == "INVALID_REQUEST" and start >= api.FETCH_FROM_TIME:
-            limits = self._feed.link.limits
-            if start == api.FETCH_FROM_TIME:  # A node of an earlier release. The reader filters.
-                self._request = first_request(Read(read.topic, read.group, read.follows), self._request.partition)
-                return True
-            if limits and limits.feature_level < 9:
-                raise SeriatimError("UNSUPPORTED", "the node knows neither `after` nor `last`; upgrade it") from error
-        if error.code == "OFFSET_OUT_OF_RANGE" and self._has_begun:
-            if self._last_sequence is None and read.last is None and not (read.after or read.after_offsets):
-                self._begin_again()  # Retention has moved the start.
-            return seconds < BEHIND_SECONDS
-        if error.code == "UNAUTHENTICATED" and was_open:
-            return self._feed.link.credentials.has_supplier
-        return error.retryable and (seconds < CALL_SECONDS or (read.follows and self._has_begun))
+    def _break_in(self, response: api.FetchResponse) -> SeriatimError | None:
+        if self._read.gives_events:
+            return None
+        if response.reset_reason:
+            text = f"the stored messages don't continue those that you have read ({response.reset_reason!r})"
+            return SeriatimError("READ_RESET", f"{text}; drop them and read again, or read events")
+        if response.removed_messages and not self._takes_stored:
+            text = f"{response.removed_messages} unread messages of group {self._read.group!r} are removed"
+            return SeriatimError("OFFSET_OUT_OF_RANGE", f"{text}; read from the oldest message, or read events")
+        return None
 
-    def _begin_again(self) -> None:
-        self._request = first_request(self._read, self._request.partition)
+    def _notice(self, response: api.FetchResponse) -> list[ReadEvent[Any]]:
+        self._request.position = position = response.position
+        reset, removed = response.reset_reason or None, response.removed_messages
+        if reset:
+            self._takes_stored = False  # The read's own start is void, so the position must stay.
+        if self._read.gives_events:
+            return [ReadEvent(position=position, reset=reset, removed_before=removed, partition=response.partition)]
+        self._removed += removed
+        return []
 
-    def _items(self, response: api.FetchResponse) -> list[Any]:
-        records = records_of(response)
-        self._has_begun = True
-        self._request = _request(self._read, response.partition)
-        self._request.offset = records[-1].offset + 1 if records else response.base_offset
-        self._request.route_epoch = response.route_epoch
-        if records and self._read.group:
-            # A new stream does not know the last message of the broken one.
-            gap = 0 if self._last_sequence is None else records[0].sequence - self._last_sequence - 1
-            records[0].removed_before, self._removed = self._removed + max(response.removed_messages, gap), 0
-        if records:
-            self._last_sequence = records[-1].sequence
-        else:
-            self._removed += response.removed_messages
-            self._last_sequence = response.passed_sequence or self._last_sequence
-        return self._without_early(records)
-
-    def _without_early(self, records: Batch) -> Batch:
+    def _messages(self, response: api.FetchResponse) -> list[Any]:
+        records, history = records_of(response), response.history
+        self._request.position = self._position_of(records[-1], history)
         if (since_ms := self._since_ms) is not None:
-            # A node gives earlier messages too if the time is in the future, or the node is old.
+            # A node gives earlier messages too if the time is in the future.
             records = list(itertools.dropwhile(lambda record: record.timestamp_ms < since_ms, records))
-            self._since_ms = None if records else since_ms
-        return records
+        if records:
+            records[0].removed_before, self._removed = self._removed, 0
+            self._since_ms, self._takes_stored = None, False
+        if not self._read.gives_events:
+            return records
+        return [
+            ReadEvent(position=self._position_of(one, history), record=one, partition=one.partition) for one in records
+        ]
 
-
-def _request(read: Read, partition: int) -> api.FetchRequest:
-    return api.FetchRequest(
-        topic=read.topic,
-        partition=partition,
-        group=read.group,
-        follow_group=bool(read.group),
-        until_end=not read.follows,
-    )
-
-
-def first_request(read: Read, partition: int) -> api.FetchRequest:
-    request, start = _request(read, partition), api.FETCH_FROM_EARLIEST
-    if read.after is not None:
-        start = api.FETCH_FROM_AFTER_SEQUENCE
-        request.route_epoch, request.after_sequence = read.after
-    elif read.after_offsets and partition in read.after_offsets:
-        start = api.FETCH_FROM_OFFSET
-        request.offset = read.after_offsets[partition] + 1
-    elif read.since_ms is not None:
-        start = api.FETCH_FROM_TIME
-        request.time_ms = read.since_ms
-    elif read.last is not None:
-        start = api.FETCH_FROM_LAST_MESSAGES if read.last else api.FETCH_FROM_LATEST
-        request.last_messages = read.last
-    setattr(request, "from", start)
-    return request
+    def _position_of(self, record: Record[Any], history: str) -> str:
+        place = record.position if self._read.group else f"p{record.partition}:{record.offset + 1}"
+        return f"{place}:{record.timestamp_ms}:{history}".removesuffix(":")
 
 
 def records_of(response: api.FetchResponse) -> Batch:

@@ -1,7 +1,6 @@
 """The futures of sends. They notice whether the program has looked at them."""
 
 import asyncio
-import contextvars
 from collections.abc import Callable, Generator
 from concurrent.futures import Future
 from typing import Any
@@ -14,18 +13,12 @@ class Observed:
 
     _is_seen = False
     _has_waiter = False  # A thread is about to see the result.
-    _watchers = 0  # Its callbacks, and a cancellation. They silence only `close`.
-    _on_change: Callable[[], None] | None = None
+    _on_seen: Callable[[], None] | None = None
 
     def _see(self) -> None:
         self._is_seen = True
-        if self._on_change:
-            self._on_change()
-
-    def _watch(self, watchers: int) -> None:
-        self._watchers += watchers
-        if self._on_change:
-            self._on_change()
+        if self._on_seen:
+            self._on_seen()
 
 
 class ThreadFuture(Observed, Future[Any]):
@@ -36,10 +29,6 @@ class ThreadFuture(Observed, Future[Any]):
 
     def running(self) -> bool:
         return not self.done()
-
-    def add_done_callback(self, fn: Callable[[Future[Any]], object]) -> None:
-        self._watch(1)
-        Future.add_done_callback(self, fn)
 
     def result(self, timeout: float | None = None) -> Any:
         return self._wait(Future.result, timeout)
@@ -85,27 +74,6 @@ class LoopFuture(Observed, asyncio.Future[Any]):
         return self.result()
 
     __iter__ = __await__
-
-
-class SubmittedLoopFuture(LoopFuture):
-    """For `send_async`. If the program waits for it or cancels it, `close` stays silent."""
-
-    def add_done_callback(self, callback: Callable[[Any], object], /, *, context: Any = None) -> None:
-        self._watch(1)
-        # With None, the callback would get the context of the code that resolves the future.
-        context = contextvars.copy_context() if context is None else context
-        asyncio.Future.add_done_callback(self, callback, context=context)
-
-    def remove_done_callback(self, callback: Callable[[Any], object], /) -> int:
-        removed = asyncio.Future.remove_done_callback(self, callback)
-        self._watch(-removed)
-        return removed
-
-    def cancel(self, msg: object = None) -> bool:
-        is_cancelled = asyncio.Future.cancel(self, msg)
-        if is_cancelled:
-            self._watch(1)
-        return is_cancelled
 
 
 SendFuture = ThreadFuture | LoopFuture

@@ -12,7 +12,8 @@ from concurrent.futures import Future
 from dataclasses import dataclass, field
 
 from .._awaiting import running_future
-from .._errors import SendsLostError, SeriatimError, log
+from .._errors import SendsLostError, SeriatimError
+from .._log import log
 from .futures import SendFuture
 
 LOG_INTERVAL_SECONDS = 10
@@ -39,10 +40,8 @@ class Loss:
 
     first: SeriatimError
     owner: Owner | None
-    is_enqueued: bool  # The other forms are older than the report of `close`.
     failed: int = 0
     unseen: int = 0  # The program has not read the results of so many.
-    dropped: int = 0  # So many of the unseen ones have no watcher either.
     is_told: bool = False  # A flush has raised it.
 
 
@@ -59,8 +58,6 @@ class Flush:
 
     def count(self, loss: Loss, *, has_waited: bool) -> int:
         """Says how many of these sends it reports."""
-        if self.owner is None and not loss.is_enqueued:
-            return 0 if loss.first.code == "SEQUENCE_CONFLICT" else loss.dropped
         # A program that reads a conflict has expected it.
         return loss.failed if has_waited and loss.first.code not in CONDITION_FAILED else loss.unseen
 
@@ -75,31 +72,26 @@ class Losses:
         self._growing: dict[object, Loss] = {}
 
     def add(self, error: SeriatimError, future: SendFuture, owner: Owner | None, flushes: Sequence[Flush]) -> Loss:
-        is_enqueued = owner is not None
         owner = owner if len(self._untold) < LOSSES_MAX else None
-        kind = (id(owner), is_enqueued, error.code, error.unknown, *flushes)
-        loss = self._growing.get(kind) or Loss(error, owner, is_enqueued)
+        kind = (id(owner), error.code, error.unknown, *flushes)
+        loss = self._growing.get(kind) or Loss(error, owner)
         if not loss.failed:
             self._growing[kind] = loss
             self._untold.append(loss)
             for flush in flushes:
                 flush.pending.append(loss)
         loss.failed += 1
-        was_unseen = was_dropped = False
+        loss.unseen += 1
 
-        def recount() -> None:
-            nonlocal was_unseen, was_dropped
+        def see() -> None:
             with self._lock:
-                is_unseen = not future._is_seen
-                is_dropped = is_unseen and not future._watchers
-                loss.unseen += is_unseen - was_unseen
-                loss.dropped += is_dropped - was_dropped
-                was_unseen, was_dropped = is_unseen, is_dropped
-                if not is_unseen:
-                    future._on_change = None
+                if future._on_seen:  # Two threads can read the result at once.
+                    future._on_seen = None
+                    loss.unseen -= 1
 
-        future._on_change = recount
-        recount()
+        future._on_seen = see
+        if future._is_seen:
+            see()
         return loss
 
     def so_far(self, owner: Owner | None) -> list[Loss]:

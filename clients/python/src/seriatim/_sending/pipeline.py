@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 
 from .._awaiting import running_future
-from .._errors import SeriatimError, copy_of, log, require
+from .._errors import SeriatimError, copy_of, require
+from .._log import log
 from .._threads import start_thread
 from .._transport.link import Link
 from .._wire import is_name

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from typing import Literal, TypedDict
 
+from .._arguments import flag_of, list_of
 from .._errors import InvalidArgumentError, SeriatimError, require, unknown_option
 from .._receipt import Receipt
 from .._timers import CancelTimer, Timer, change_of
@@ -129,13 +130,13 @@ class Send:
         if (given_id := options.get("id")) is not None:
             require(is_name(given_id), "`id` must be 1 to 256 bytes of UTF-8")
             self.id = given_id
-        if timers := options.get("timers"):
-            changes = [change_of(one) if isinstance(one, Timer | CancelTimer) else one for one in timers]
+        if (timers := options.get("timers")) is not None:
+            changes = [one if isinstance(one, TimerChange) else change_of(one) for one in list_of(timers, "timers")]
             self.timers = list(OrderedProduceRequest(timers=changes).timers)  # These are copies.
             for change in self.timers:
                 change.group = self.key[1]
                 change.timers_only = self.timers_only
-        self.independent = bool(options.get("independent"))
+        self.independent = flag_of(options.get("independent", False), "independent")
         self.own_run = bool(self.timers or self.id or self.independent) or self.expected is not None
 
 

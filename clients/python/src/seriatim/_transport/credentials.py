@@ -1,6 +1,7 @@
 """The token and the TLS files of a client, and the channels that may carry them."""
 
 import inspect
+import os
 import re
 import ssl
 from collections.abc import Callable, Sequence
@@ -8,8 +9,10 @@ from pathlib import Path
 
 import grpc
 
+from .._arguments import flag_of, instance_of, name_of
 from .._connection import Metadata
-from .._errors import SeriatimError, log, marked, require
+from .._errors import SeriatimError, marked, require
+from .._log import log
 
 _LOOPBACK = re.compile(r"(localhost|127(\.\d+){3}|\[::1\]):\d+")
 _OPTIONS = [
@@ -30,6 +33,13 @@ class Credentials:
         allow_plaintext_token: bool,
     ):
         require(not inspect.iscoroutinefunction(token), "a token supplier runs in a thread, so it can't be async")
+        # An empty text is most likely a variable that was not set. It must not turn security off.
+        if not (token is None or callable(token)):
+            name_of(instance_of(str, token, "token").strip(), "token")
+        require(tls is None or isinstance(tls, bool) or _is_file_name(tls), "`tls` must be True or a file's name")
+        is_pair = isinstance(certificate, tuple | list) and list(map(_is_file_name, certificate)) == [True, True]
+        require(certificate is None or is_pair, "`certificate` must be the files of a certificate and of its key")
+        flag_of(allow_plaintext_token, "allow_plaintext_token")
         self._token = token if callable(token) else _checked(token or "")
         require(tls or not certificate, "a client certificate needs `tls`")
         is_safe = tls or allow_plaintext_token or all(map(_LOOPBACK.fullmatch, endpoints))
@@ -86,6 +96,10 @@ class _TlsFiles:
     def _read(self) -> list[bytes | None]:
         """Gives the authority, the key and the certificate, as gRPC takes them."""
         return [file.read_bytes() if file else None for file in (self._authority, *reversed(self._pair))]
+
+
+def _is_file_name(value: object) -> bool:
+    return isinstance(value, str | os.PathLike) and value != ""
 
 
 def _checked(token: str) -> str:

@@ -17,7 +17,6 @@ from .._time import chance, pause_seconds
 from ..v1 import broker_pb2 as api
 from .attempts import Attempts
 from .credentials import Credentials
-from .forks import open_links
 from .outage import Outage
 from .silence import PROBE_LIFE_SECONDS, SilenceCheck, SilentNodeError
 from .status import error_of, lacks_method
@@ -50,7 +49,6 @@ class Link:
         self._attempts = Attempts()
         self._lock = threading.RLock()  # A log handler can call the client.
         self._current: Connection | None = None
-        open_links.add(self)
 
     @contextlib.contextmanager
     def connect(self, *, may_lack_method: bool = False) -> Iterator[Connection]:
@@ -158,7 +156,6 @@ class Link:
                 self._current.channel.close()
             self.is_closed = True
             self._current = None
-        open_links.discard(self)
         self.pool.close()
         self.awaited_pool.close()
 

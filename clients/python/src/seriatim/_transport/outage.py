@@ -3,7 +3,8 @@
 import time
 
 from .._connection import Connection
-from .._errors import SeriatimError, log
+from .._errors import SeriatimError
+from .._log import log
 from .._time import pause_seconds
 
 # A node that answers the greeting and then drops the connection is dialed at most this often.

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
 
-from .._errors import log
+from .._log import log
 from .._threads import ThreadPool
 from ..v1 import work_pb2 as api
 from .job import Answer, Job, Setup

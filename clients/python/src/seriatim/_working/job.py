@@ -12,7 +12,8 @@ from dataclasses import dataclass
 from logging import DEBUG, ERROR
 from typing import Any, Protocol
 
-from .._errors import Postpone, Reject, SeriatimError, log
+from .._errors import SeriatimError
+from .._log import log
 from .._task import Message, Task
 from .._wire import headers_of
 from ..v1 import work_pb2 as api
@@ -27,13 +28,19 @@ Answer = int | api.TaskResult
 """A task's id alone means that the task is done, and has no effects."""
 
 # The asyncio tasks that a step starts inherit it, and can outlive the step.
-_step: contextvars.ContextVar["Job | None"] = contextvars.ContextVar("seriatim_step", default=None)
+_step: contextvars.ContextVar["tuple[Job, Task] | None"] = contextvars.ContextVar("seriatim_step", default=None)
 
 
 def is_in_step() -> bool:
     """True in the handler of a step, until it has ended."""
-    job = _step.get()
-    return job is not None and job._task is not None
+    step = _step.get()
+    return step is not None and step[0]._task is step[1]
+
+
+def _raise_if_error(result: object) -> None:
+    """A handler that returns an exception has not handled its message."""
+    if isinstance(result, BaseException) or (isinstance(result, type) and issubclass(result, BaseException)):
+        raise result
 
 
 @dataclass(eq=False, slots=True)
@@ -50,9 +57,6 @@ class Setup:
     start_span: Callable[[Task], Callable[[BaseException | None], None]] | None
     runs_on_loop: bool
     is_stopping: bool = False
-    has_warned_of_failures: bool = False  # It has logged that a node can't keep failures.
-    has_warned_of_whole: bool = False  # It has logged that a node can't postpone a whole step.
-    has_warned_of_return: bool = False  # It has logged that a handler returned a signal.
 
 
 class Job:
@@ -130,7 +134,7 @@ class Job:
     def _call(self) -> object:
         task = self._task = self._next_task()
         if self._source.can_park:  # Only a step can.
-            _step.set(self)
+            _step.set((self, task))
             task.effects = Effects()  # Nearly every step needs them.
         if self.is_cancelled:
             task.cancelled.set()
@@ -187,19 +191,13 @@ class Job:
             text = "the handler has not run: it yields, or it needs `run_async`"
             self._owner.abort(self, SeriatimError("INVALID_ARGUMENT", text))
             return True
-        self._warn_if_signal(value)
+        _raise_if_error(value)
         return False
 
     async def _settled(self, value: object) -> None:
         while isinstance(value, Future) or inspect.isawaitable(value):
             value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
-        self._warn_if_signal(value)
-
-    def _warn_if_signal(self, value: object) -> None:
-        if isinstance(value, (Postpone, Reject)) and not self._setup.has_warned_of_return:
-            self._setup.has_warned_of_return = True
-            text = "%s: the handler returned a %s, which counts as success; raise it instead"
-            log.warning(text, self._setup.name, type(value).__name__)
+        _raise_if_error(value)
 
     async def _call_on_loop(self) -> None:
         value = await self._call()  # type: ignore[misc]
@@ -272,12 +270,6 @@ class Job:
     def _failed(self, task: Task | None, error: BaseException) -> api.TaskResult:
         result = api.TaskResult(task=self.id, done_messages=self.done)
         describe_failure(result, error, self._source.can_park)
-        if result.keeps_failures and not self._source.can_keep_failures:
-            result.keeps_failures = False  # The node would end the stream.
-            self._warn_of_failures()
-        if result.postpones_whole and not self._source.can_postpone_whole:
-            result.postpones_whole = False
-            self._warn_of_whole()
         if task:
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
@@ -294,18 +286,6 @@ class Job:
             exc_info=error,
         )
         return result
-
-    def _warn_of_failures(self) -> None:
-        if not self._setup.has_warned_of_failures:
-            self._setup.has_warned_of_failures = True
-            text = "%s: the node can't keep failures, so this postponement forgets them; upgrade the cluster"
-            log.warning(text, self._setup.name)
-
-    def _warn_of_whole(self) -> None:
-        if self._source.can_park and len(self._source.messages) > 1 and not self._setup.has_warned_of_whole:
-            self._setup.has_warned_of_whole = True
-            text = "%s: the node does not know `whole`, so the messages may come again at once, one by one; upgrade it"
-            log.warning(text, self._setup.name)
 
     def _finish_span(self, error: BaseException | None) -> None:
         end, self._end_span = self._end_span, None

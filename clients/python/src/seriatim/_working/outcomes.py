@@ -45,10 +45,11 @@ def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Rejec
 
 def _strongest(signals: list[Reject | Postpone]) -> Reject | Postpone:
     winner = max(signals, key=_strength)
-    keep_failures = any(isinstance(one, Postpone) and one.keep_failures for one in signals)
-    whole = any(isinstance(one, Postpone) and one.whole for one in signals)
-    if isinstance(winner, Postpone) and (keep_failures or whole):
-        return Postpone(winner.seconds, winner.reason, keep_failures=keep_failures, whole=whole)
+    if isinstance(winner, Postpone):
+        keep_failures = any(isinstance(one, Postpone) and one.keep_failures for one in signals)
+        whole = any(isinstance(one, Postpone) and one.whole for one in signals)
+        if (keep_failures, whole) != (winner.keep_failures, winner.whole):
+            return Postpone(winner.seconds, winner.reason, keep_failures=keep_failures, whole=whole)
     return winner
 
 

@@ -12,7 +12,8 @@ from concurrent.futures import Executor
 import grpc
 
 from .._connection import Connection
-from .._errors import SeriatimError, log, require
+from .._errors import SeriatimError, require
+from .._log import log
 from .._threads import start_thread
 from .._time import pause_seconds
 from .._transport.link import Link

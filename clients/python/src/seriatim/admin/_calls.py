@@ -4,6 +4,7 @@
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from .._arguments import OMITTED, name_of
 from .._awaiting import awaitable
 from .._reader import Reader
 from .._time import Duration
@@ -42,7 +43,12 @@ class Admin:
                 draws the token from at least 32 random bytes. Empty: the identity uses a
                 certificate whose common name is `name`.
         """
-        fields: dict[str, object] = {"name": name, "grants": grants, "limits": limits, "token_hash": token_hash}
+        fields: dict[str, object] = {
+            "name": name_of(name, "name"),
+            "grants": grants,
+            "limits": limits,
+            "token_hash": token_hash,
+        }
         self._invoker.command("Access", "CreateIdentity", fields, timeout, repeatable=False)
 
     def list_identities(self, *, timeout: Duration = 30) -> types.ListIdentitiesResponse:
@@ -56,7 +62,7 @@ class Admin:
         """Removes an identity. The nodes close its connections. NOT_FOUND: UNKNOWN_IDENTITY.
         UNAVAILABLE: as CreateIdentity.
         """
-        fields: dict[str, object] = {"name": name}
+        fields: dict[str, object] = {"name": name_of(name, "name")}
         self._invoker.command("Access", "RevokeIdentity", fields, timeout, repeatable=False)
 
     def describe_caller(self, *, timeout: Duration = 30) -> types.DescribeCallerResponse:
@@ -70,7 +76,7 @@ class Admin:
         self,
         *,
         limit: int = 0,
-        who: str = "",
+        who: str = OMITTED,
         without_actions: bool = False,
         without_refusals: bool = False,
         timeout: Duration = 30,
@@ -80,11 +86,11 @@ class Admin:
 
         Args:
             limit: 0: 100.
-            who: Only events of this identity; empty: all.
+            who: Only events of this identity; omitted: all.
         """
         fields: dict[str, object] = {
             "limit": limit,
-            "who": who,
+            "who": name_of(who, "who"),
             "without_actions": without_actions,
             "without_refusals": without_refusals,
         }
@@ -119,74 +125,37 @@ class Admin:
             "Broker", "DescribeCluster", fields, types.DescribeClusterResponse, timeout, repeatable=True
         )
 
-    def create_topic(
+    def declare_topic(
         self,
-        name: str,
         *,
-        partitions: int = 0,
-        replicas: int = 0,
-        retention: timedelta | None = None,
-        retention_bytes: int = 0,
-        groups_max: int = 0,
-        group_ttl: timedelta | None = None,
-        cleanup_interval: timedelta | None = None,
-        auto_balance: int = 0,
-        hold_timers: int = 0,
-        id_window: timedelta | None = None,
-        compress: int = 0,
+        topic: types.CreateTopicRequest | None = None,
+        named: Sequence[str] = (),
+        ensure: bool = False,
         timeout: Duration = 30,
-    ) -> types.CreateTopicResponse:
-        """Creates a topic and answers when each of its partitions has a leader. A topic that
-        exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT:
-        INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS:
-        TOPIC_EXISTS (with another number of replicas, which can't be changed). UNAVAILABLE:
-        NO_META_LEADER; NOT_COMMITTED with outcome unknown.
+    ) -> types.DeclareTopicResponse:
+        """Creates a topic, and answers when each of its partitions has a leader. If the topic
+        exists, the call compares the named settings with it, and reports the differences. A
+        repeat is harmless.
+        - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a
+          shorter retention or id window, a smaller size limit, or another number of replicas.
+        - With `ensure`, it raises `retention`, `retention_bytes`, `id_window`, `group_ttl`,
+          `groups_max` and `partitions`, and lowers none. With nothing to change, any right on
+          the topic is enough.
+        INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+        INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+        NOT_COMMITTED with outcome unknown.
 
         Args:
-            name: 1 to 128 of [A-Za-z0-9._-]: INVALID_TOPIC_NAME.
-            partitions: 1 to 1,024: INVALID_PARTITION_COUNT. 0: 8.
-            replicas: Copies of each partition, 1 to the number of nodes: INVALID_REPLICA_COUNT.
-                0: 3, or fewer if the cluster has fewer nodes. A message is acknowledged when a
-                majority of them has it.
-            retention: The time after which records are removed; None: never.
-            retention_bytes: Bytes kept per partition. Above this size the oldest segments are
-                removed; 0: no limit.
-            groups_max: Maximum number of message groups that are awake; 0: 2,000,000. Further
-                groups are refused with TOO_MANY_GROUPS. From 90 % of this number on, the groups
-                that are idle longest go to sleep early, after at least 2 s. In a topic with a
-                size limit or a retention under 10 minutes, they wait at least 10 minutes, or
-                `group_ttl` if that is shorter.
-            group_ttl: The time without a new message after which a group leaves memory, unless a
-                subscription needs it; None: 24 hours. - While any of its messages is stored, the
-                group sleeps. Its next message wakes it and continues its sequence, in the same
-                partition and route epoch. - When retention has removed its messages, the group
-                ends. Its next message starts again at sequence 1, in a higher route epoch.
-            cleanup_interval: The time between two searches for such groups; None: 30 minutes.
-            auto_balance: 1: hot groups move by themselves, and new groups go to the partitions
-                with the least traffic. So all partitions get about the same load. 0: groups stay
-                where they are.
-            hold_timers: 1: timers do not fire. They can still be set and cancelled. 0: they fire
-                when they are due.
-            id_window: The time for which the topic remembers the id of a send, and the reply to
-                a call; None: 10 minutes.
-            compress: 1: the nodes compress new batches where that saves space. 0: messages are
-                stored as they are.
+            named: The settings that the caller has given, by the names of their fields, such as
+                `retention_ms`. The call compares these, also if they are 0, and each other
+                setting that is not 0.
+            ensure: False: a topic that exists stays as it is. True: its settings rise in the
+                safe direction.
         """
-        fields: dict[str, object] = {
-            "name": name,
-            "partitions": partitions,
-            "replicas": replicas,
-            "retention": retention,
-            "retention_bytes": retention_bytes,
-            "groups_max": groups_max,
-            "group_ttl": group_ttl,
-            "cleanup_interval": cleanup_interval,
-            "auto_balance": auto_balance,
-            "hold_timers": hold_timers,
-            "id_window": id_window,
-            "compress": compress,
-        }
-        return self._invoker.call("Broker", "CreateTopic", fields, types.CreateTopicResponse, timeout, repeatable=True)
+        fields: dict[str, object] = {"topic": topic, "named": named, "ensure": ensure}
+        return self._invoker.call(
+            "Broker", "DeclareTopic", fields, types.DeclareTopicResponse, timeout, repeatable=True
+        )
 
     def list_topics(self, *, timeout: Duration = 30) -> types.ListTopicsResponse:
         """All topics, as the answering node knows them."""
@@ -195,7 +164,7 @@ class Admin:
 
     def describe_topic(self, name: str, *, timeout: Duration = 30) -> types.DescribeTopicResponse:
         """A topic, its partitions, and how far each replica is. NOT_FOUND: UNKNOWN_TOPIC."""
-        fields: dict[str, object] = {"name": name}
+        fields: dict[str, object] = {"name": name_of(name, "name")}
         return self._invoker.call(
             "Broker", "DescribeTopic", fields, types.DescribeTopicResponse, timeout, repeatable=True
         )
@@ -214,7 +183,7 @@ class Admin:
             partitions: How many partitions the topic shall have: not fewer than now, at most
                 1,024. 0: as many as now. Groups that have a partition stay there.
         """
-        fields: dict[str, object] = {"name": name, "settings": settings, "partitions": partitions}
+        fields: dict[str, object] = {"name": name_of(name, "name"), "settings": settings, "partitions": partitions}
         return self._invoker.call("Broker", "AlterTopic", fields, types.AlterTopicResponse, timeout, repeatable=False)
 
     def delete_topic(
@@ -230,7 +199,7 @@ class Admin:
             discard_emits: Also does what DiscardEmits does. The topic may then be deleted
                 already.
         """
-        fields: dict[str, object] = {"name": name, "discard_emits": discard_emits}
+        fields: dict[str, object] = {"name": name_of(name, "name"), "discard_emits": discard_emits}
         return self._invoker.call("Broker", "DeleteTopic", fields, types.DeleteTopicResponse, timeout, repeatable=False)
 
     def discard_emits(self, name: str, *, timeout: Duration = 30) -> None:
@@ -238,7 +207,7 @@ class Admin:
         that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED: UNSUPPORTED
         below feature level 9. UNAVAILABLE: as for DeleteTopic.
         """
-        fields: dict[str, object] = {"name": name}
+        fields: dict[str, object] = {"name": name_of(name, "name")}
         self._invoker.command("Broker", "DiscardEmits", fields, timeout, repeatable=False)
 
     def get_route(self, topic: str, group: str, *, timeout: Duration = 30) -> types.GetRouteResponse:
@@ -248,7 +217,7 @@ class Admin:
         Args:
             group: 1 to 256 bytes: INVALID_GROUP.
         """
-        fields: dict[str, object] = {"topic": topic, "group": group}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "group": name_of(group, "group")}
         return self._invoker.call("Broker", "GetRoute", fields, types.GetRouteResponse, timeout, repeatable=True)
 
     def list_routes(
@@ -272,7 +241,7 @@ class Admin:
             awake_only: Leaves out sleeping groups.
         """
         fields: dict[str, object] = {
-            "topic": topic,
+            "topic": name_of(topic, "topic"),
             "partition": partition,
             "any_partition": any_partition,
             "prefix": prefix,
@@ -293,7 +262,7 @@ class Admin:
         Args:
             groups: 1 to 1,000 groups.
         """
-        fields: dict[str, object] = {"topic": topic, "to_partition": to_partition, "groups": groups}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "to_partition": to_partition, "groups": groups}
         return self._invoker.call("Broker", "MoveGroups", fields, types.MoveGroupsResponse, timeout, repeatable=False)
 
     def pin_group(
@@ -307,7 +276,12 @@ class Admin:
         Args:
             unpin: Lets the group move again, in place of pinning it. `partition` is ignored.
         """
-        fields: dict[str, object] = {"topic": topic, "group": group, "partition": partition, "unpin": unpin}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "group": name_of(group, "group"),
+            "partition": partition,
+            "unpin": unpin,
+        }
         self._invoker.command("Broker", "PinGroup", fields, timeout, repeatable=False)
 
     def describe_traffic(
@@ -320,7 +294,7 @@ class Admin:
         Args:
             top_groups: How many groups to answer, at most 1,000.
         """
-        fields: dict[str, object] = {"topic": topic, "top_groups": top_groups}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "top_groups": top_groups}
         return self._invoker.call(
             "Broker", "DescribeTraffic", fields, types.DescribeTrafficResponse, timeout, repeatable=True
         )
@@ -335,7 +309,7 @@ class Admin:
         )
 
     def list_timers(
-        self, topic: str, group: str = "", *, limit: int = 0, timeout: Duration = 30
+        self, topic: str, group: str = OMITTED, *, limit: int = 0, timeout: Duration = 30
     ) -> types.ListTimersResponse:
         """The pending timers of a topic or of one group, the earliest first. A group that does
         not exist has none. A topic's list may lack the groups that move at this moment.
@@ -343,11 +317,11 @@ class Admin:
         moves). UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 
         Args:
-            group: Empty: all groups.
+            group: Omitted: all groups.
             limit: Maximum number of timers in the answer, up to 1,000; 0: 256, the limit of a
                 group.
         """
-        fields: dict[str, object] = {"topic": topic, "group": group, "limit": limit}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "group": name_of(group, "group"), "limit": limit}
         return self._invoker.call("Broker", "ListTimers", fields, types.ListTimersResponse, timeout, repeatable=True)
 
     def get_timer_messages(self, topic: str, group: str, *, timeout: Duration = 30) -> types.GetTimerMessagesResponse:
@@ -357,7 +331,7 @@ class Admin:
         Args:
             group: It must not be empty.
         """
-        fields: dict[str, object] = {"topic": topic, "group": group}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "group": name_of(group, "group")}
         return self._invoker.call(
             "Broker", "GetTimerMessages", fields, types.GetTimerMessagesResponse, timeout, repeatable=True
         )
@@ -385,9 +359,9 @@ class Admin:
                 empty for a producer's.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "group": group,
-            "name": name,
+            "topic": name_of(topic, "topic"),
+            "group": name_of(group, "group"),
+            "name": name_of(name, "name"),
             "due": due,
             "subscription": subscription,
         }
@@ -408,7 +382,12 @@ class Admin:
             group: It must not be empty.
             who: For the audit log and the subscriptions' lists of actions; each up to 256 bytes.
         """
-        fields: dict[str, object] = {"topic": topic, "group": group, "who": who, "why": why}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "group": name_of(group, "group"),
+            "who": who,
+            "why": why,
+        }
         return self._invoker.call("Broker", "DeleteGroup", fields, types.DeleteGroupResponse, timeout, repeatable=False)
 
     def discard_damaged_groups(
@@ -426,19 +405,21 @@ class Admin:
             entry: The log index that a finding of the overview names. The call also gives up the
                 earlier entries that the partition's leader has found damaged.
         """
-        fields: dict[str, object] = {"topic": topic, "partition": partition, "entry": entry}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "partition": partition, "entry": entry}
         return self._invoker.call(
             "Broker", "DiscardDamagedGroups", fields, types.DiscardDamagedGroupsResponse, timeout, repeatable=False
         )
 
-    def get_overview(self, topic: str = "", name: str = "", *, timeout: Duration = 30) -> types.GetOverviewResponse:
+    def get_overview(
+        self, topic: str = OMITTED, name: str = OMITTED, *, timeout: Duration = 30
+    ) -> types.GetOverviewResponse:
         """The state of the cluster, as it was up to a few seconds ago. It also works without a
         quorum. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION.
 
         Args:
-            topic: Both empty: all subscriptions. Otherwise only this one, with its causes.
+            topic: Both omitted: all subscriptions. Otherwise only this one, with its causes.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "name": name_of(name, "name")}
         return self._invoker.call("Desk", "GetOverview", fields, types.GetOverviewResponse, timeout, repeatable=True)
 
     def watch_overview(self, *, timeout: Duration = 30) -> Reader[types.WatchOverviewResponse]:
@@ -484,8 +465,8 @@ class Admin:
                 at most 64 KiB.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
             "cause": cause,
             "resolution": resolution,
             "trial": trial,
@@ -507,7 +488,7 @@ class Admin:
         Args:
             state: The new state: running, paused or cancelled.
         """
-        fields: dict[str, object] = {"topic": topic, "id": id, "state": state, "who": who, "why": why}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "id": id, "state": state, "who": who, "why": why}
         self._invoker.command("Desk", "ControlRepair", fields, timeout, repeatable=False)
 
     def list_repairs(self, *, timeout: Duration = 30) -> types.ListRepairsResponse:
@@ -524,7 +505,7 @@ class Admin:
         watermark. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NO_LEADER,
         NOT_LEADER.
         """
-        fields: dict[str, object] = {"topic": topic, "partition": partition, "time": time}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "partition": partition, "time": time}
         return self._invoker.call("Desk", "FindOffset", fields, types.FindOffsetResponse, timeout, repeatable=True)
 
     def preview_retention(
@@ -549,7 +530,7 @@ class Admin:
                 groups either.
         """
         fields: dict[str, object] = {
-            "topic": topic,
+            "topic": name_of(topic, "topic"),
             "retention": retention,
             "retention_bytes": retention_bytes,
             "subscription": subscription,
@@ -559,86 +540,38 @@ class Admin:
             "Desk", "PreviewRetention", fields, types.PreviewRetentionResponse, timeout, repeatable=True
         )
 
-    def create_subscription(
+    def declare_subscription(
         self,
-        topic: str,
-        name: str,
         *,
-        start: types.SubscriptionStart = types.SubscriptionStart.EARLIEST,
-        start_offset: int = 0,
-        start_time: datetime | None = None,
-        max_deliveries: int = 0,
-        poison_policy: types.PoisonPolicy = types.PoisonPolicy.PARK,
-        dead_letter_topic: str = "",
-        lease: timedelta | None = None,
-        retain_unread: bool = False,
-        backoff: timedelta | None = None,
-        backoff_max: timedelta | None = None,
-        steps: bool = False,
-        emits_to: Sequence[str] = (),
-        timers_in_order: bool = False,
-        retry_for: timedelta | None = None,
+        subscription: types.CreateSubscriptionRequest | None = None,
+        named: Sequence[str] = (),
+        ensure: bool = False,
         timeout: Duration = 30,
-    ) -> types.CreateSubscriptionResponse:
-        """Creates a subscription; answers when every partition has stored its start. A
-        subscription that exists stays as it is; `hint` says how to change it. But from feature
-        level 9 on, it gets the topics of `emits_to` that it lacks. INVALID_ARGUMENT:
-        INVALID_SUBSCRIPTION (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created
-        with another start; only a reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic
-        has 256 subscriptions). UNAVAILABLE: NOT_READY (a node of the cluster does not support
-        subscriptions yet).
+    ) -> types.DeclareSubscriptionResponse:
+        """Creates a subscription, and answers when every partition has stored its start. If it
+        exists, the call compares the named settings with it, and reports the differences. It
+        adds the topics of `emits_to` that the subscription lacks, and removes none. A repeat is
+        harmless.
+        - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+          subscription has another start or other `steps`, also if these are not named; if it
+          lacks `retain_unread` or `timers_in_order`; or if it skips where the request parks or
+          retries.
+        - With `ensure`, it raises `max_deliveries`, `retry_for` and `lease`, turns on
+          `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start,
+          and fails for other named `steps`. With nothing to change, any right on the topic is
+          enough.
+        INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST.
+        ALREADY_EXISTS: SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256
+        subscriptions). UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level).
+        UNAVAILABLE: NOT_READY.
 
         Args:
-            name: 1 to 128 of [A-Za-z0-9._-].
-            start_offset: Only with OFFSET.
-            start_time: Only with TIME.
-            max_deliveries: Failures of a message after which the policy applies, 1 to 1,000; 0:
-                5.
-            dead_letter_topic: An existing topic other than this one; required with SKIP, else
-                empty.
-            lease: A lease ends after this time if the consumer neither extends nor settles it.
-                In milliseconds, 1,000 to 3,600,000; None: 30,000 ms.
-            retain_unread: Retention keeps what this subscription has not settled.
-            backoff: Back-off after the first failure; it doubles with each failure. In
-                milliseconds, 1 to 86,400,000; None: 1,000 ms.
-            backoff_max: Longest back-off, milliseconds, at least `backoff`, up to 86,400,000;
-                None: 30,000 ms.
-            steps: Handlers keep state, emit messages and set timers in one commit with the
-                acknowledgement, see Effects. It implies `retain_unread`, and can't be changed.
-                Needs feature level 8.
-            emits_to: Only with `steps`: up to 64 existing topics that handlers can emit to. The
-                creator and each consumer need the right to produce to them. A topic can't be
-                deleted while it is named here.
-            timers_in_order: Only with `steps`: a handler gets its timer before each message of
-                the group that was stored at or after the due time, also in a backlog. So the
-                timer's message can come ahead of its place, with a higher sequence than the next
-                message has. Its time stamp is its due time. Without the setting, that happens
-                only while a group has about 768 fired and pending timers. Needs feature level 9.
-            retry_for: The policy applies when a message has failed for this long, and no longer
-                after `max_deliveries` failures. Only crashes of consumers still count for that
-                limit. The pauses are spread at random. None: off; `seriatim.FOREVER`: for ever.
-                Needs feature level 10.
+            named: As in DeclareTopicRequest. It can also have `steps` and the fields of the
+                start.
         """
-        fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
-            "start": start,
-            "start_offset": start_offset,
-            "start_time": start_time,
-            "max_deliveries": max_deliveries,
-            "poison_policy": poison_policy,
-            "dead_letter_topic": dead_letter_topic,
-            "lease": lease,
-            "retain_unread": retain_unread,
-            "backoff": backoff,
-            "backoff_max": backoff_max,
-            "steps": steps,
-            "emits_to": emits_to,
-            "timers_in_order": timers_in_order,
-            "retry_for": retry_for,
-        }
+        fields: dict[str, object] = {"subscription": subscription, "named": named, "ensure": ensure}
         return self._invoker.call(
-            "Subscriptions", "CreateSubscription", fields, types.CreateSubscriptionResponse, timeout, repeatable=True
+            "Subscriptions", "DeclareSubscription", fields, types.DeclareSubscriptionResponse, timeout, repeatable=True
         )
 
     def alter_subscription(
@@ -667,14 +600,14 @@ class Admin:
             "Subscriptions", "AlterSubscription", fields, types.AlterSubscriptionResponse, timeout, repeatable=False
         )
 
-    def list_subscriptions(self, topic: str = "", *, timeout: Duration = 30) -> types.ListSubscriptionsResponse:
+    def list_subscriptions(self, topic: str = OMITTED, *, timeout: Duration = 30) -> types.ListSubscriptionsResponse:
         """Lists the subscriptions of one topic or of all topics, sorted by topic and name, as
         the answering node knows them.
 
         Args:
-            topic: Empty: of all topics.
+            topic: Omitted: of all topics.
         """
-        fields: dict[str, object] = {"topic": topic}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic")}
         return self._invoker.call(
             "Subscriptions", "ListSubscriptions", fields, types.ListSubscriptionsResponse, timeout, repeatable=True
         )
@@ -690,7 +623,12 @@ class Admin:
                 partition, instead of the next 262,144. This is faster with a large backlog. It
                 needs feature level 6.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "top_groups": top_groups, "quick": quick}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "top_groups": top_groups,
+            "quick": quick,
+        }
         return self._invoker.call(
             "Subscriptions",
             "DescribeSubscription",
@@ -704,7 +642,7 @@ class Admin:
         """Deletes it with its progress in every partition; open streams end with
         UNKNOWN_SUBSCRIPTION. The name may be used again.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name}
+        fields: dict[str, object] = {"topic": name_of(topic, "topic"), "name": name_of(name, "name")}
         self._invoker.command("Subscriptions", "DeleteSubscription", fields, timeout, repeatable=False)
 
     def reset_subscription(
@@ -732,8 +670,8 @@ class Admin:
             state: Messages that are handled again also emit again.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
             "start": start,
             "start_offset": start_offset,
             "start_time": start_time,
@@ -747,7 +685,7 @@ class Admin:
         )
 
     def pause_subscription(
-        self, topic: str, name: str, group: str = "", *, who: str = "", why: str = "", timeout: Duration = 30
+        self, topic: str, name: str, group: str = OMITTED, *, who: str = "", why: str = "", timeout: Duration = 30
     ) -> types.PauseSubscriptionResponse:
         """Stops delivery of the whole subscription or of one group. Consumers may still settle
         messages that they hold. From feature level 9 on, it also recalls the messages whose
@@ -755,24 +693,36 @@ class Admin:
         that. A repeated call changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
 
         Args:
-            group: One group, up to 256 bytes; empty: all.
+            group: One group, up to 256 bytes; omitted: all.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "group": group, "who": who, "why": why}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+            "who": who,
+            "why": why,
+        }
         return self._invoker.call(
             "Subscriptions", "PauseSubscription", fields, types.PauseSubscriptionResponse, timeout, repeatable=False
         )
 
     def resume_subscription(
-        self, topic: str, name: str, group: str = "", *, who: str = "", why: str = "", timeout: Duration = 30
+        self, topic: str, name: str, group: str = OMITTED, *, who: str = "", why: str = "", timeout: Duration = 30
     ) -> None:
         """Ends the pause of the whole subscription or of one group. A repeated call changes
         nothing. NOT_FOUND: UNKNOWN_GROUP.
 
         Args:
-            group: One group, up to 256 bytes; empty: the subscription (groups paused by name
+            group: One group, up to 256 bytes; omitted: the subscription (groups paused by name
                 stay paused).
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "group": group, "who": who, "why": why}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+            "who": who,
+            "why": why,
+        }
         self._invoker.command("Subscriptions", "ResumeSubscription", fields, timeout, repeatable=False)
 
     def rewind_group(
@@ -796,9 +746,9 @@ class Admin:
             state: Messages that are handled again also emit again.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
-            "group": group,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
             "sequence": sequence,
             "who": who,
             "why": why,
@@ -814,7 +764,11 @@ class Admin:
         group with the empty name; only the two lists, ResolveGroup and DiscardSends work with
         it.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "group": group}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+        }
         return self._invoker.call(
             "Subscriptions", "ExplainGroup", fields, types.ExplainGroupResponse, timeout, repeatable=True
         )
@@ -824,7 +778,7 @@ class Admin:
         topic: str,
         name: str,
         *,
-        cause: str = "",
+        cause: str = OMITTED,
         prefix: str = "",
         after: str = "",
         limit: int = 0,
@@ -845,9 +799,9 @@ class Admin:
                 with the empty name come first, and do not count.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
-            "cause": cause,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "cause": name_of(cause, "cause"),
             "prefix": prefix,
             "after": after,
             "limit": limit,
@@ -865,8 +819,8 @@ class Admin:
         prefix: str = "",
         after: str = "",
         limit: int = 0,
-        with_retrying: bool = False,
-        cause: str = "",
+        with_retrying: bool = True,
+        cause: str = OMITTED,
         timeout: Duration = 30,
     ) -> types.ListWaitingGroupsResponse:
         """Gives one page of the groups that are parked, paused by name, postponed or blocked,
@@ -884,14 +838,14 @@ class Admin:
                 Needs feature level 10.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
             "kind": kind,
             "prefix": prefix,
             "after": after,
             "limit": limit,
             "with_retrying": with_retrying,
-            "cause": cause,
+            "cause": name_of(cause, "cause"),
         }
         return self._invoker.call(
             "Subscriptions", "ListWaitingGroups", fields, types.ListWaitingGroupsResponse, timeout, repeatable=True
@@ -908,7 +862,7 @@ class Admin:
         who: str = "",
         why: str = "",
         any_waiting: bool = False,
-        with_retrying: bool = False,
+        with_retrying: bool = True,
         replacement: types.Message | None = None,
         timeout: Duration = 30,
     ) -> types.ResolveGroupResponse:
@@ -934,8 +888,8 @@ class Admin:
                 sets it.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
             "group": group,
             "resolution": resolution,
             "head_sequence": head_sequence,
@@ -950,7 +904,7 @@ class Admin:
         )
 
     def discard_sends(
-        self, topic: str, name: str, group: str = "", *, who: str = "", why: str = "", timeout: Duration = 30
+        self, topic: str, name: str, group: str = OMITTED, *, who: str = "", why: str = "", timeout: Duration = 30
     ) -> types.DiscardSendsResponse:
         """Drops the stuck sends of a blocked group for good, and records that as an action.
         NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
@@ -958,25 +912,36 @@ class Admin:
 
         Args:
             name: The subscription.
-            group: The group whose steps made the sends. Empty: the messages without a group, in
-                all partitions.
+            group: The group whose steps made the sends. Omitted: the messages without a group,
+                in all partitions.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "group": group, "who": who, "why": why}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+            "who": who,
+            "why": why,
+        }
         return self._invoker.call(
             "Subscriptions", "DiscardSends", fields, types.DiscardSendsResponse, timeout, repeatable=False
         )
 
     def list_subscription_actions(
-        self, topic: str, name: str, group: str = "", *, limit: int = 0, timeout: Duration = 30
+        self, topic: str, name: str, group: str = OMITTED, *, limit: int = 0, timeout: Duration = 30
     ) -> types.ListSubscriptionActionsResponse:
         """Lists who did what to a subscription and its groups, and why; newest first. The broker
         keeps the newest 1,000 actions of each partition, and of the whole subscription.
 
         Args:
-            group: Only of this group; empty: all.
+            group: Only of this group; omitted: all.
             limit: 1 to 1,000; 0: 100.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "group": group, "limit": limit}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+            "limit": limit,
+        }
         return self._invoker.call(
             "Subscriptions",
             "ListSubscriptionActions",
@@ -994,7 +959,11 @@ class Admin:
         Args:
             name: The subscription.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "group": group}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+        }
         return self._invoker.call("Subscriptions", "GetState", fields, types.GetStateResponse, timeout, repeatable=True)
 
     def list_states(
@@ -1016,7 +985,13 @@ class Admin:
             limit: Most states in the page, up to 1,000; 0: 1,000. A page takes no further state
                 at 1 MiB.
         """
-        fields: dict[str, object] = {"topic": topic, "name": name, "prefix": prefix, "cursor": cursor, "limit": limit}
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "prefix": prefix,
+            "cursor": cursor,
+            "limit": limit,
+        }
         return self._invoker.call(
             "Subscriptions", "ListStates", fields, types.ListStatesResponse, timeout, repeatable=True
         )
@@ -1044,9 +1019,9 @@ class Admin:
                 the old one, so that it overwrites no later step.
         """
         fields: dict[str, object] = {
-            "topic": topic,
-            "name": name,
-            "group": group,
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
             "state": state,
             "head_sequence": head_sequence,
             "who": who,
@@ -1128,7 +1103,7 @@ class AsyncAdmin:
     list_audit_events = awaitable(Admin.list_audit_events)
     get_capabilities = awaitable(Admin.get_capabilities)
     describe_cluster = awaitable(Admin.describe_cluster)
-    create_topic = awaitable(Admin.create_topic)
+    declare_topic = awaitable(Admin.declare_topic)
     list_topics = awaitable(Admin.list_topics)
     describe_topic = awaitable(Admin.describe_topic)
     alter_topic = awaitable(Admin.alter_topic)
@@ -1152,7 +1127,7 @@ class AsyncAdmin:
     list_repairs = awaitable(Admin.list_repairs)
     find_offset = awaitable(Admin.find_offset)
     preview_retention = awaitable(Admin.preview_retention)
-    create_subscription = awaitable(Admin.create_subscription)
+    declare_subscription = awaitable(Admin.declare_subscription)
     alter_subscription = awaitable(Admin.alter_subscription)
     list_subscriptions = awaitable(Admin.list_subscriptions)
     describe_subscription = awaitable(Admin.describe_subscription)

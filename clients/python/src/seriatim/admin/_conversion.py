@@ -11,11 +11,15 @@ from typing import Any, Self, TypeVar
 
 from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
+from .._arguments import count_of, flag_of, instance_of, list_of, unreadable
 from .._errors import BadTypeError, SeriatimError, require
 from .._time import FOREVER, checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
+from .._wire import bytes_of
 from ._instants import INSTANTS
 
 Out = TypeVar("Out")
+# These numbers are 0 or 1, so they also take False and True.
+_SWITCHES = {"auto_balance", "hold_timers", "compress"}
 
 
 class OpenEnum(IntEnum):
@@ -30,26 +34,29 @@ class OpenEnum(IntEnum):
 
 
 def wire_fields(descriptor: Descriptor, values: Mapping[str, object]) -> dict[str, Any]:
-    """Gives the keywords for a protobuf message. None leaves a field out."""
-    fields = {}
+    """Gives the keywords for a protobuf message. None leaves out a time or a message."""
+    fields: dict[str, Any] = {}
     for name, value in values.items():
         field = _field(descriptor, name)
-        if value is not None:
+        if is_repeated(field):
+            fields[field.name] = [_wire_value(field, name, item) for item in list_of(value, name)]
+        elif value is not None or not (field.message_type or field.name != name):
             fields[field.name] = _wire_value(field, name, value)
     return fields
 
 
 def changed_fields(descriptor: Descriptor, values: Mapping[str, object]) -> dict[str, Any]:
     """Like `wire_fields`, but None becomes 0, which sets a setting back."""
+    require({"topic", "name"}.isdisjoint(values), "`topic` and `name` are no settings")
     return {_field(descriptor, name).name: 0 for name in values} | wire_fields(descriptor, values)
 
 
 def from_wire(kind: type[Out], message: Any) -> Out:
     values: dict[str, object] = {}
-    for name, item_kind, is_repeated in _layout(typing.cast(type, kind)):
+    for name, item_kind, is_list in _layout(typing.cast(type, kind)):
         field = _field(message.DESCRIPTOR, name)
         value = getattr(message, field.name)
-        if is_repeated:
+        if is_list:
             values[name] = [_python_value(item_kind, item) for item in value]
         elif field.message_type is None or message.HasField(field.name):
             values[name] = _python_value(item_kind, value)
@@ -61,6 +68,11 @@ def present(part: Out | None) -> Out:
     if part is None:
         raise SeriatimError("INTERNAL", "the node's answer is incomplete", True)
     return part
+
+
+def is_repeated(field: FieldDescriptor) -> bool:
+    """The supported releases of protobuf share no attribute for this."""
+    return isinstance(field.default_value, list)
 
 
 def _field(descriptor: Descriptor, name: str) -> FieldDescriptor:
@@ -79,11 +91,21 @@ def _wire_value(field: FieldDescriptor, name: str, value: Any) -> object:
         require(value >= timedelta(0), f"`{name}` must not be negative")
         checked_seconds(value, name, 1 if name == "retention" else 0.001)
         return milliseconds_of(min(value, FOREVER) if name == "retry_for" else value)
-    if field.message_type is not None:
-        if dataclasses.is_dataclass(value):
-            return wire_fields(field.message_type, vars(value))
-        return [wire_fields(field.message_type, vars(item)) for item in value]
-    return int(value) if isinstance(value, bool) and field.type != FieldDescriptor.TYPE_BOOL else value
+    if kind := field.message_type or field.enum_type:
+        if type(value).__name__ != kind.name or not (dataclasses.is_dataclass(value) or isinstance(value, OpenEnum)):
+            raise unreadable(name, f"a {kind.name} of `seriatim.admin`", value)
+        return wire_fields(field.message_type, vars(value)) if field.message_type else value
+    match field.type:
+        case FieldDescriptor.TYPE_STRING:
+            return instance_of(str, value, name)
+        case FieldDescriptor.TYPE_BYTES:
+            return bytes_of(value, f"`{name}`")
+        case FieldDescriptor.TYPE_BOOL:
+            return flag_of(value, name)
+        case _ if name in _SWITCHES:
+            return count_of(int(value) if isinstance(value, bool) else value, name, 0, 1)
+        case _:
+            return count_of(value, name, 0, 2**32 - 1 if field.type == FieldDescriptor.TYPE_UINT32 else 2**53 - 1)
 
 
 def _python_value(kind: Any, value: Any) -> object:

@@ -15,6 +15,7 @@ from .._reading.feed import Feed
 from .._time import Duration, pause_seconds, seconds_of
 from .._transport.link import Link
 from .._transport.stream_watch import StreamWatch
+from ._contradictions import refuse_contradictions
 from ._conversion import from_wire, wire_fields
 
 Out = TypeVar("Out")
@@ -99,4 +100,6 @@ def streaming(
 def _request(service: str, name: str, fields: Fields) -> object:
     pool: Any = descriptor_pool.Default()
     descriptor = pool.FindServiceByName(f"seriatim.v1.{service}").methods_by_name[name].input_type
-    return message_factory.GetMessageClass(descriptor)(**wire_fields(descriptor, fields))
+    request = message_factory.GetMessageClass(descriptor)(**wire_fields(descriptor, fields))
+    refuse_contradictions(request)
+    return request

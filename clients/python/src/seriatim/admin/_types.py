@@ -296,14 +296,85 @@ class ReplicaInfo:
 
 
 @dataclass(frozen=True, kw_only=True)
-class CreateTopicResponse:
-    """The result of `create_topic`."""
+class CreateTopicRequest:
+    """Create topic request."""
+
+    name: str = ""
+    """1 to 128 of [A-Za-z0-9._-]: INVALID_TOPIC_NAME."""
+    partitions: int = 0
+    """1 to 1,024: INVALID_PARTITION_COUNT. 0: 8."""
+    replicas: int = 0
+    """Copies of each partition, 1 to the number of nodes: INVALID_REPLICA_COUNT. 0: 3, or fewer
+    if the cluster has fewer nodes. A message is acknowledged when a majority of them has it.
+    """
+    retention: timedelta | None = None
+    """The time after which records are removed; None: never."""
+    retention_bytes: int = 0
+    """Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit."""
+    groups_max: int = 0
+    """Maximum number of message groups that are awake; 0: 2,000,000. Further groups are refused
+    with TOO_MANY_GROUPS. From 90 % of this number on, the groups that are idle longest go to
+    sleep early, after at least 2 s. In a topic with a size limit or a retention under 10
+    minutes, they wait at least 10 minutes, or `group_ttl` if that is shorter.
+    """
+    group_ttl: timedelta | None = None
+    """The time without a new message after which a group leaves memory, unless a subscription
+    needs it; None: 24 hours. - While any of its messages is stored, the group sleeps. Its next
+    message wakes it and continues its sequence, in the same partition and route epoch. - When
+    retention has removed its messages, the group ends. Its next message starts again at sequence
+    1, in a higher route epoch.
+    """
+    cleanup_interval: timedelta | None = None
+    """The time between two searches for such groups; None: 30 minutes."""
+    auto_balance: int = 0
+    """1: hot groups move by themselves, and new groups go to the partitions with the least
+    traffic. So all partitions get about the same load. 0: groups stay where they are.
+    """
+    hold_timers: int = 0
+    """1: timers do not fire. They can still be set and cancelled. 0: they fire when they are
+    due.
+    """
+    id_window: timedelta | None = None
+    """The time for which the topic remembers the id of a send, and the reply to a call; None: 10
+    minutes.
+    """
+    compress: int = 0
+    """1: the nodes compress new batches where that saves space. 0: messages are stored as they
+    are.
+    """
+
+
+@dataclass(frozen=True, kw_only=True)
+class DeclareTopicResponse:
+    """The result of `declare_topic`."""
 
     topic: TopicInfo | None = None
-    hint: str = ""
-    """Set if the topic existed and differs from what the request names: says how to change it. A
-    setting that is 0 in the request names nothing.
+    report: DeclarationReport | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class DeclarationReport:
+    """What a declaration has done."""
+
+    created: bool = False
+    """It was missing. Calls at the same moment can all get true, and a repeated call gets false."""
+    changed: Sequence[SettingDifference] = ()
+    """The settings that have changed."""
+    kept: Sequence[SettingDifference] = ()
+    """The settings that differ from the request, and stay as they are."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SettingDifference:
+    """A setting whose value was not the wanted one."""
+
+    setting: str = ""
+    """The name of its field, such as `retention_ms`."""
+    found: str = ""
+    """Both as the command line takes them: `30d`, `forever`, `0`, `8`, `true`, `park`,
+    `mail,audit`. The wanted `emits_to` includes the topics that were found.
     """
+    wanted: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -902,14 +973,11 @@ class CreateSubscriptionRequest:
 
 
 @dataclass(frozen=True, kw_only=True)
-class CreateSubscriptionResponse:
-    """The result of `create_subscription`."""
+class DeclareSubscriptionResponse:
+    """The result of `declare_subscription`."""
 
     subscription: SubscriptionInfo | None = None
-    hint: str = ""
-    """Set if the subscription existed and differs from what the request names: says how to
-    change it. A setting that is 0, false or empty in the request names nothing.
-    """
+    report: DeclarationReport | None = None
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -112,6 +112,8 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """It needs feature level 9."""
     REQUEST_TYPE_GET_TIMER_MESSAGES: _RequestType.ValueType  # 72
     """It needs feature level 9."""
+    REQUEST_TYPE_DECLARE_TOPIC: _RequestType.ValueType  # 73
+    REQUEST_TYPE_DECLARE_SUBSCRIPTION: _RequestType.ValueType  # 74
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -204,6 +206,8 @@ REQUEST_TYPE_LIST_STEPS: RequestType.ValueType  # 71
 """It needs feature level 9."""
 REQUEST_TYPE_GET_TIMER_MESSAGES: RequestType.ValueType  # 72
 """It needs feature level 9."""
+REQUEST_TYPE_DECLARE_TOPIC: RequestType.ValueType  # 73
+REQUEST_TYPE_DECLARE_SUBSCRIPTION: RequestType.ValueType  # 74
 global___RequestType = RequestType
 
 class _MessageStatus:
@@ -679,6 +683,113 @@ class CreateTopicResponse(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["hint", b"hint", "topic", b"topic"]) -> None: ...
 
 global___CreateTopicResponse = CreateTopicResponse
+
+@typing.final
+class DeclareTopicRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAMED_FIELD_NUMBER: builtins.int
+    ENSURE_FIELD_NUMBER: builtins.int
+    ensure: builtins.bool
+    """False: a topic that exists stays as it is. True: its settings rise in the safe direction."""
+    @property
+    def topic(self) -> global___CreateTopicRequest: ...
+    @property
+    def named(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """The settings that the caller has given, by the names of their fields, such as `retention_ms`.
+        The call compares these, also if they are 0, and each other setting that is not 0.
+        """
+
+    def __init__(
+        self,
+        *,
+        topic: global___CreateTopicRequest | None = ...,
+        named: collections.abc.Iterable[builtins.str] | None = ...,
+        ensure: builtins.bool = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["topic", b"topic"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["ensure", b"ensure", "named", b"named", "topic", b"topic"]) -> None: ...
+
+global___DeclareTopicRequest = DeclareTopicRequest
+
+@typing.final
+class DeclareTopicResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    REPORT_FIELD_NUMBER: builtins.int
+    @property
+    def topic(self) -> global___TopicInfo: ...
+    @property
+    def report(self) -> global___DeclarationReport: ...
+    def __init__(
+        self,
+        *,
+        topic: global___TopicInfo | None = ...,
+        report: global___DeclarationReport | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["report", b"report", "topic", b"topic"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["report", b"report", "topic", b"topic"]) -> None: ...
+
+global___DeclareTopicResponse = DeclareTopicResponse
+
+@typing.final
+class DeclarationReport(google.protobuf.message.Message):
+    """What a declaration has done."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    CREATED_FIELD_NUMBER: builtins.int
+    CHANGED_FIELD_NUMBER: builtins.int
+    KEPT_FIELD_NUMBER: builtins.int
+    created: builtins.bool
+    """It was missing. Calls at the same moment can all get true, and a repeated call gets false."""
+    @property
+    def changed(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___SettingDifference]:
+        """The settings that have changed."""
+
+    @property
+    def kept(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___SettingDifference]:
+        """The settings that differ from the request, and stay as they are."""
+
+    def __init__(
+        self,
+        *,
+        created: builtins.bool = ...,
+        changed: collections.abc.Iterable[global___SettingDifference] | None = ...,
+        kept: collections.abc.Iterable[global___SettingDifference] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["changed", b"changed", "created", b"created", "kept", b"kept"]) -> None: ...
+
+global___DeclarationReport = DeclarationReport
+
+@typing.final
+class SettingDifference(google.protobuf.message.Message):
+    """A setting whose value was not the wanted one."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SETTING_FIELD_NUMBER: builtins.int
+    FOUND_FIELD_NUMBER: builtins.int
+    WANTED_FIELD_NUMBER: builtins.int
+    setting: builtins.str
+    """The name of its field, such as `retention_ms`."""
+    found: builtins.str
+    """Both as the command line takes them: `30d`, `forever`, `0`, `8`, `true`, `park`, `mail,audit`.
+    The wanted `emits_to` includes the topics that were found.
+    """
+    wanted: builtins.str
+    def __init__(
+        self,
+        *,
+        setting: builtins.str = ...,
+        found: builtins.str = ...,
+        wanted: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["found", b"found", "setting", b"setting", "wanted", b"wanted"]) -> None: ...
+
+global___SettingDifference = SettingDifference
 
 @typing.final
 class TopicInfo(google.protobuf.message.Message):
@@ -1886,6 +1997,7 @@ class FetchRequest(google.protobuf.message.Message):
     LAST_MESSAGES_FIELD_NUMBER: builtins.int
     NOTICES_FIELD_NUMBER: builtins.int
     POSITION_FIELD_NUMBER: builtins.int
+    WHOLE_TOPIC_FIELD_NUMBER: builtins.int
     topic: builtins.str
     partition: builtins.int
     """From 0. With `follow_group` only FETCH_FROM_OFFSET uses it."""
@@ -1929,6 +2041,12 @@ class FetchRequest(google.protobuf.message.Message):
     """Only with `notices`: continue after this position, whatever `from` says. A stream with
     `notices` and `follow_group` can't begin at an offset.
     """
+    whole_topic: builtins.bool
+    """The reader merges this stream with those of the topic's other partitions, and needs each group
+    in order: see `FetchResponse.after_partitions`. Only without `group`. The stream then always
+    says how far it is: its first response comes at once, and it reports offsets that it has passed
+    without a message before it waits or ends.
+    """
     def __init__(
         self,
         *,
@@ -1945,8 +2063,9 @@ class FetchRequest(google.protobuf.message.Message):
         last_messages: builtins.int = ...,
         notices: builtins.bool = ...,
         position: builtins.str = ...,
+        whole_topic: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["after_sequence", b"after_sequence", "follow_group", b"follow_group", "from", b"from", "group", b"group", "last_messages", b"last_messages", "notices", b"notices", "offset", b"offset", "partition", b"partition", "position", b"position", "response_bytes", b"response_bytes", "route_epoch", b"route_epoch", "time_ms", b"time_ms", "topic", b"topic", "until_end", b"until_end"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after_sequence", b"after_sequence", "follow_group", b"follow_group", "from", b"from", "group", b"group", "last_messages", b"last_messages", "notices", b"notices", "offset", b"offset", "partition", b"partition", "position", b"position", "response_bytes", b"response_bytes", "route_epoch", b"route_epoch", "time_ms", b"time_ms", "topic", b"topic", "until_end", b"until_end", "whole_topic", b"whole_topic"]) -> None: ...
 
 global___FetchRequest = FetchRequest
 
@@ -1977,6 +2096,8 @@ class FetchResponse(google.protobuf.message.Message):
     RESET_REASON_FIELD_NUMBER: builtins.int
     POSITION_FIELD_NUMBER: builtins.int
     HISTORY_FIELD_NUMBER: builtins.int
+    AFTER_PARTITIONS_FIELD_NUMBER: builtins.int
+    AFTER_OFFSETS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     partition: builtins.int
     base_offset: builtins.int
@@ -2040,6 +2161,16 @@ class FetchResponse(google.protobuf.message.Message):
         """
 
     @property
+    def after_partitions(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Only with `whole_topic`; parallel. Groups of this response have earlier messages in these
+        partitions, below these offsets. Hold this stream until you have handed out each of those
+        partitions up to its offset. If a read with `until_end` can't get that far there, end this
+        stream too, without this response: its messages were stored after the read began.
+        """
+
+    @property
+    def after_offsets(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]: ...
+    @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """As their producers sent them, byte for byte."""
 
@@ -2062,9 +2193,11 @@ class FetchResponse(google.protobuf.message.Message):
         reset_reason: builtins.str = ...,
         position: builtins.str = ...,
         history: builtins.str = ...,
+        after_partitions: collections.abc.Iterable[builtins.int] | None = ...,
+        after_offsets: collections.abc.Iterable[builtins.int] | None = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "history", b"history", "messages", b"messages", "partition", b"partition", "passed_sequence", b"passed_sequence", "position", b"position", "removed_messages", b"removed_messages", "reset_reason", b"reset_reason", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after_offsets", b"after_offsets", "after_partitions", b"after_partitions", "base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "history", b"history", "messages", b"messages", "partition", b"partition", "passed_sequence", b"passed_sequence", "position", b"position", "removed_messages", b"removed_messages", "reset_reason", b"reset_reason", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
 
 global___FetchResponse = FetchResponse
 

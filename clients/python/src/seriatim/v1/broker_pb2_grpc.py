@@ -49,6 +49,11 @@ class BrokerStub(object):
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.DescribeClusterRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_broker__pb2.DescribeClusterResponse.FromString,
                 )
+        self.DeclareTopic = channel.unary_unary(
+                '/seriatim.v1.Broker/DeclareTopic',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.DeclareTopicRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.DeclareTopicResponse.FromString,
+                )
         self.CreateTopic = channel.unary_unary(
                 '/seriatim.v1.Broker/CreateTopic',
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.CreateTopicRequest.SerializeToString,
@@ -210,12 +215,26 @@ class BrokerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DeclareTopic(self, request, context):
+        """Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+        call compares the named settings with it, and reports the differences. A repeat is harmless.
+        - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+        retention or id window, a smaller size limit, or another number of replicas.
+        - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+        `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+        topic is enough.
+
+        INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+        INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+        NOT_COMMITTED with outcome unknown.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def CreateTopic(self, request, context):
-        """Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-        as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-        INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-        number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-        outcome unknown.
+        """For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+        but another number of replicas, and only names the differences in `hint`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -454,6 +473,11 @@ def add_BrokerServicer_to_server(servicer, server):
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.DescribeClusterRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_broker__pb2.DescribeClusterResponse.SerializeToString,
             ),
+            'DeclareTopic': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeclareTopic,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.DeclareTopicRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.DeclareTopicResponse.SerializeToString,
+            ),
             'CreateTopic': grpc.unary_unary_rpc_method_handler(
                     servicer.CreateTopic,
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.CreateTopicRequest.FromString,
@@ -635,6 +659,23 @@ class Broker(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DescribeCluster',
             seriatim_dot_v1_dot_broker__pb2.DescribeClusterRequest.SerializeToString,
             seriatim_dot_v1_dot_broker__pb2.DescribeClusterResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeclareTopic(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DeclareTopic',
+            seriatim_dot_v1_dot_broker__pb2.DeclareTopicRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.DeclareTopicResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

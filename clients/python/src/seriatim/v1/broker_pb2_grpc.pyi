@@ -62,15 +62,29 @@ class BrokerStub:
     answering node knows them. It also works without a leader.
     """
 
+    DeclareTopic: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DeclareTopicRequest,
+        seriatim.v1.broker_pb2.DeclareTopicResponse,
+    ]
+    """Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+    call compares the named settings with it, and reports the differences. A repeat is harmless.
+    - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+      retention or id window, a smaller size limit, or another number of replicas.
+    - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+      `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+      topic is enough.
+
+    INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+    INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+    NOT_COMMITTED with outcome unknown.
+    """
+
     CreateTopic: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.broker_pb2.CreateTopicRequest,
         seriatim.v1.broker_pb2.CreateTopicResponse,
     ]
-    """Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-    as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-    INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-    number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-    outcome unknown.
+    """For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+    but another number of replicas, and only names the differences in `hint`.
     """
 
     ListTopics: grpc.UnaryUnaryMultiCallable[
@@ -335,15 +349,29 @@ class BrokerAsyncStub:
     answering node knows them. It also works without a leader.
     """
 
+    DeclareTopic: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DeclareTopicRequest,
+        seriatim.v1.broker_pb2.DeclareTopicResponse,
+    ]
+    """Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+    call compares the named settings with it, and reports the differences. A repeat is harmless.
+    - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+      retention or id window, a smaller size limit, or another number of replicas.
+    - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+      `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+      topic is enough.
+
+    INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+    INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+    NOT_COMMITTED with outcome unknown.
+    """
+
     CreateTopic: grpc.aio.UnaryUnaryMultiCallable[
         seriatim.v1.broker_pb2.CreateTopicRequest,
         seriatim.v1.broker_pb2.CreateTopicResponse,
     ]
-    """Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-    as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-    INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-    number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-    outcome unknown.
+    """For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+    but another number of replicas, and only names the differences in `hint`.
     """
 
     ListTopics: grpc.aio.UnaryUnaryMultiCallable[
@@ -613,16 +641,32 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """
 
     @abc.abstractmethod
+    def DeclareTopic(
+        self,
+        request: seriatim.v1.broker_pb2.DeclareTopicRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.DeclareTopicResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.DeclareTopicResponse]]:
+        """Creates a topic, and answers when each of its partitions has a leader. If the topic exists, the
+        call compares the named settings with it, and reports the differences. A repeat is harmless.
+        - Without `ensure`, it changes nothing. It fails with TOPIC_EXISTS if the topic has a shorter
+          retention or id window, a smaller size limit, or another number of replicas.
+        - With `ensure`, it raises `retention_ms`, `retention_bytes`, `id_window_ms`, `group_ttl_ms`,
+          `groups_max` and `partitions`, and lowers none. With nothing to change, any right on the
+          topic is enough.
+
+        INVALID_ARGUMENT: INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT,
+        INVALID_REQUEST. ALREADY_EXISTS: TOPIC_EXISTS. UNAVAILABLE: NOT_READY, NO_META_LEADER;
+        NOT_COMMITTED with outcome unknown.
+        """
+
+    @abc.abstractmethod
     def CreateTopic(
         self,
         request: seriatim.v1.broker_pb2.CreateTopicRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.broker_pb2.CreateTopicResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.CreateTopicResponse]]:
-        """Creates a topic and answers when each of its partitions has a leader. A topic that exists stays
-        as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_TOPIC_NAME,
-        INVALID_PARTITION_COUNT, INVALID_REPLICA_COUNT. ALREADY_EXISTS: TOPIC_EXISTS (with another
-        number of replicas, which can't be changed). UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
-        outcome unknown.
+        """For clients of 0.2.0; use DeclareTopic. This call accepts an existing topic with any settings
+        but another number of replicas, and only names the differences in `hint`.
         """
 
     @abc.abstractmethod

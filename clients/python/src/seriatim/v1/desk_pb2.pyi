@@ -1010,8 +1010,11 @@ class RecordedReply(google.protobuf.message.Message):
 
     SEQUENCE_FIELD_NUMBER: builtins.int
     VALUE_FIELD_NUMBER: builtins.int
+    REFUSED_FIELD_NUMBER: builtins.int
     sequence: builtins.int
     """The message that it answers."""
+    refused: builtins.bool
+    """As in Reply."""
     @property
     def value(self) -> global___Excerpt: ...
     def __init__(
@@ -1019,8 +1022,9 @@ class RecordedReply(google.protobuf.message.Message):
         *,
         sequence: builtins.int = ...,
         value: global___Excerpt | None = ...,
+        refused: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["value", b"value"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["sequence", b"sequence", "value", b"value"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["refused", b"refused", "sequence", b"sequence", "value", b"value"]) -> None: ...
 
 global___RecordedReply = RecordedReply

@@ -202,8 +202,12 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """UNIMPLEMENTED. This server does not know the request."""
     ERROR_CODE_INTERNAL: _ErrorCode.ValueType  # 64
     """INTERNAL. A bug; the node's log has the details."""
-    ERROR_CODE_HOLD_LOST: _ErrorCode.ValueType  # 65
-    """FAILED_PRECONDITION. A deprecated name of `LEASE_LOST`; no node sends it."""
+    ERROR_CODE_REFUSED: _ErrorCode.ValueType  # 66
+    """FAILED_PRECONDITION. The step has refused the call. Its reply says why."""
+    ERROR_CODE_READ_RESET: _ErrorCode.ValueType  # 67
+    """FAILED_PRECONDITION. The messages that a reader has are no longer the stored history, for
+    example after a deletion or a restore. Drop them, and read again from the oldest message.
+    """
 
 class ErrorCode(_ErrorCode, metaclass=_ErrorCodeEnumTypeWrapper):
     """The codes that a node answers. They travel as text, without the prefix ERROR_CODE_. A code never
@@ -393,6 +397,10 @@ ERROR_CODE_UNSUPPORTED: ErrorCode.ValueType  # 63
 """UNIMPLEMENTED. This server does not know the request."""
 ERROR_CODE_INTERNAL: ErrorCode.ValueType  # 64
 """INTERNAL. A bug; the node's log has the details."""
-ERROR_CODE_HOLD_LOST: ErrorCode.ValueType  # 65
-"""FAILED_PRECONDITION. A deprecated name of `LEASE_LOST`; no node sends it."""
+ERROR_CODE_REFUSED: ErrorCode.ValueType  # 66
+"""FAILED_PRECONDITION. The step has refused the call. Its reply says why."""
+ERROR_CODE_READ_RESET: ErrorCode.ValueType  # 67
+"""FAILED_PRECONDITION. The messages that a reader has are no longer the stored history, for
+example after a deletion or a restore. Drop them, and read again from the oldest message.
+"""
 global___ErrorCode = ErrorCode

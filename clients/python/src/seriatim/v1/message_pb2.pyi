@@ -250,17 +250,23 @@ class Reply(google.protobuf.message.Message):
 
     SEQUENCE_FIELD_NUMBER: builtins.int
     VALUE_FIELD_NUMBER: builtins.int
+    REFUSED_FIELD_NUMBER: builtins.int
     sequence: builtins.int
     """The sequence of the message that it answers; 0: the step's last message."""
     value: builtins.bytes
     """Up to 64 KiB. It may be empty."""
+    refused: builtins.bool
+    """The step refuses the call, so its caller gets an error that carries `value`. On a Consume
+    stream, send it only if the delivery has `can_refuse`.
+    """
     def __init__(
         self,
         *,
         sequence: builtins.int = ...,
         value: builtins.bytes = ...,
+        refused: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["sequence", b"sequence", "value", b"value"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["refused", b"refused", "sequence", b"sequence", "value", b"value"]) -> None: ...
 
 global___Reply = Reply
 

@@ -9,6 +9,7 @@ import google.protobuf.descriptor
 import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
+import seriatim.v1.broker_pb2
 import seriatim.v1.message_pb2
 import sys
 import typing
@@ -717,6 +718,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     CAN_REPLY_FIELD_NUMBER: builtins.int
     CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
     TOGETHER_RUNS_FIELD_NUMBER: builtins.int
+    CAN_REFUSE_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -744,6 +746,10 @@ class ConsumeResponse(google.protobuf.message.Message):
     can_share_timers: builtins.bool
     """On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
     false at feature level 9, which can't share a timer. Below that level, every timer is shared.
+    """
+    can_refuse: builtins.bool
+    """On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
+    feature level 11 on.
     """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -847,8 +853,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         can_reply: builtins.bool = ...,
         can_share_timers: builtins.bool = ...,
         together_runs: collections.abc.Iterable[builtins.int] | None = ...,
+        can_refuse: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "together_runs", b"together_runs", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "together_runs", b"together_runs", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 
@@ -1075,6 +1082,59 @@ class CreateSubscriptionResponse(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["hint", b"hint", "subscription", b"subscription"]) -> None: ...
 
 global___CreateSubscriptionResponse = CreateSubscriptionResponse
+
+@typing.final
+class DeclareSubscriptionRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SUBSCRIPTION_FIELD_NUMBER: builtins.int
+    NAMED_FIELD_NUMBER: builtins.int
+    ENSURE_FIELD_NUMBER: builtins.int
+    FIRST_ONLY_FIELD_NUMBER: builtins.int
+    ensure: builtins.bool
+    first_only: builtins.bool
+    """If the subscription is missing, and a subscription with steps was ever deleted from the topic,
+    fail with UNKNOWN_SUBSCRIPTION. A new one would run that one's steps again.
+    """
+    @property
+    def subscription(self) -> global___CreateSubscriptionRequest: ...
+    @property
+    def named(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """As in DeclareTopicRequest. It can also have `steps` and the fields of the start."""
+
+    def __init__(
+        self,
+        *,
+        subscription: global___CreateSubscriptionRequest | None = ...,
+        named: collections.abc.Iterable[builtins.str] | None = ...,
+        ensure: builtins.bool = ...,
+        first_only: builtins.bool = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["subscription", b"subscription"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["ensure", b"ensure", "first_only", b"first_only", "named", b"named", "subscription", b"subscription"]) -> None: ...
+
+global___DeclareSubscriptionRequest = DeclareSubscriptionRequest
+
+@typing.final
+class DeclareSubscriptionResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SUBSCRIPTION_FIELD_NUMBER: builtins.int
+    REPORT_FIELD_NUMBER: builtins.int
+    @property
+    def subscription(self) -> global___SubscriptionInfo: ...
+    @property
+    def report(self) -> seriatim.v1.broker_pb2.DeclarationReport: ...
+    def __init__(
+        self,
+        *,
+        subscription: global___SubscriptionInfo | None = ...,
+        report: seriatim.v1.broker_pb2.DeclarationReport | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["report", b"report", "subscription", b"subscription"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["report", b"report", "subscription", b"subscription"]) -> None: ...
+
+global___DeclareSubscriptionResponse = DeclareSubscriptionResponse
 
 @typing.final
 class AlterSubscriptionRequest(google.protobuf.message.Message):
@@ -2502,6 +2562,7 @@ class CallAnswer(google.protobuf.message.Message):
     MESSAGE_FIELD_NUMBER: builtins.int
     REASON_FIELD_NUMBER: builtins.int
     STEP_OUTCOME_FIELD_NUMBER: builtins.int
+    REFUSED_FIELD_NUMBER: builtins.int
     reply: builtins.bytes
     """Valid if `code` is empty."""
     code: builtins.str
@@ -2521,6 +2582,8 @@ class CallAnswer(google.protobuf.message.Message):
     """With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
     certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
     """
+    refused: builtins.bool
+    """The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED."""
     def __init__(
         self,
         *,
@@ -2529,8 +2592,9 @@ class CallAnswer(google.protobuf.message.Message):
         message: builtins.str = ...,
         reason: builtins.str = ...,
         step_outcome: builtins.str = ...,
+        refused: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "message", b"message", "reason", b"reason", "reply", b"reply", "step_outcome", b"step_outcome"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "message", b"message", "reason", b"reason", "refused", b"refused", "reply", b"reply", "step_outcome", b"step_outcome"]) -> None: ...
 
 global___CallAnswer = CallAnswer
 

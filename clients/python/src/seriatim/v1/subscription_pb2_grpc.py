@@ -39,6 +39,11 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.ConsumeRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ConsumeResponse.FromString,
                 )
+        self.DeclareSubscription = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/DeclareSubscription',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.DeclareSubscriptionRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.DeclareSubscriptionResponse.FromString,
+                )
         self.CreateSubscription = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/CreateSubscription',
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.CreateSubscriptionRequest.SerializeToString,
@@ -181,13 +186,28 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DeclareSubscription(self, request, context):
+        """Creates a subscription, and answers when every partition has stored its start. If it exists,
+        the call compares the named settings with it, and reports the differences. It adds the topics
+        of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+        - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+        subscription has another start or other `steps`, also if these are not named; if it lacks
+        `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+        - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+        `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+        fails for other named `steps`. With nothing to change, any right on the topic is enough.
+
+        INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+        SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+        UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def CreateSubscription(self, request, context):
-        """Creates a subscription; answers when every partition has stored its start. A subscription that
-        exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-        topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-        ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-        RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-        node of the cluster does not support subscriptions yet).
+        """For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+        any settings but another start or other `steps`, and only names the differences in `hint`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -384,6 +404,11 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ConsumeRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.ConsumeResponse.SerializeToString,
             ),
+            'DeclareSubscription': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeclareSubscription,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.DeclareSubscriptionRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.DeclareSubscriptionResponse.SerializeToString,
+            ),
             'CreateSubscription': grpc.unary_unary_rpc_method_handler(
                     servicer.CreateSubscription,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.CreateSubscriptionRequest.FromString,
@@ -533,6 +558,23 @@ class Subscriptions(object):
         return grpc.experimental.stream_stream(request_iterator, target, '/seriatim.v1.Subscriptions/Consume',
             seriatim_dot_v1_dot_subscription__pb2.ConsumeRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.ConsumeResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeclareSubscription(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/DeclareSubscription',
+            seriatim_dot_v1_dot_subscription__pb2.DeclareSubscriptionRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.DeclareSubscriptionResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -53,16 +53,31 @@ class SubscriptionsStub:
     (the consumer opened a newer stream with this session).
     """
 
+    DeclareSubscription: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.DeclareSubscriptionRequest,
+        seriatim.v1.subscription_pb2.DeclareSubscriptionResponse,
+    ]
+    """Creates a subscription, and answers when every partition has stored its start. If it exists,
+    the call compares the named settings with it, and reports the differences. It adds the topics
+    of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+    - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+      subscription has another start or other `steps`, also if these are not named; if it lacks
+      `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+    - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+      `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+      fails for other named `steps`. With nothing to change, any right on the topic is enough.
+
+    INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+    SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+    UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+    """
+
     CreateSubscription: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.CreateSubscriptionRequest,
         seriatim.v1.subscription_pb2.CreateSubscriptionResponse,
     ]
-    """Creates a subscription; answers when every partition has stored its start. A subscription that
-    exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-    topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-    ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-    RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-    node of the cluster does not support subscriptions yet).
+    """For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+    any settings but another start or other `steps`, and only names the differences in `hint`.
     """
 
     AlterSubscription: grpc.UnaryUnaryMultiCallable[
@@ -282,16 +297,31 @@ class SubscriptionsAsyncStub:
     (the consumer opened a newer stream with this session).
     """
 
+    DeclareSubscription: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.DeclareSubscriptionRequest,
+        seriatim.v1.subscription_pb2.DeclareSubscriptionResponse,
+    ]
+    """Creates a subscription, and answers when every partition has stored its start. If it exists,
+    the call compares the named settings with it, and reports the differences. It adds the topics
+    of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+    - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+      subscription has another start or other `steps`, also if these are not named; if it lacks
+      `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+    - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+      `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+      fails for other named `steps`. With nothing to change, any right on the topic is enough.
+
+    INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+    SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+    UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+    """
+
     CreateSubscription: grpc.aio.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.CreateSubscriptionRequest,
         seriatim.v1.subscription_pb2.CreateSubscriptionResponse,
     ]
-    """Creates a subscription; answers when every partition has stored its start. A subscription that
-    exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-    topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-    ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-    RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-    node of the cluster does not support subscriptions yet).
+    """For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+    any settings but another start or other `steps`, and only names the differences in `hint`.
     """
 
     AlterSubscription: grpc.aio.UnaryUnaryMultiCallable[
@@ -514,17 +544,34 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         """
 
     @abc.abstractmethod
+    def DeclareSubscription(
+        self,
+        request: seriatim.v1.subscription_pb2.DeclareSubscriptionRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.DeclareSubscriptionResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.DeclareSubscriptionResponse]]:
+        """Creates a subscription, and answers when every partition has stored its start. If it exists,
+        the call compares the named settings with it, and reports the differences. It adds the topics
+        of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
+        - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
+          subscription has another start or other `steps`, also if these are not named; if it lacks
+          `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
+        - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
+          `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
+          fails for other named `steps`. With nothing to change, any right on the topic is enough.
+
+        INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
+        SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
+        UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+        """
+
+    @abc.abstractmethod
     def CreateSubscription(
         self,
         request: seriatim.v1.subscription_pb2.CreateSubscriptionRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.CreateSubscriptionResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.CreateSubscriptionResponse]]:
-        """Creates a subscription; answers when every partition has stored its start. A subscription that
-        exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
-        topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
-        ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
-        RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
-        node of the cluster does not support subscriptions yet).
+        """For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
+        any settings but another start or other `steps`, and only names the differences in `hint`.
         """
 
     @abc.abstractmethod
