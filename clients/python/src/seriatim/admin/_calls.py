@@ -832,8 +832,8 @@ class Admin:
                 UNSPECIFIED: all.
             prefix: As in ListParkedGroupsRequest.
             limit: As in ListParkedGroupsRequest, but 0 means 1,000.
-            with_retrying: Without a `kind`: also list the retrying groups. Below feature level
-                10, some or all of them can be missing.
+            with_retrying: Without a `kind`: also list the retrying groups. Set it, unless your
+                caller asks not to. Below feature level 10, some or all of them can be missing.
             cause: Only parked or retrying groups with this cause, as in ListParkedGroupsRequest.
                 Needs feature level 10.
         """
@@ -972,9 +972,10 @@ class Admin:
         """Gives a page of the committed states of a subscription with `steps`, and wakes no
         group. Call it with each `next_cursor`, at any node, until that is empty. Any page can be
         empty. The list has no order and is no snapshot. A group that has a state all the time
-        comes exactly once, unless it moves meanwhile. With one move it comes once or twice. With
-        more moves it can also be missed. It needs feature level 9. Errors as GetState, and
-        INVALID_REQUEST for a wrong cursor or limit.
+        comes exactly once. If groups of the topic move meanwhile, the call fails: the first page
+        with STALE_ROUTE, and a later one with READ_RESET. Then drop what you have, and begin
+        again. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+        cursor or limit.
 
         Args:
             name: The subscription.

@@ -61,7 +61,7 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     ERROR_CODE_UNKNOWN_GROUP: _ErrorCode.ValueType  # 14
     """NOT_FOUND. The group has no route, and does not sleep."""
     ERROR_CODE_TOPIC_EXISTS: _ErrorCode.ValueType  # 15
-    """ALREADY_EXISTS. A topic of that name exists."""
+    """ALREADY_EXISTS. A topic of that name exists, with settings that don't fit the request."""
     ERROR_CODE_OFFSET_OUT_OF_RANGE: _ErrorCode.ValueType  # 16
     """OUT_OF_RANGE. The offset is below the first stored offset, or above the high watermark."""
     ERROR_CODE_TOPIC_NOT_READY: _ErrorCode.ValueType  # 17
@@ -141,7 +141,7 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     ERROR_CODE_UNKNOWN_SUBSCRIPTION: _ErrorCode.ValueType  # 40
     """NOT_FOUND. No such subscription of the topic."""
     ERROR_CODE_SUBSCRIPTION_EXISTS: _ErrorCode.ValueType  # 41
-    """ALREADY_EXISTS. A subscription of that name exists with another start or another `steps`."""
+    """ALREADY_EXISTS. A subscription of that name exists, with settings that don't fit the request."""
     ERROR_CODE_SUBSCRIPTION_NOT_READY: _ErrorCode.ValueType  # 42
     """UNAVAILABLE, retryable. The subscription is being created, reset or deleted."""
     ERROR_CODE_TOO_MANY_CONSUMERS: _ErrorCode.ValueType  # 43
@@ -256,7 +256,7 @@ ERROR_CODE_UNKNOWN_PARTITION: ErrorCode.ValueType  # 13
 ERROR_CODE_UNKNOWN_GROUP: ErrorCode.ValueType  # 14
 """NOT_FOUND. The group has no route, and does not sleep."""
 ERROR_CODE_TOPIC_EXISTS: ErrorCode.ValueType  # 15
-"""ALREADY_EXISTS. A topic of that name exists."""
+"""ALREADY_EXISTS. A topic of that name exists, with settings that don't fit the request."""
 ERROR_CODE_OFFSET_OUT_OF_RANGE: ErrorCode.ValueType  # 16
 """OUT_OF_RANGE. The offset is below the first stored offset, or above the high watermark."""
 ERROR_CODE_TOPIC_NOT_READY: ErrorCode.ValueType  # 17
@@ -336,7 +336,7 @@ call does not fit its setting `steps`.
 ERROR_CODE_UNKNOWN_SUBSCRIPTION: ErrorCode.ValueType  # 40
 """NOT_FOUND. No such subscription of the topic."""
 ERROR_CODE_SUBSCRIPTION_EXISTS: ErrorCode.ValueType  # 41
-"""ALREADY_EXISTS. A subscription of that name exists with another start or another `steps`."""
+"""ALREADY_EXISTS. A subscription of that name exists, with settings that don't fit the request."""
 ERROR_CODE_SUBSCRIPTION_NOT_READY: ErrorCode.ValueType  # 42
 """UNAVAILABLE, retryable. The subscription is being created, reset or deleted."""
 ERROR_CODE_TOO_MANY_CONSUMERS: ErrorCode.ValueType  # 43

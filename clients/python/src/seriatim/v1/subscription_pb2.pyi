@@ -1996,8 +1996,8 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     limit: builtins.int
     """As in ListParkedGroupsRequest, but 0 means 1,000."""
     with_retrying: builtins.bool
-    """Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
-    can be missing.
+    """Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. Below
+    feature level 10, some or all of them can be missing.
     """
     cause: builtins.str
     """Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
