@@ -107,7 +107,8 @@ export class LineSender {
   async #call(lines: readonly Line[]): Promise<readonly Failure[]> {
     let failures: readonly Failure[];
     try {
-      const result = await this.#producer.sendSettled(this.#topic, lines);
+      const messages = lines.map(({ group, value, headers }) => ({ group, value, headers }));
+      const result = await this.#producer.sendSettled(this.#topic, messages);
       this.acknowledged += result.stored;
       this.duplicates += result.duplicates;
       failures = result.failures.map(({ index, error }) => ({ line: lines[index] as Line, error }));
