@@ -1,3 +1,5 @@
+import { ensureFirstSubscription } from '../admin/declarations.ts';
+import { RequestSender } from '../connection/request-sender.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { CheckedDefinition } from './definition.ts';
 import type { EntityCluster } from './entity-cluster.ts';
@@ -19,21 +21,21 @@ const keyOf = ({ type, name }: Target): string => `${type} ${name}`;
 
 /** Creates what a worker needs in the cluster. */
 export class EntitySetup {
-  readonly #admin: EntityCluster['admin'];
+  readonly #cluster: EntityCluster;
   readonly #definition: CheckedDefinition;
   /** The keys of the targets that `emitsTo` had at the last look. */
   readonly #targets = new Set<string>();
   readonly #adding = new Map<string, Promise<void>>();
 
-  constructor(admin: EntityCluster['admin'], definition: CheckedDefinition) {
-    this.#admin = admin;
+  constructor(cluster: EntityCluster, definition: CheckedDefinition) {
+    this.#cluster = cluster;
     this.#definition = definition;
   }
 
   async ensureEntity(): Promise<void> {
     const { name, emitsTo, idWindowMs, retryForMilliseconds } = this.#definition;
-    await this.#admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` });
-    for (const topic of emitsTo) await this.#admin.topics.ensure({ name: topic });
+    await this.#cluster.admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` });
+    for (const topic of emitsTo) await this.#cluster.admin.topics.ensure({ name: topic });
     const targets = [name, ...emitsTo];
     try {
       await this.#ensureSubscription(targets, { retryFor: retryForMilliseconds });
@@ -66,7 +68,7 @@ export class EntitySetup {
 
   /** Nobody would ever handle a send to a misspelt name. */
   async #require({ type, name }: Target): Promise<void> {
-    const subscriptions = await this.#admin.subscriptions.list(name).catch((error: unknown) => {
+    const subscriptions = await this.#cluster.admin.subscriptions.list(name).catch((error: unknown) => {
       if (error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC') return null;
       throw error;
     });
@@ -86,6 +88,20 @@ export class EntitySetup {
   ): Promise<void> {
     const place = { topic: this.#definition.name, name: ENTITY_SUBSCRIPTION };
     const settings = { steps: true, timersInOrder: true, emitsTo, ...retries };
-    await this.#admin.subscriptions.ensure({ ...place, ...settings });
+    try {
+      await ensureFirstSubscription(new RequestSender(this.#cluster), { ...place, ...settings });
+    } catch (cause) {
+      if (!(cause instanceof SeriatimError) || cause.code !== 'UNKNOWN_SUBSCRIPTION') throw cause;
+      throw new SeriatimError(cause.code, choiceAfterDeletion(place.topic), { cause });
+    }
   }
+}
+
+function choiceAfterDeletion(entity: string): string {
+  const create = `npx seriatim subscription create ${entity} ${ENTITY_SUBSCRIPTION} --steps --from`;
+  return [
+    `the entity "${entity}" has no subscription, and an earlier one with steps was deleted with its states. Choose how to go on, and then serve it again:`,
+    `- Skip the stored messages, so that each key begins without a state: ${create} latest`,
+    `- Run all stored messages again, which also repeats their sends and emits: ${create} earliest`,
+  ].join('\n');
 }

@@ -33,7 +33,7 @@ export async function startWorker(
   const methods = withHandlers(definition, handlers);
   const { messagesPerTask, ...options } = RUN_OPTIONS(givenOptions, 'options');
   if (messagesPerTask !== undefined) throw invalidArgument('messagesPerTask', 'a method handles one message');
-  const setup = new EntitySetup(cluster.admin, definition);
+  const setup = new EntitySetup(cluster, definition);
   await setup.ensureEntity();
 
   const warnings = warningsOf(cluster, definition.name);
