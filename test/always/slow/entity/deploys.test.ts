@@ -123,3 +123,44 @@ it('rejects `closed` after a fatal error, and resolves it with the cluster', asy
   await broker.advance('1m');
   expect(await failure).toBe('UNKNOWN_SUBSCRIPTION');
 });
+
+it('starts for the first time with calls and sends that already wait', async () => {
+  const { cluster, serve, send, ann } = await startBank();
+  await cluster.admin.topics.create({ name: 'wallets' });
+  const waiting = ann.deposit({ cents: 1 });
+  await send('{"send":"credit","input":{"cents":5}}');
+  await Promise.all([serve(), serve()]);
+  expect(await waiting).toBe(6);
+});
+
+it.for([
+  ['latest', 0],
+  ['earliest', 5],
+] as const)('starts after a deletion only when somebody has chosen: %s', async ([start, cents]) => {
+  const { broker, cluster, serve, ann } = await startBank();
+  const { subscriptions } = cluster.admin;
+  const worker = await serve();
+  await ann.deposit({ cents: 5 });
+  await worker.close();
+  await subscriptions.delete('wallets', 'entity');
+  await expect(serve()).rejects.toMatchObject({
+    code: 'UNKNOWN_SUBSCRIPTION',
+    message: expect.stringContaining('subscription create wallets entity --steps --from latest'),
+  });
+  expect(await subscriptions.list('wallets')).toEqual([]);
+  await subscriptions.create({ topic: 'wallets', name: 'entity', steps: true, start });
+  await serve();
+  await broker.drain();
+  expect(await ann.balance()).toBe(cents);
+});
+
+it('starts afresh after a deletion of the whole topic', async () => {
+  const { cluster, serve, ann } = await startBank();
+  const worker = await serve();
+  await ann.deposit({ cents: 5 });
+  await worker.close();
+  await cluster.admin.subscriptions.delete('wallets', 'entity');
+  await cluster.admin.topics.delete('wallets');
+  await serve();
+  expect(await ann.balance()).toBe(0);
+});
