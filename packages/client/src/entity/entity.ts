@@ -72,7 +72,7 @@ export class Entity<Definition extends EntityDefinition> {
   /**
    * Ensures the topic, the subscription and the topics of `emitsTo`, starts a worker, and resolves
    * when that is connected. Any number of workers can run. Here, the default of `handlerTimeout` is
-   * 30 s. After a deletion of the subscription, it throws UNKNOWN_SUBSCRIPTION until you create one.
+   * 30 s. If the subscription was deleted, it throws UNKNOWN_SUBSCRIPTION until you create one.
    *
    * A worker needs the rights `consume` and `produce`, and `produce` on the targets of its sends.
    * It needs `admin` only to create or change something, as at the first send to a new target.

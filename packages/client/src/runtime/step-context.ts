@@ -4,7 +4,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/** One run of a step's handler. After a timeout or a lost lease, it lasts until the handler ends. */
+/** One run of a step's handler. It lasts until the handler ends, even after a timeout. */
 interface HandlerRun {
   hasEnded: boolean;
 }
