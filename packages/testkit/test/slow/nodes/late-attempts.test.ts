@@ -175,7 +175,7 @@ describe('the first send of a producer', () => {
     while (state.routeCount(state.topic('n').id) > 0) await scene.sleep(1_000);
     await scene.sleep(5_000);
   };
-  const SHORT = { ...NEW_TOPIC, retention: '2s', groupTtl: '4s', cleanupInterval: '1s' };
+  const SHORT = { ...NEW_TOPIC, retentionMs: 2_000, groupTtlMs: 4_000, cleanupIntervalMs: 1_000 };
   const isReplaced: Step = (scene) =>
     scene.call('DeleteTopic', { name: 'n' }).then(() => scene.call('CreateTopic', SHORT));
 
