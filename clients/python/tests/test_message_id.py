@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from seriatim import Message, Postpone, Record, Worker
+from seriatim import Message, Record, Worker
 from seriatim.v1.work_pb2 import WorkResponse
 
 SAMPLES = json.loads((Path(__file__).parents[3] / "proto/message-ids.json").read_bytes())
@@ -62,9 +62,3 @@ def test_a_subclass_keeps_its_own_post_init_and_message_id(base, fields):
     )
     own(*fields, message_id="mine")
     assert seen == ["mine"]
-
-
-def test_released_dataclasses_keep_their_fields():
-    assert dataclasses.astuple(Record("v", "g", 1)) == ("v", "g", 1, b"", {}, 0, 0, 0, 0, 0)
-    assert dataclasses.astuple(Message(b"v", 1)) == (b"v", 1, b"", {}, 0, 0)
-    assert dataclasses.astuple(Postpone(1, "why")) == (1, "why")

@@ -85,11 +85,12 @@ def test_halts_a_group_until_it_is_resumed(node, client):
 @pytest.mark.parametrize(("name", "retryable"), [(None, True), ("importer", False)])
 def test_a_send_behind_a_conflict_is_retryable_unless_its_group_is_halted(node, client, name, retryable):
     producer, (arrived, release) = Producer(client, name=name), node.hold()
-    producer.submit("t", "g", "a", expected_sequence=4)
+    conflict = producer.submit("t", "g", "a", expected_sequence=4)
     assert arrived.wait(WAIT)
     behind = producer.submit("t", "g", "b")
     release.set()
     assert (failure(behind)[0], behind.exception().retryable) == ("EARLIER_FAILED", retryable)
+    assert failure(conflict)[0] == "SEQUENCE_CONFLICT"
 
 
 def test_a_conflict_has_the_current_sequence_and_does_not_halt(node, client):
@@ -245,6 +246,8 @@ def test_a_cancelled_wait_lets_no_send_pass_the_other_failures(node, client):
 
     assert asyncio.run(main()) == "EARLIER_FAILED"
     assert node.stored["g"] == [b"d"]
+    with pytest.raises(SeriatimError, match="2 of the sends failed"):  # Nobody has read them.
+        client.close()
 
 
 def test_other_calls_retry_and_remember_an_unknown_outcome(node, client):

@@ -264,7 +264,9 @@ def test_warns_of_a_lost_task_and_again_if_its_handler_goes_on(node, client, sta
     lines, held = queue.Queue(), Held()
     monkeypatch.setattr(logging.getLogger("seriatim"), "warning", lambda text, *values: lines.put(text % values))
     monkeypatch.setattr(dispatcher, "CANCELLED_SECONDS_MAX", 0, raising=False)
-    start(Worker(client, "t", "s", held, task_timeout=timeout).run)
+    worker = Worker(client, "t", "s", held)
+    worker.task_timeout = timeout  # The constructor refuses a limit that is over at once.
+    start(worker.run)
     stream = node.stream()
     stream.give(1, "g", b"a")
     _, release = held.next()
