@@ -80,7 +80,7 @@ export async function checksums(cluster: Cluster): Promise<Record<string, string
   for (const { name } of await cluster.admin.topics.list()) {
     const hash = createHash('sha256');
     const messages = await messagesOf(cluster, name);
-    for (const { messageId, value, ...fields } of messages)
+    for (const { messageId, value, position: _ofItsCluster, ...fields } of messages)
       hash.update(messageId).update(JSON.stringify(fields)).update(value);
     sums[name] = `${messages.length} messages, ${hash.digest('hex')}`;
   }

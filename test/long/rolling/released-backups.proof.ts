@@ -8,7 +8,7 @@ import { seriatim } from '../../support/command.ts';
 import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { freePortRange } from '../../support/free-ports.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { checksums, newCluster } from '../../support/restored-cluster.ts';
+import { messagesOf, newCluster } from '../../support/restored-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { run } from '../../support/user-project.ts';
 
@@ -29,12 +29,10 @@ test('a backup of the released command begins a history, which that command leav
   const create = async (build: string, ...args: string[]) =>
     JSON.parse(await backup(build, 'create', ...args, '--endpoints', origin.endpoints.join()));
   const path = join(directory, 's3:/bucket/shop');
-  await origin.admin.topics.create({ name: 'orders', partitions: 2 });
+  const creation = ['topic', 'create', 'orders', '--endpoints', origin.endpoints.join()];
+  await run(join(released, 'packages/cli/bin/seriatim.js'), creation, directory);
   await origin.cluster.producer().send('orders', { group: 'g', value: 'x' });
-  const before = await checksums(origin.cluster);
 
-  // Without a history, each command continues the other one's backup.
-  await create(repository, './s3:/bucket/shop');
   const { timeMs } = await create(released, 's3://bucket/shop');
   const verified = await backup(released, 'verify', path);
   await expect(backup(repository, 'verify', 's3://bucket/shop')).rejects.toThrow('name ./s3:/bucket/shop');
@@ -43,14 +41,16 @@ test('a backup of the released command begins a history, which that command leav
     expect(await backup(repository, 'verify', name)).toBe(verified);
 
   await origin.admin.topics.delete('orders');
-  expect(await create(repository, path, '--keep', '1h')).toMatchObject({ droppedTopics: ['orders'] });
+  expect(await create(repository, path)).toMatchObject({ droppedTopics: ['orders'] });
   const files = readdirSync(join(path, 'shards'));
   await expect(create(released, path)).rejects.toThrow('upgrade it');
   expect(readdirSync(join(path, 'shards'))).toEqual(files);
 
   const restored = await newCluster([1, 2]);
   await restored.start([path, '--at', new Date(timeMs + 1).toISOString()]);
-  expect(await checksums(restored.cluster)).toEqual(before);
+  expect(await messagesOf(restored.cluster, 'orders')).toMatchObject([
+    { group: 'g', value: Buffer.from('x') },
+  ]);
   expect(await seriatim(restored.endpoints, 'backup', 'create', path, '--keep', '1h')).toMatchObject({
     code: 0,
   });

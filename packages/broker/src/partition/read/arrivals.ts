@@ -1,10 +1,17 @@
 /** Finds the groups of a range that have moved to this partition. */
 import type { ArrivedGroup, RecordRange } from '../../contracts/partition.ts';
-import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, keyOfGroup } from '../state/group-key.ts';
 import type { Stay } from '../state/group-records.ts';
 import type { PartitionState } from '../state/partition-state.ts';
-import { lastingPartsIn, nameIn } from '../state/sleep-record.ts';
+import { lastingPartsIn, nameIn, type SleepRecord } from '../state/sleep-record.ts';
+
+/** Finds the records of sleeping groups, by their places in `groups`. */
+interface SleeperLookup {
+  byNumbers(
+    groups: readonly GroupNumber[],
+    use: (found: ReadonlyMap<number, SleepRecord>) => void,
+  ): Promise<void>;
+}
 
 /**
  * Lists each such group at its first run, in the order of the offsets. `keys` has the key of each
@@ -12,7 +19,7 @@ import { lastingPartsIn, nameIn } from '../state/sleep-record.ts';
  */
 export async function arrivalsIn(
   state: PartitionState,
-  sleeping: Pick<SleepingGroups, 'byNumbers'>,
+  sleeping: SleeperLookup,
   { runOffsets, runRouteEpochs, runSequences }: RecordRange,
   keys: readonly GroupKey[],
 ): Promise<ArrivedGroup[]> {

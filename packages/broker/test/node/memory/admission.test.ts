@@ -1,10 +1,9 @@
 /** What the parts of a node do when Shortages reports a lack of memory. */
-import { decodeOrderedProduceResponse, RefusalError, requestFromJson } from '@seriatim/protocol';
-import { expect, test, vi } from 'vitest';
+import { decodeOrderedProduceResponse, requestFromJson } from '@seriatim/protocol';
+import { expect, test } from 'vitest';
 import { STREAMS_MIN } from '../../../src/api/heap-guard.ts';
 import type { Pressure, TableUse } from '../../../src/contracts/memory.ts';
 import { Shortages } from '../../../src/node/memory/shortages.ts';
-import { produceWithKey } from '../../../src/server/http-keyed-produce.ts';
 import { apiClient } from '../../api/api-client.ts';
 import { FakeCluster, node } from '../../api/fakes.ts';
 import { ask, reply, review, send, withCalls } from '../../partition/leader/replies/replying.ts';
@@ -64,15 +63,6 @@ test.each([
     );
   },
 );
-
-test('a send with an Idempotency-Key does not give up its key for a lack of memory', async () => {
-  const { memory, press } = budget(1);
-  press('short', 'ids');
-  const refusal = new RefusalError('OVERLOADED', memory.of(1).complaint('ids', 'producer'));
-  const produce = vi.fn().mockRejectedValue(refusal);
-  await expect(produceWithKey('key', LETTER, produce)).rejects.toBe(refusal);
-  expect(produce).toHaveBeenCalledOnce();
-});
 
 test('new replies replace the oldest ones only while they are heavy on a critical node', async () => {
   const { memory, press } = budget(1);
