@@ -41,7 +41,7 @@ public enum ErrorCode {
   UNKNOWN_PARTITION(false),
   /** The group has no route, and does not sleep. */
   UNKNOWN_GROUP(false),
-  /** A topic of that name exists. */
+  /** A topic of that name exists, with settings that don't fit the request. */
   TOPIC_EXISTS(false),
   /** The offset is below the first stored offset, or above the high watermark. */
   OFFSET_OUT_OF_RANGE(false),
@@ -125,7 +125,7 @@ public enum ErrorCode {
   INVALID_SUBSCRIPTION(false),
   /** No such subscription of the topic. */
   UNKNOWN_SUBSCRIPTION(false),
-  /** A subscription of that name exists with another start or another {@code steps}. */
+  /** A subscription of that name exists, with settings that don't fit the request. */
   SUBSCRIPTION_EXISTS(false),
   /** The subscription is being created, reset or deleted. */
   SUBSCRIPTION_NOT_READY(true),

@@ -227,7 +227,8 @@ public final class Admin extends AdminCalls {
 
   /**
    * Returns the states of the groups that begin with the prefix, over all pages. The list has no
-   * order, and is no snapshot. A group that moves meanwhile can come twice.
+   * order, and is no snapshot. If groups move meanwhile, it fails with {@link
+   * ErrorCode#READ_RESET}: drop what you have, and begin again.
    */
   public <S> Stream<StateEntry<S>> states(
       String topic, String subscription, String prefix, Deserializer<S> deserializer) {

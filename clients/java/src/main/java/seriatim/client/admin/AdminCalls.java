@@ -838,9 +838,9 @@ public abstract class AdminCalls {
    * Gives a page of the committed states of a subscription with {@code steps}, and wakes no group.
    * Call it with each {@code nextCursor}, at any node, until that is empty. Any page can be empty.
    * The list has no order and is no snapshot. A group that has a state all the time comes exactly
-   * once, unless it moves meanwhile. With one move it comes once or twice. With more moves it can
-   * also be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
-   * cursor or limit.
+   * once. If groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE,
+   * and a later one with READ_RESET. Then drop what you have, and begin again. It needs feature
+   * level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
    */
   public ListStatesResult listStates(String topic, String subscription) {
     var options = new ListStatesOptions();
@@ -851,9 +851,9 @@ public abstract class AdminCalls {
    * Gives a page of the committed states of a subscription with {@code steps}, and wakes no group.
    * Call it with each {@code nextCursor}, at any node, until that is empty. Any page can be empty.
    * The list has no order and is no snapshot. A group that has a state all the time comes exactly
-   * once, unless it moves meanwhile. With one move it comes once or twice. With more moves it can
-   * also be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
-   * cursor or limit.
+   * once. If groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE,
+   * and a later one with READ_RESET. Then drop what you have, and begin again. It needs feature
+   * level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
    */
   public ListStatesResult listStates(String topic, String subscription, ListStatesOptions options) {
     var request = options.toWire();
