@@ -49,7 +49,7 @@ const (
 	// The group has no route, and does not sleep.
 	ErrUnknownGroup Code = "UNKNOWN_GROUP"
 
-	// A topic of that name exists.
+	// A topic of that name exists, with settings that don't fit the request.
 	ErrTopicExists Code = "TOPIC_EXISTS"
 
 	// The offset is below the first stored offset, or above the high watermark.
@@ -137,7 +137,7 @@ const (
 	// No such subscription of the topic.
 	ErrUnknownSubscription Code = "UNKNOWN_SUBSCRIPTION"
 
-	// A subscription of that name exists with another start or another `steps`.
+	// A subscription of that name exists, with settings that don't fit the request.
 	ErrSubscriptionExists Code = "SUBSCRIPTION_EXISTS"
 
 	// The subscription is being created, reset or deleted.

@@ -105,7 +105,7 @@ type StateEntry[S any] struct {
 
 // States lists the states of the groups whose names begin with the prefix. The list has no order,
 // and is no snapshot. An error that comes with a group concerns only that state, so the loop can go
-// on. After any other error the list ends.
+// on. After any other error the list ends. If groups move meanwhile, that is [ErrReadReset].
 func (s *Steps[T, S, R]) States(ctx context.Context, prefix string) iter.Seq2[StateEntry[S], error] {
 	return func(yield func(StateEntry[S], error) bool) {
 		request := seriatimadmin.ListStatesRequest{Topic: s.topic.name, Name: s.name, Prefix: prefix}

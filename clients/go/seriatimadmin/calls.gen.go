@@ -555,9 +555,10 @@ func (c *Client) GetState(
 // ListStates makes the call Subscriptions.ListStates. Gives a page of the committed states of a
 // subscription with `steps`, and wakes no group. Call it with each `next_cursor`, at any node,
 // until that is empty. Any page can be empty. The list has no order and is no snapshot. A group
-// that has a state all the time comes exactly once, unless it moves meanwhile. With one move it
-// comes once or twice. With more moves it can also be missed. It needs feature level 9. Errors as
-// GetState, and INVALID_REQUEST for a wrong cursor or limit.
+// that has a state all the time comes exactly once. If groups of the topic move meanwhile, the call
+// fails: the first page with STALE_ROUTE, and a later one with READ_RESET. Then drop what you have,
+// and begin again. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+// cursor or limit.
 func (c *Client) ListStates(
 	ctx context.Context, request ListStatesRequest,
 ) (*ListStatesResponse, error) {

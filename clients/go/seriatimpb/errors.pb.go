@@ -62,7 +62,7 @@ const (
 	ErrorCode_ERROR_CODE_UNKNOWN_PARTITION ErrorCode = 13
 	// NOT_FOUND. The group has no route, and does not sleep.
 	ErrorCode_ERROR_CODE_UNKNOWN_GROUP ErrorCode = 14
-	// ALREADY_EXISTS. A topic of that name exists.
+	// ALREADY_EXISTS. A topic of that name exists, with settings that don't fit the request.
 	ErrorCode_ERROR_CODE_TOPIC_EXISTS ErrorCode = 15
 	// OUT_OF_RANGE. The offset is below the first stored offset, or above the high watermark.
 	ErrorCode_ERROR_CODE_OFFSET_OUT_OF_RANGE ErrorCode = 16
@@ -128,7 +128,7 @@ const (
 	ErrorCode_ERROR_CODE_INVALID_SUBSCRIPTION ErrorCode = 39
 	// NOT_FOUND. No such subscription of the topic.
 	ErrorCode_ERROR_CODE_UNKNOWN_SUBSCRIPTION ErrorCode = 40
-	// ALREADY_EXISTS. A subscription of that name exists with another start or another `steps`.
+	// ALREADY_EXISTS. A subscription of that name exists, with settings that don't fit the request.
 	ErrorCode_ERROR_CODE_SUBSCRIPTION_EXISTS ErrorCode = 41
 	// UNAVAILABLE, retryable. The subscription is being created, reset or deleted.
 	ErrorCode_ERROR_CODE_SUBSCRIPTION_NOT_READY ErrorCode = 42

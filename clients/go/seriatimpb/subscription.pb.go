@@ -4084,8 +4084,8 @@ type ListWaitingGroupsRequest struct {
 	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Without a `kind`: also list the retrying groups. Below feature level 10, some or all of them
-	// can be missing.
+	// Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. Below
+	// feature level 10, some or all of them can be missing.
 	WithRetrying bool `protobuf:"varint,7,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
 	// level 10.

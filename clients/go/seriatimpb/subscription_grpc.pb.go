@@ -151,10 +151,10 @@ type SubscriptionsClient interface {
 	GetState(ctx context.Context, in *GetStateRequest, opts ...grpc.CallOption) (*GetStateResponse, error)
 	// Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
 	// it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
-	// has no order and is no snapshot. A group that has a state all the time comes exactly once,
-	// unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
-	// be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
-	// cursor or limit.
+	// has no order and is no snapshot. A group that has a state all the time comes exactly once. If
+	// groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
+	// later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
+	// Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
 	ListStates(ctx context.Context, in *ListStatesRequest, opts ...grpc.CallOption) (*ListStatesResponse, error)
 	// Corrects the state of a group, and records that as an action. A step that began with the old
 	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
@@ -547,10 +547,10 @@ type SubscriptionsServer interface {
 	GetState(context.Context, *GetStateRequest) (*GetStateResponse, error)
 	// Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
 	// it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
-	// has no order and is no snapshot. A group that has a state all the time comes exactly once,
-	// unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
-	// be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
-	// cursor or limit.
+	// has no order and is no snapshot. A group that has a state all the time comes exactly once. If
+	// groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
+	// later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
+	// Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
 	ListStates(context.Context, *ListStatesRequest) (*ListStatesResponse, error)
 	// Corrects the state of a group, and records that as an action. A step that began with the old
 	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
