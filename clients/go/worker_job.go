@@ -196,9 +196,13 @@ func (j *job) fail(in *invocation, err error) error {
 	return err
 }
 
-// postpone fails the task if its node would forget failures, or split a step.
+// postpone fails the task if the delay is too long, or its node would forget failures or split a step.
 func (j *job) postpone(in *invocation, delay time.Duration, err error) error {
 	task, result := j.task, &j.result
+	if delay > postponeMax {
+		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
+		return refusal(ErrInvalidArgument, "a postponement lasts at most a day (%v)", err)
+	}
 	_, forgets := errors.AsType[forgottenFailures](err)
 	losesFailures := !forgets && !task.CanKeepFailures && task.Attempt > 1
 	splitsStep := task.CanPark && !task.CanPostponeWhole && in.to-in.from > 1 // Only a step can park.
@@ -207,7 +211,7 @@ func (j *job) postpone(in *invocation, delay time.Duration, err error) error {
 		return refusal(ErrUnsupported, "this postponement needs feature level 10; upgrade the cluster (%v)", err)
 	}
 	result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED
-	result.PostponeMs = uint32(max(1, wholeMilliseconds(min(delay, postponeMax))))
+	result.PostponeMs = uint32(max(1, wholeMilliseconds(delay)))
 	result.KeepsFailures = task.CanKeepFailures && !forgets
 	result.PostponesWhole = true
 	return err

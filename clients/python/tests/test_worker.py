@@ -54,12 +54,13 @@ def test_postpones_for_a_millisecond_to_a_day_and_fails_without_a_number(node, c
 
     start(Worker(client, "t", "s", handle).run)
     stream, results = node.stream(), []
-    for number, seconds in enumerate(["1.5", "0", "86401", "nan"], 1):
+    for number, seconds in enumerate(["1.5", "0", "86400", "nan", "86401"], 1):
         stream.give(number, seconds, b"a", b"b")
         results.append(stream.result())
-    assert [one.postpone_ms for one in results] == [1500, 1, 86_400_000, 0]
+    assert [one.postpone_ms for one in results] == [1500, 1, 86_400_000, 0, 0]
     assert "busy" in results[0].reason
     assert (results[0].done_messages, results[3].outcome) == (1, TASK_OUTCOME_FAILED)
+    assert "at most a day" in results[4].reason
 
 
 def test_a_postponement_keeps_failures_and_is_whole_by_default(node, client, start):

@@ -141,6 +141,7 @@ class Postpone(Exception):
         self.whole = whole
         is_number = isinstance(self.seconds, int | float) and not isinstance(self.seconds, bool)
         require(is_number and not math.isnan(self.seconds), "a delay must be a timedelta or a number of seconds")
+        require(self.seconds <= 86_400, "a postponement lasts at most a day")
         require(isinstance(reason, str), "`reason` must be a text")
         require(type(keep_failures) is type(whole) is bool, "`keep_failures` and `whole` must be True or False")
 
