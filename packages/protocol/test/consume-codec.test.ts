@@ -28,6 +28,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
   stateRuns: narrow,
   states: fc.array(text.map((one) => Buffer.from(one))),
   canReply: fc.boolean(),
+  canRefuse: fc.boolean(),
   canShareTimers: fc.boolean(),
   timerKeeping: fc.nat({ max: 2 }),
   generation: natural,

@@ -114,7 +114,9 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
           clearsState: announces,
           emits: [{ topic: reason, message: Buffer.from([0x0a, 1, 1, 0x12, 1, 2, 0x1a, 1, 97, 0x20, 3]) }],
           timers: [],
-          replies: announces ? [] : [{ sequence, value: Buffer.from(`=${reason}`) }],
+          replies: announces
+            ? []
+            : [{ sequence, value: Buffer.from(`=${reason}`), refused: sequence % 2 === 0 }],
         },
       })),
     settleGroupMessages: leave ? [] : rows.map(({ partition }) => partition),

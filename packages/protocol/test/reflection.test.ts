@@ -15,7 +15,7 @@ it('describes a file with its imports and options', () => {
   expect(fileOf('seriatim/v1/subscription.proto')).toMatchObject({
     package: 'seriatim.v1',
     syntax: 'proto3',
-    dependency: ['seriatim/v1/message.proto'],
+    dependency: ['seriatim/v1/broker.proto', 'seriatim/v1/message.proto'],
     options: { goPackage: expect.stringContaining('seriatimv1') },
   });
 });

@@ -63,18 +63,16 @@ describe.each([
     expect(reasons()).toContain(`the ${what} does not fit`);
   });
 
-  it("ignore a program's own field timers of an emit, as an emit without a schema does", async () => {
-    const { topic, consumer, deliver, rows, steps } = setUp();
-    const timers = { lap: { after: 5, value: '13' }, total: 7 };
-    void consumer.run((_message, step) => {
-      const row = { group: 'h', value: '2', timers };
-      step.emit(topic, row);
-      step.emit('t', row);
-    });
-    await deliver(stored(), ['"1"']);
-    expect(rows()).toEqual(['ack 1']);
-    expect(steps().flatMap(sentBy)).toMatchObject([{ value: '"2"' }, { value: '2' }]);
-  });
+  it.each([true, false])(
+    'refuse an emit with a field timers that has no timers; typed: %s',
+    async (isTyped) => {
+      const { topic, consumer, deliver, rows } = setUp();
+      const row = { group: 'h', value: '2', timers: { total: 7 } };
+      void consumer.run((_message, step) => step.emit(isTyped ? topic : 't', row));
+      await deliver(stored(), ['"1"']);
+      expect(rows()).toEqual(['nack 1']);
+    },
+  );
 
   it.each([
     [{ after: 5, value: '2' }, "an emit can't change timers"],

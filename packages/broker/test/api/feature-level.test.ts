@@ -2,6 +2,7 @@
 import { REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { CATCH_UP } from '../../src/api/admin/catch-up-all.ts';
+import { hasFeatureLevel } from '../../src/api/feature-level.ts';
 import { definition } from '../partition/fake-definitions.ts';
 import { FakeCluster } from './fakes.ts';
 
@@ -13,7 +14,7 @@ function lagging() {
   const { state } = cluster.client.context;
   Object.assign(state, { featureLevel: 8 });
   cluster.catchUp = async () => void Object.assign(state, { featureLevel: 9 });
-  const hasLevel9 = () => cluster.client.api.hasFeatureLevel(9, cluster.deadline());
+  const hasLevel9 = () => hasFeatureLevel(cluster.client.context, 9, cluster.deadline());
   return { cluster, hasLevel9, ...cluster.client };
 }
 

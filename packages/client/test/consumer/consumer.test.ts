@@ -148,9 +148,7 @@ describe('Consumer, message by message', () => {
     expect(signal.aborted).toBe(true);
     expect(other.signal.aborted).toBe(false);
     expect(first.ack()).toBe(false);
-    expect(lost).toEqual([
-      { topic: 't', partition: 0, group: 'g0', routeEpoch: 7, code: 'GROUP_REWOUND' },
-    ]);
+    expect(lost).toEqual([{ topic: 't', partition: 0, group: 'g0', routeEpoch: 7, code: 'GROUP_REWOUND' }]);
     await clock.until(member.close());
   });
 

@@ -1,6 +1,6 @@
 /** What a producer checks and sends for an id. `packages/testing` tests the answers of a node. */
 import { encodeOrderedProduceResponse, MESSAGE_STATUS_REPEAT, RefusalError } from '@seriatim/protocol';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 const message = { group: 'g', value: 'v' };

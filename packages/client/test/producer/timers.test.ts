@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
+import { fakeMessage } from '../../src/index.ts';
 import { failure, setUp } from './producer-setup.ts';
 
 const timer = { after: '1m', value: 'v' };

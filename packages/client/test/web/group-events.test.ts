@@ -5,8 +5,8 @@ import { GroupEvents } from '../../src/web/group-events.ts';
 const RESET = 'event: reset\nid: 0:0\ndata: {"reason":"replaced"}\n\n';
 
 it.for([
-  { what: 'clears a page', code: 'WRONG_CLUSTER', after: '7:3', events: [RESET] },
-  { what: 'does not clear a page again', code: 'WRONG_CLUSTER', after: '0:0', events: [] },
+  { what: 'clears a page', code: 'UNKNOWN_TOPIC', after: '7:3', events: [RESET] },
+  { what: 'does not clear a page again', code: 'UNKNOWN_TOPIC', after: '0:0', events: [] },
   { what: 'leaves a page as it is', code: 'PEER_UNREACHABLE', after: '7:3', events: [] },
 ])('$what, and fails, if all reads fail with $code', async ({ code, after, events }) => {
   const error = new SeriatimError(code, 'no node of the cluster answers');

@@ -1,6 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { MetaCommand, MetaResult } from '../../../src/meta/execute.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 import type { MetaState } from '../../../src/meta/state.ts';
 import { MetaFormatError } from '../../../src/runtime/json.ts';
 import { FakeMetaShard, ids, registerNodes, topicCommand } from '../fakes.ts';
@@ -47,10 +48,12 @@ describe('nodes', () => {
       peerAddress: '',
       pid: 1,
       bootNumber: 9,
-      featureLevel: 11,
+      featureLevel: FEATURE_LEVEL + 1,
     });
     for (const id of ids(3)) run(register(id));
-    expect(() => meta.apply({ type: 'raiseFeatureLevel', level: 11 })).toThrow(MetaFormatError);
+    expect(() => meta.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL + 1 })).toThrow(
+      MetaFormatError,
+    );
   });
 
   test('a producer id is handed out once', () => {
