@@ -115,7 +115,7 @@ it('keeps the order of calls if the schema is slower for earlier ones, also at c
   });
   const { orders, producer } = await setUp(slow);
   const sent = Promise.allSettled([30, 10, 20, 0].map((value) => producer.send({ group: 'a', value })));
-  await producer.close();
+  await expect(producer.close()).rejects.toMatchObject({ code: 'INVALID_MESSAGE', details: { lost: 2 } });
   expect(await sent).toMatchObject([
     { value: { sequence: 1 } },
     { value: { sequence: 2 } },

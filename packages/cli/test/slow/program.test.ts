@@ -75,6 +75,7 @@ describe('seriatim topic', () => {
         holdTimers: 0,
         idWindowMs: 600_000,
         compress: 0,
+        kept: [],
       },
     ]);
     expect((await seriatim('topic', 'list')).out).toContain('t\t2\t1\tfor ever');

@@ -275,9 +275,9 @@ describe('the steps of a group', () => {
     await admin.topics.alter('mail', { retention: '1m' });
     await broker.advance('3m');
     const values = new Set();
-    for await (const { value } of broker.cluster.reader().read({ topic: 'mail', group: 'm', untilEnd: true }))
-      values.add(`${value}`);
-    expect([...values]).toEqual(['older']);
+    const read = { topic: 'mail', group: 'm', untilEnd: true, onRemoved: () => values.add('removed') };
+    for await (const { value } of broker.cluster.reader().read(read)) values.add(`${value}`);
+    expect([...values]).toEqual(['older', 'removed']);
     expect(await lines()).toEqual(['1/1 mail/m=missing']);
   });
 
