@@ -207,10 +207,14 @@ it('a task that is postponed as a whole waits at the next leader, and stays whol
     one.answer(one.tasks[1], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 1_000 });
     await until(() => one.tasks.length === 3);
     expect(one.tasks[2]?.values).toEqual(['a1']);
-    const again = { postponeMs: 1_000, postponesWhole: true, keepsFailures: true };
-    one.answer(one.tasks[2], { outcome: TASK_OUTCOME_POSTPONED, ...again });
+    // A head that keeps its failures stays alone for a while after its task was split.
+    const again = { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 1_000, postponesWhole: true };
+    one.answer(one.tasks[2], { ...again, keepsFailures: true });
     await until(() => one.tasks.length === 4);
-    expect(one.tasks[3]?.values).toEqual(['a1', 'a2', 'a3']);
+    expect(one.tasks[3]?.values).toEqual(['a1']);
+    one.answer(one.tasks[3], again);
+    await until(() => one.tasks.length === 5);
+    expect(one.tasks[4]?.values).toEqual(['a1', 'a2', 'a3']);
   }));
 
 it.each([
