@@ -39,8 +39,10 @@ export interface CatalogEntry extends ListedBackup {
   readonly parent: RunId | null;
   /** The moment of the cut on the command's clock. */
   readonly commandTimeMs: number;
-  /** This cluster's last `--keep`. If no entry has one, the history is thinned. */
+  /** This cluster's last `--keep`, or the default. Null: a single backup of an earlier release. */
   readonly keepMs: number | null;
+  /** True if `keepMs` is the default. Commands of 0.2.0 take it for a `--keep`. */
+  readonly isDefault?: boolean;
 }
 
 /** A file in `history/`. It repeats its entry, so that a lost catalog loses no backup. */

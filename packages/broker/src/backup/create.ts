@@ -32,7 +32,7 @@ import { removeUnfinished, removeUnused } from './unused-files.ts';
 
 /** Options of a run. */
 export interface BackupRunOptions extends BackupFileOptions {
-  /** Removes the backups that are older. Default: the location's last one, and at least 7 days. */
+  /** Removes the backups that are older. Default: 7 days, or none if the location has had one. */
   readonly keepMs?: number | undefined;
   /** Ends all requests to S3, also those that clean up. The next run removes what is left. */
   readonly cutOff?: AbortSignal | undefined;
@@ -107,8 +107,18 @@ async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promis
   const topics = copy.topics.map(({ name }) => name);
   const droppedTopics = earlier === null ? [] : await droppedSince(directory, earlier, copy);
   const summary = { timeMs, bytes: bytesOf(manifest), droppedTopics };
-  const keepMs = givenKeepMs ?? lastOf(entries, clusterId)?.keepMs ?? null;
-  const entry = { ...summary, run, parent, commandTimeMs, keepMs, clusterId, topics: topics.length };
+  const isDefault = givenKeepMs === undefined && entries.every((one) => one.keepMs === null || one.isDefault);
+  const keepMs = givenKeepMs ?? lastOf(entries, clusterId)?.keepMs ?? DEFAULT_KEEP_MILLISECONDS;
+  const entry = {
+    ...summary,
+    run,
+    parent,
+    commandTimeMs,
+    keepMs,
+    isDefault,
+    clusterId,
+    topics: topics.length,
+  };
 
   const staying = stayingBeside(entries, entry, givenKeepMs);
   const warnings = await commit(directory, catalog, staying, { entry, manifest });
@@ -117,6 +127,7 @@ async function backUp(ports: CopyPorts, givenKeepMs: number | undefined): Promis
   if (entries.length > 0 && parent === null)
     notes.push('This run could not continue an earlier backup, so it has made a full copy beside them.');
   if (entries.length > 0) notes.push(...historyNotes(entries, staying));
+  if (givenKeepMs === undefined && !isDefault) notes.push('Here, only a run with --keep removes old ones.');
   notes.push(...warnings);
   const { transferredBytes, damage: repaired } = copier;
   const counts = { backups: staying.length + 1, removedBackups: entries.length - staying.length };
@@ -128,9 +139,8 @@ function stayingBeside(
   added: CatalogEntry,
   givenKeepMs: number | undefined,
 ): readonly CatalogEntry[] {
-  const keepMs = givenKeepMs ?? Math.max(added.keepMs ?? 0, DEFAULT_KEEP_MILLISECONDS);
-  const recent = unexpired(entries, added, keepMs);
-  return [...entries, added].every((one) => one.keepMs === null) ? thinned(recent, added) : recent;
+  if (givenKeepMs !== undefined) return unexpired(entries, added, givenKeepMs);
+  return added.isDefault ? thinned(unexpired(entries, added, DEFAULT_KEEP_MILLISECONDS), added) : entries;
 }
 
 /** Continues the cluster's last backup. If that is impossible, it makes a full copy. */

@@ -227,7 +227,7 @@ it.each([30_000, undefined])(
     await createBackup(RESTORED, path, undefined, KEEP);
     for (const index of [70, 80]) expect((await createBackup(clusterAt(index), path)).removedBackups).toBe(0);
     const { entries } = await readCatalog(new BackupDirectory(path));
-    expect(entries.at(-1)?.keepMs).toBe(keepMs ?? null);
+    expect(entries.at(-1)?.keepMs).toBe(keepMs ?? 7 * 86_400_000);
   },
 );
 

@@ -18,7 +18,7 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
   )
     .option(
       '--keep <time>',
-      'keep all backups for this long, such as 30d, and remove older ones (default: the last --keep, and at least 7d)',
+      'keep all backups for this long, such as 30d, and remove older ones (default: 7d and thinned out, or all if the location has had a --keep)',
       keepTime,
     )
     .option(

@@ -104,18 +104,11 @@ it('keeps the only copy of a deleted topic for 7 days without keepMs, and thins 
     await expectNoWaste(objects);
   }));
 
-it('goes by the last keepMs if a run has none', () =>
+it('removes nothing without keepMs from a history that has had one, however short it was', () =>
   withShop(async ({ backUp }) => {
-    await backUp({ keepMs: 200 * HOUR });
-    for (let hour = 0; hour < 205; hour++) await backUp({});
+    await backUp({ keepMs: 1 });
+    for (let hour = 0; hour < 200; hour++) await backUp({});
     expect((await backUp({})).backups).toBe(202);
-  }));
-
-it('keeps 7 days without keepMs, however short the last one was', () =>
-  withShop(async ({ objects, grow }) => {
-    await grow(3, { keepMs: 1 });
-    await grow(3, {});
-    expect(await messagesIn(objects)).toEqual([2, 3, 4, 5, 6]);
   }));
 
 it('reads no segment and two manifests of a long history', () =>
