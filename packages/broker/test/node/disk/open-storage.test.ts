@@ -42,6 +42,10 @@ it('gives other users no rights on new or existing data, and leaves those of the
   const created = [journal, segments, ...readdirSync(journal).map((name) => join(journal, name))];
   expect(created.filter((path) => statSync(path).mode & 0o007)).toEqual([]);
   for (const path of [journal, segments]) chmodSync(path, 0o2775);
+  // Below a private directory, the node need not own its folders.
+  await (await open()).store.close();
+  expect(statSync(journal).mode & 0o7777).toBe(0o2775);
+  chmodSync(dataDirectory, 0o755);
   await (await open()).store.close();
   expect([journal, segments].map((path) => statSync(path).mode & 0o7777)).toEqual([0o2770, 0o2770]);
 });
