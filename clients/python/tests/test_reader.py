@@ -1,5 +1,6 @@
 import asyncio
 import threading
+from types import SimpleNamespace
 from datetime import UTC, datetime
 
 import pytest
@@ -137,6 +138,14 @@ def test_a_held_response_of_another_history_is_asked_for_again(client, moved):
     moved[0].append(first())
     moved[1] += [[stored(1, 0, b"lost", after_partitions=[0], after_offsets=[7])], repeat()]
     assert [one.value for one in client.topic("t").read()] == [b"created", b"paid"]
+
+
+def test_a_hold_fails_if_the_other_stream_has_ended_in_another_history():
+    progress = TopicProgress(SimpleNamespace(changed=threading.Condition(), closed=threading.Event()))
+    progress.advance(stored(0, 0, b"created", "bb"))
+    progress.end(0)
+    with pytest.raises(SeriatimError, match="restored or recovered"):
+        progress.hold(stored(1, 0, b"lost", after_partitions=[0], after_offsets=[7]))
 
 
 def test_refuses_a_place_in_a_partition_that_the_topic_lacks(client):

@@ -157,6 +157,8 @@ export class PartitionReader {
         const response = decodeFetchResponse(bytes);
         if (topicProgress !== null && response.afterPartitions?.length) {
           const outcome = await topicProgress.hold(response);
+          if (outcome === 'fail')
+            throw new SeriatimError('READ_RESET', 'the cluster was restored or recovered during the read');
           if (outcome !== 'pass') return outcome;
         }
         const taken = sink(response.position ? this.#passNotice(response) : this.#passMessages(response));

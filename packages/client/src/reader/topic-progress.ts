@@ -5,8 +5,9 @@ import type { DecodedFetchResponse } from '@seriatim/protocol';
  * - `pass`: it hands the response out.
  * - `end`: it ends, because the response was stored after the read began.
  * - `repeat`: it asks again, because a restore or a recovery lies between the two streams.
+ * - `fail`: the same, but the other stream has ended, so the read can't be completed.
  */
-export type HoldOutcome = 'pass' | 'end' | 'repeat';
+export type HoldOutcome = 'pass' | 'end' | 'repeat' | 'fail';
 
 type HeldResponse = Pick<DecodedFetchResponse, 'afterPartitions' | 'afterOffsets' | 'history'>;
 
@@ -70,8 +71,9 @@ export class TopicProgress {
     for (const [at, partition] of afterPartitions.entries()) {
       const other = this.#streams.get(partition);
       if (other !== undefined && other.offset >= (afterOffsets[at] as number)) continue;
-      if (partition >= this.#partitionsEnd || this.#ended.has(partition)) return 'end';
-      if (other !== undefined && other.history !== history) return 'repeat';
+      const hasEnded = partition >= this.#partitionsEnd || this.#ended.has(partition);
+      if (other !== undefined && other.history !== history) return hasEnded ? 'fail' : 'repeat';
+      if (hasEnded) return 'end';
       outcome = null;
     }
     return outcome;

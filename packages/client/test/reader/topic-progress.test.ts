@@ -28,3 +28,10 @@ it('ends a stream that waits for what the read never gets to', async () => {
 it('asks again if the named partition is in another history', async () => {
   expect(await outcomeAfter((progress) => progress.advance(2, { offset: 0, history: 'b' }))).toBe('repeat');
 });
+
+it('fails if the named partition has ended in another history', async () => {
+  const progress = new TopicProgress(3);
+  progress.advance(0, { offset: 0, history: 'b' });
+  progress.end(0);
+  expect(await progress.hold(HELD)).toBe('fail');
+});

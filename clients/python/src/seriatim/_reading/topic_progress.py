@@ -3,6 +3,7 @@
 import math
 from typing import Any, Literal
 
+from .._errors import require
 from ..v1 import broker_pb2 as api
 from .feed import Feed
 
@@ -49,9 +50,11 @@ class TopicProgress:
             offset, history = self._places.get(partition, (-1, response.history))
             if offset >= wanted:
                 continue
-            if partition >= self.partitions_end or partition in self._ended:
-                return "end"
+            has_ended = partition >= self.partitions_end or partition in self._ended
             if history != response.history:
+                require(not has_ended, "the cluster was restored or recovered during the read", "READ_RESET")
                 return "repeat"
+            if has_ended:
+                return "end"
             verdict = None
         return verdict
