@@ -56,7 +56,7 @@ async function startNodes(): Promise<SdkTarget> {
 /** The test broker has one node. So it comes back at once after a kill. */
 async function startTestBroker(): Promise<SdkTarget> {
   // The handlers of these tests wait for the virtual clock, so the clock must not wait for them.
-  const broker = await TestBroker.start({ handlerMillisecondsMax: 0 });
+  const broker = await TestBroker.start({ handlerWait: 0 });
   const { cluster, clientOptions } = broker;
   return {
     cluster,

@@ -25,8 +25,6 @@ export interface TestBrokerOptions {
    * @defaultValue 2 s
    */
   readonly handlerWait?: Duration | undefined;
-  /** {@link handlerWait} as a number. */
-  readonly handlerMillisecondsMax?: number | undefined;
 }
 
 /** A group that waits for an operator. */
@@ -41,8 +39,7 @@ const LAST_MILLISECONDS = 60_000;
 
 const wait = checks.optional(checks.milliseconds());
 const START_OPTIONS = checks.options<{ readonly [Name in keyof TestBrokerOptions]: number | undefined }>({
-  handlerWait: (value, field) => wait(checks.fromDuration(value, field), field),
-  handlerMillisecondsMax: wait,
+  handlerWait: checks.duration(wait),
 });
 const TIME = checks.accepting<number | string>(
   'a time such as 500ms, 30s or 7d',
@@ -112,8 +109,8 @@ export class TestBroker {
 
   /** Starts an empty broker. Brokers share nothing, so each test can have its own. */
   static async start(options: TestBrokerOptions = {}): Promise<TestBroker> {
-    const { handlerWait, handlerMillisecondsMax } = START_OPTIONS(options, 'options');
-    const broker = new TestBroker(handlerWait ?? handlerMillisecondsMax ?? DEFAULT_HANDLER_MILLISECONDS_MAX);
+    const { handlerWait } = START_OPTIONS(options, 'options');
+    const broker = new TestBroker(handlerWait ?? DEFAULT_HANDLER_MILLISECONDS_MAX);
     await broker.#startNode();
     return broker;
   }

@@ -233,7 +233,7 @@ class Sampler {
     const where = `read of ${group ?? 'all'} in partition ${partition} from ${from}`;
     const started = performance.now();
     try {
-      const options = { topic, partition, group, from, untilEnd: true, timeout: 30_000 };
+      const options = { topic, partition, ...(group && { group }), from, untilEnd: true, timeout: 30_000 };
       for await (const batch of new Reader({ cluster: this.#cluster }).readBatches(options)) {
         for (const message of batch) {
           const { offset, sequence, value } = message;

@@ -110,6 +110,8 @@ export const BACKUP_WATCH_LEVEL = 10;
 export const HOME_LEVEL = 10;
 /** A change of settings can have the condition that nobody else has changed them meanwhile. */
 export const DECLARATIONS_LEVEL = 11;
+/** Rows say by how long their failing head was postponed. That does not count for the retries. */
+export const POSTPONED_TIME_LEVEL = 11;
 /** Most partitions that one node gathers. All of them elect new leaders when that node fails. */
 export const GATHERED_PARTITIONS_MAX = 32;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */

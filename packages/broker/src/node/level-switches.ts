@@ -6,15 +6,13 @@ import {
   KEEP_NAMED_LEVEL,
   LASTING_SLEEP_LEVEL,
   MEMORY_REPORTS_LEVEL,
+  POSTPONED_TIME_LEVEL,
   RETRY_FOR_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STUCK_SENDS_LEVEL,
 } from '../meta/model.ts';
 import type { PartitionOptions } from '../partition/index.ts';
-
-/** Rows say by how long their failing head was postponed. That does not count for the retries. */
-const POSTPONED_TIME_LEVEL = 11;
 
 type LevelSwitches = Pick<
   PartitionOptions,

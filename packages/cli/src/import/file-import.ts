@@ -55,7 +55,7 @@ export class FileImport {
     // their groups.
     const named =
       name === undefined ? {} : { producerName: `import/${topic}/${name}`, lanesMax: NAMED_LANES_MAX };
-    this.#producer = this.#cluster.producer({ timeout: timeout, ...named });
+    this.#producer = this.#cluster.producer({ timeout, ...named });
     this.#sender = new LineSender(this.#producer, topic, {
       settled: (failures) => this.#settled(failures),
       stopped: (error) => this.#stop(error, true),

@@ -39,7 +39,7 @@ export async function* searchTallies(
   found: (tally: Tally) => void,
   firstRangeMessages: number = FIRST_RANGE_MESSAGES,
 ): AsyncGenerator<void, void, void> {
-  const call = { timeout: timeout };
+  const call = { timeout };
   const reader = cluster.reader();
   const { partitions } = await cluster.admin.topics.get(topic, call);
   // The first range has no end, because the description can be a little old.

@@ -64,7 +64,7 @@ describe('wrong arguments of the test broker', () => {
   const wrong = [Symbol('wrong'), Object.create(null), ['5'], Number.NaN, true].map(untyped);
 
   it.each<[string, (value: never) => unknown]>([
-    ['handlerMillisecondsMax', (value) => TestBroker.start({ handlerMillisecondsMax: value })],
+    ['handlerWait', (value) => TestBroker.start({ handlerWait: value })],
     ['time', (value) => broker.advance(value)],
     ['code', async (value) => broker.failNext(value)],
     ['call', async (value) => broker.failNext('OVERLOADED', { call: value })],

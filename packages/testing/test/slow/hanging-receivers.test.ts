@@ -37,7 +37,7 @@ it.each([
   ['their first attempt', '5s'],
   ['a retry', '15s'],
 ] as const)('a crash during %s does not make them wait for each other', async (_, crashAfter) => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { down, running, delivered, start } = await setUp(broker, 200);
   const first = start();
   await broker.advance(crashAfter);
@@ -54,7 +54,7 @@ it.each([
 });
 
 it('does not call a suspect stuck while it waits for its turn, and explains the wait', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { running, start } = await setUp(broker, 200);
   for (let crashes = 0; crashes < 2; crashes++) {
     const worker = start();
@@ -75,7 +75,7 @@ it('does not call a suspect stuck while it waits for its turn, and explains the 
 });
 
 it('serves healthy customers while more suspects wait for their turn than it has handlers', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { delivered, start, send } = await setUp(broker, 16);
   for (let crashes = 0; crashes < 2; crashes++) {
     const worker = start(200);
@@ -93,7 +93,7 @@ it('serves healthy customers while more suspects wait for their turn than it has
 });
 
 it('tries all healthy suspects of a crash before the next one that hangs alone', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { delivered, down, start, send } = await setUp(broker, 16);
   const healthy = Array.from({ length: 140 }, (_, at) => `healthy-${at}`);
   for (const group of healthy) down.add(group);
@@ -111,7 +111,7 @@ it('tries all healthy suspects of a crash before the next one that hangs alone',
 });
 
 it('shares the suspects that are tried alone with workers that come later', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { running, start } = await setUp(broker, 16);
   for (let crashes = 0; crashes < 2; crashes++) {
     const worker = start(200);
@@ -129,7 +129,7 @@ it('shares the suspects that are tried alone with workers that come later', asyn
 });
 
 it('does not add up rare crashes until they park a group that hangs', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { down, running, delivered, start } = await setUp(broker, 16);
   for (const group of DEAD.slice(1)) down.delete(group);
   for (let crashes = 0; crashes < 12; crashes++) {
@@ -148,7 +148,7 @@ it('does not add up rare crashes until they park a group that hangs', async () =
 });
 
 it('keeps a quarter of the handlers for healthy customers, and retries each dead one', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { attempts, down, running, delivered, start, send } = await setUp(broker, 16);
   const worker = start();
   // Nothing shows that a first attempt will hang.
@@ -174,7 +174,7 @@ it.each([
   ['kills and fails in turn', 5, 9],
 ])('parks only a message that %s, with maxDeliveries %i', async (kind, maxDeliveries, deathsExpected) => {
   const killsAt = (attempt: number) => (kind.endsWith('in turn') ? attempt % 2 === 1 : attempt > 1);
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { cluster } = broker;
   const { groups, subscriptions, topics } = cluster.admin;
   await topics.create({ name: 't' });
@@ -199,7 +199,7 @@ it.each([
 });
 
 it('parks a message that throws at once and kills at every ninth attempt, not a long one beside it', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 1 });
+  await using broker = await TestBroker.start({ handlerWait: 1 });
   const { cluster } = broker;
   const { groups, subscriptions, topics } = cluster.admin;
   await topics.create({ name: 't' });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
 it('is a finding when a handler has kept its group for a minute', async () => {
-  await using broker = await TestBroker.start({ handlerMillisecondsMax: 20 });
+  await using broker = await TestBroker.start({ handlerWait: 20 });
   const { cluster } = broker;
   await cluster.admin.topics.create({ name: 't', partitions: 2 });
   await cluster.admin.subscriptions.create({ topic: 't', name: 's' });

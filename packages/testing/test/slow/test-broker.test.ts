@@ -77,7 +77,7 @@ describe('the clock', () => {
   });
 
   it('goes on without a handler that hangs, and its lease stays', async () => {
-    const { broker, send, work, seen } = await setUp({}, { handlerMillisecondsMax: 20 });
+    const { broker, send, work, seen } = await setUp({}, { handlerWait: 20 });
     await send('a1');
     work(forEver);
     await broker.advance('1h');
@@ -85,7 +85,7 @@ describe('the clock', () => {
   });
 
   it('lets close wait for a slow handler, and give up on one that hangs', async () => {
-    const { send, work, seen } = await setUp({}, { handlerMillisecondsMax: 30_000 });
+    const { send, work, seen } = await setUp({}, { handlerWait: 30_000 });
     await send('a1');
     const slow = work(() => sleep(30));
     await expect.poll(() => seen, { interval: 1 }).toEqual(['a1']);
@@ -196,7 +196,7 @@ describe('drain', () => {
   });
 
   it('names the group whose handler hangs', async () => {
-    const { broker, send, work } = await setUp({}, { handlerMillisecondsMax: 20 });
+    const { broker, send, work } = await setUp({}, { handlerWait: 20 });
     await send('a1');
     work(forEver);
     await expect(broker.drain()).rejects.toThrow(
@@ -205,7 +205,7 @@ describe('drain', () => {
   });
 
   it('names the group that a stopped consumer does not take', async () => {
-    const { broker, send } = await setUp({}, { handlerMillisecondsMax: 20 });
+    const { broker, send } = await setUp({}, { handlerWait: 20 });
     const consumer = broker.cluster.consumer({ topic: 'orders', subscription: 'billing' });
     await send('a1');
     for await (const message of consumer) if (message.ack()) consumer.stop();

@@ -55,7 +55,7 @@ export class Scene {
   }
 
   static async start(): Promise<Scene> {
-    const scene = new Scene(await TestBroker.start({ handlerMillisecondsMax: 0 }));
+    const scene = new Scene(await TestBroker.start({ handlerWait: 0 }));
     const { cluster, producer } = scene;
     await cluster.admin.topics.create({ name: 't', partitions: 1 });
     await cluster.admin.subscriptions.create({ topic: 't', name: 's' });
