@@ -8,7 +8,7 @@ import { safe } from './output/text.ts';
 import { addAccessCommands } from './syntax/access-syntax.ts';
 import { addBackupCommands } from './syntax/backup-syntax.ts';
 import { addClusterCommands } from './syntax/cluster-syntax.ts';
-import { commandLine } from './syntax/command-line.ts';
+import { commandLine, refuseRepeatedOptions } from './syntax/command-line.ts';
 import { addCompletion } from './syntax/completion.ts';
 import { addGroupCommands, addRepairCommands } from './syntax/group-syntax.ts';
 import { configureHelp } from './syntax/help.ts';
@@ -96,6 +96,7 @@ export function program(terminal: Terminal, onFailure: () => void): Command {
   addSqsCommand(line);
   addClusterCommands(line);
   addCompletion(line);
+  refuseRepeatedOptions(root);
   return root;
 }
 

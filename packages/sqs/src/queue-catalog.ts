@@ -89,7 +89,11 @@ export class QueueCatalog {
   async get(name: string): Promise<QueueDefinition> {
     const topic = (await this.#isQueue(name)) ? (await this.#topics.get(name)).topic : null;
     if (topic === null) throw new SqsError('QueueDoesNotExist', `there is no queue ${name.slice(0, 100)}`);
-    return this.#read(name, topic.id);
+    const queue = await this.#read(name, topic.id);
+    if (topic.retentionMs === 0) return queue;
+    // An operator can change the retention, and a topic can become a queue.
+    const MessageRetentionPeriod = String(Math.floor(topic.retentionMs / 1000));
+    return { ...queue, attributes: { ...queue.attributes, MessageRetentionPeriod } };
   }
 
   async #isQueue(name: string): Promise<boolean> {

@@ -155,9 +155,9 @@ class Topic(Generic[V]):
         Only a call without `group` reads the whole topic: None and "" are refused. Each group is in
         order, also one that has moved.
 
-        The reader raises READ_RESET after a deletion or a restore, and OFFSET_OUT_OF_RANGE if
-        unread messages are removed. A message that can't be decoded raises INVALID_MESSAGE, and the
-        reader can go on after it.
+        The reader raises READ_RESET after a restore or the deletion of its `group`, and
+        OFFSET_OUT_OF_RANGE if unread messages are removed. A message that can't be decoded raises
+        INVALID_MESSAGE, and the reader can go on after it.
         """
         return Reader(self._feed(group, start, follows=False, gives_events=False), self._decoded)
 

@@ -19,6 +19,18 @@ const WIDENING: readonly MethodName[] = [
   'ResumeSubscription',
 ];
 
+type Json = Readonly<Record<string, unknown>>;
+
+/** Values that a call must name: as 0 or empty, they would erase, rewind or move something. */
+const REQUIRED: Readonly<Partial<Record<MethodName, (json: Json) => Json>>> = {
+  SetState: ({ state }) => ({ state }),
+  ResetSubscription: ({ start }) => ({ start }),
+  MoveGroups: ({ toPartition }) => ({ toPartition }),
+  PinGroup: ({ partition, unpin }) => (unpin ? {} : { partition }),
+  AlterTopic: ({ settings }) =>
+    Object.fromEntries(((settings ?? []) as Json[]).map(({ value }, at) => [`settings[${at}].value`, value])),
+};
+
 /** The fields of an OrderedProduceRequest's JSON that matter for its ids. */
 interface ProduceJson {
   readonly runIds?: readonly string[] | null;
@@ -34,6 +46,9 @@ export function jsonRequestOf(name: MethodName, request: IncomingMessage, body: 
   const json = textOf(body);
   const given = requestFromJson(name, json);
   if (WIDENING.includes(name)) refuseEmptyGroup(JSON.parse(json));
+  for (const [field, value] of Object.entries(REQUIRED[name]?.(JSON.parse(json)) ?? {}))
+    if (value === undefined || value === null)
+      throw invalid(`${field} is missing; give it, also if it is 0 or empty`);
   if (name === 'ListWaitingGroups') return withAllKinds(given as ListWaitingGroupsRequest, JSON.parse(json));
   const key = name === 'Call' || name === 'OrderedProduce' ? idempotencyKeyOf(request) : null;
   if (key === null) return given;

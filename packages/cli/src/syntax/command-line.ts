@@ -71,3 +71,15 @@ function refuseEmptyValues(command: Command): void {
       throw new UsageError(`the argument <${argument.name()}> is empty`);
   }
 }
+
+/** Commander would keep only the last value. Call it when all commands are declared. */
+export function refuseRepeatedOptions(command: Command): void {
+  for (const option of command.options.filter(({ required }) => required)) {
+    let times = 0;
+    command.on(`option:${option.name()}`, () => {
+      const collects = typeof command.getOptionValue(option.attributeName()) === 'object';
+      if (++times > 1 && !collects) throw new UsageError(`${option.long} is given twice; it takes one value`);
+    });
+  }
+  command.commands.forEach(refuseRepeatedOptions);
+}

@@ -25,9 +25,6 @@ Exit codes:
 const READ = `Print the stored messages of a topic. The command then waits for new ones, unless you give \
 --until-end. It needs no subscription, and acknowledges nothing.
 
-If a group has moved to another partition, its messages may be printed out of order. To read such a \
-group in order, give --group.
-
 Each message is one line of JSON. Its fields are partition, offset, group, sequence, timestamp, key and \
 value. A message with headers also has the field headers. \
 If a key or value is not UTF-8, the line has keyBase64 or valueBase64 instead.`;

@@ -72,6 +72,7 @@ it('names no new due time for a repeated timer', async () => {
 it.each([
   ['produce t --file x --group-field g --id a', 'use --resume'],
   [`${PRODUCE} --id=`, '--id is empty'],
+  [`${PRODUCE} --id=a --id=b`, '--id is given twice'],
 ])('refuses %s', async (line, text) => {
   const { seriatim } = await setUp();
   expect(await seriatim(line)).toMatchObject({ code: 2, err: expect.stringContaining(text) });

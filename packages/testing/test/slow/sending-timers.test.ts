@@ -125,15 +125,9 @@ it('gives a scheduled message the trace context if it has space', async () => {
 
 it('refuses timers in a send to a partition', async () => {
   const { broker } = await setUp();
-  const message = { group, value: 'v', timers: { a: later('v') } };
-  await expect(broker.cluster.partitionProducer().send('t', 0, [message])).rejects.toThrow(
-    'belongs to a group',
-  );
-  const empty = { ...message, group: undefined, timers: {} };
-  const own = { ...message, timers: { a: null } };
-  expect(await broker.cluster.partitionProducer().send('t', 0, [empty, own])).toMatchObject({
-    baseOffset: 0,
-  });
+  const send = (timers: object) => broker.cluster.partitionProducer().send('t', 0, [{ value: 'v', timers }]);
+  for (const a of [later('v'), null]) await expect(send({ a })).rejects.toThrow('belongs to a group');
+  expect(await send({})).toMatchObject({ baseOffset: 0 });
 });
 
 it('checks timers by the schema, and shows them on typed messages', async () => {
@@ -159,11 +153,11 @@ it('checks timers by the schema, and shows them on typed messages', async () => 
   expect(seen).toEqual([{ value: 1 }, { value: 2 }, { value: 3, timer: { name: 'a', due } }]);
 });
 
-it('explains a misfit by its own value, also behind timers that are ignored', async () => {
+it('explains a misfit by its own value, also behind a message with timers', async () => {
   const { broker } = await setUp();
   const producer = broker.cluster.topic('t', { schema }).producer();
-  const ignored = { group, value: 1, timers: { a: later(2), b: undefined as never } };
-  await expect(producer.send([ignored, { group, value: 'x' as never }])).rejects.toThrow(
+  const timed = { group, value: 1, timers: { a: later(2) } };
+  await expect(producer.send([timed, { group, value: 'x' as never }])).rejects.toThrow(
     /message 1: .*no number; nothing was sent/,
   );
 });

@@ -277,7 +277,7 @@ describe('the steps of a group', () => {
     const values = new Set();
     const read = { topic: 'mail', group: 'm', untilEnd: true, onRemoved: () => values.add('removed') };
     for await (const { value } of broker.cluster.reader().read(read)) values.add(`${value}`);
-    expect([...values]).toEqual(['older', 'removed']);
+    expect([...values]).toEqual(['removed', 'older']);
     expect(await lines()).toEqual(['1/1 mail/m=missing']);
   });
 

@@ -99,6 +99,15 @@ it.each([{ Policy: '{}' }, { KmsMasterKeyId: 'alias/cards' }, { SqsManagedSseEna
     }),
 );
 
+it('confirms no retention that is not in force', () =>
+  withScene(async ({ broker, queue: { sqs, QueueUrl, name } }) => {
+    await broker.cluster.admin.topics.alter(name, { retention: '1h' });
+    const { Attributes } = await sqs.getQueueAttributes({ QueueUrl, AttributeNames: ['All'] });
+    expect(Attributes).toMatchObject({ MessageRetentionPeriod: '3600' });
+    const again = sqs.createQueue({ QueueName: name, Attributes: { MessageRetentionPeriod: '345600' } });
+    await expect(again).rejects.toMatchObject({ name: 'QueueNameExists' });
+  }));
+
 it("derives message ids from an id of the queue's own cluster, in the way of earlier releases", () =>
   withScene(async ({ broker, queue }) => {
     const [sent] = await queue.send('g', 'a');
