@@ -68,6 +68,7 @@ describe.each([
     async (isTyped) => {
       const { topic, consumer, deliver, rows } = setUp();
       const row = { group: 'h', value: '2', timers: { total: 7 } };
+      // @ts-expect-error the types refuse it too
       void consumer.run((_message, step) => step.emit(isTyped ? topic : 't', row));
       await deliver(stored(), ['"1"']);
       expect(rows()).toEqual(['nack 1']);

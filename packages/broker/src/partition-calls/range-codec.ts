@@ -88,7 +88,8 @@ export const readRequestCodec: Codec<ReadRequest> = {
     const fields = requestFields.read(reader);
     if (version === VERSION_WITH_STAY)
       return { ...fields, routeEpoch: reader.varint(), ...readSearch(reader) };
-    return { ...fields, routeEpoch: 0, ...(reader.done ? null : { withArrivals: flag.read(reader) }) };
+    const withArrivals = !reader.done && flag.read(reader);
+    return { ...fields, routeEpoch: 0, ...(withArrivals && { withArrivals }) };
   },
 };
 

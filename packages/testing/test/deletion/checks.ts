@@ -161,8 +161,9 @@ export const CHECKS: readonly Mistake<Library>[] = [
       expect(await send('a4')).toMatchObject([{ sequence: 4, offset: 5 }]);
       await broker.restart();
       expect(await read({ partition: 0 })).toEqual(['b1', 'b2', 'a4']);
-      for (const start of [{}, { last: 3 }, { after: 1 }])
+      for (const start of [{}, { last: 3 }, { after: 1, onReset() {} }])
         expect(await read({ group: 'a', ...start })).toEqual(['a4']);
+      await expect(read({ group: 'a', after: 1 })).rejects.toMatchObject({ code: 'READ_RESET' });
       expect((await broker.messages('t', 'b')).map(({ offset }) => offset)).toEqual([1, 3]);
     },
     mutants: [
