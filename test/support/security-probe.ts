@@ -36,6 +36,10 @@ export function requestAbout(name: MethodName, topic: string): object {
     request: { topic, messages },
     open: { topic },
     subscription: fields['subscription']?.type === 'string' ? 'other' : { topic },
+    toPartition: 0,
+    ...(name === 'PinGroup' && { partition: 0 }),
+    ...(name === 'SetState' && { state: '' }),
+    ...(name === 'ResetSubscription' && { start: 0 }),
   };
   return Object.fromEntries(Object.entries(all).filter(([field]) => field in fields));
 }

@@ -285,6 +285,7 @@ describe('seriatim subscription', () => {
     expect(other.stderr).toContain('seriatim subscription alter changes audit --lease 7s');
     expect(await json('subscription', 'alter', 'changes', 'audit', '--lease', '7s')).toEqual({
       ...made,
+      kept: undefined,
       leaseMilliseconds: 7_000,
     });
     expect((await run('subscription', 'create', 'changes', 'audit', '--from', 'latest')).stderr).toContain(
