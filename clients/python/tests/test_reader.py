@@ -1,7 +1,7 @@
 import asyncio
 import threading
-from types import SimpleNamespace
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import pytest
 from conftest import WAIT

@@ -19,7 +19,7 @@ interface Nodes extends Setting {
 const certificate = (name: string) => new X509Certificate(readFileSync(`certificates/${name}.pem`));
 
 const withNewNode = async (line: string, { cluster }: Nodes): Promise<string> =>
-  `${line} --peer ${await cluster.launchNew()}`;
+  line.replace(/--peer \S+/, `--peer ${await cluster.launchNew()}`);
 
 /** Any node may answer a list from its own state, so all of them must have the last change. */
 async function catchUp({ cluster, security }: Nodes): Promise<void> {
