@@ -67,9 +67,8 @@ describe.each([
     'refuse an emit with a field timers that has no timers; typed: %s',
     async (isTyped) => {
       const { topic, consumer, deliver, rows } = setUp();
-      const row = { group: 'h', value: '2', timers: { total: 7 } };
-      // @ts-expect-error the types refuse it too
-      void consumer.run((_message, step) => step.emit(isTyped ? topic : 't', row));
+      const row = { group: 'h', value: '2', timers: { total: 7 } } as never;
+      void consumer.run((_message, step) => (isTyped ? step.emit(topic, row) : step.emit('t', row)));
       await deliver(stored(), ['"1"']);
       expect(rows()).toEqual(['nack 1']);
     },
