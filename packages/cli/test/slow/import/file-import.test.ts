@@ -37,14 +37,16 @@ const save = (lines: readonly string[]): void => writeFileSync(file, textOf(line
 const stored = (): string[] =>
   broker.topic('t').partitions.flatMap(({ records }) => records.map(({ message }) => `${message.value}`));
 
-/** Runs `produce`. A later `--file` replaces the first. */
+/** Runs `produce`, with a default for `--file` and `--group-field`. */
 async function produce(...more: string[]) {
   const [stdout, stderr] = [new Sink(), new Sink()];
   const onInterrupt = (task: () => void) => {
     interrupt = task;
     return () => {};
   };
-  const argv = ['produce', 't', '--file', file, '--group-field', 'g', '--json', ...more];
+  const unlessGiven = (flag: string, value: string) => (more.includes(flag) ? [] : [flag, value]);
+  const defaults = [...unlessGiven('--file', file), ...unlessGiven('--group-field', 'g')];
+  const argv = ['produce', 't', ...defaults, '--json', ...more];
   const code = await run(argv, { stdout, stderr, env: { SERIATIM_ENDPOINTS: endpoint }, onInterrupt });
   return { code, err: stderr.text, ...(JSON.parse(stdout.text || '{}') as object) } as {
     readonly code: number;
@@ -494,7 +496,7 @@ describe('--resume', () => {
     'is wrong usage with %j',
     async (more) => {
       save(linesOf(1));
-      expect(await resume(...more)).toMatchObject({ code: 2 });
+      expect(await (more[0] === '--resume' ? produce : resume)(...more)).toMatchObject({ code: 2 });
     },
   );
 });
