@@ -117,7 +117,8 @@ export function repairCalls(sender: RequestSender): RepairCalls {
 
     async alter(repair, state, options = {}) {
       const { who = '', why = '', ...call } = actorOptions(options);
-      const which = WHICH(repair, 'repair');
+      // The repair is usually a result of `create` or `list`, whose other fields are no options.
+      const which = WHICH(repair?.id ? { topic: repair.topic, id: repair.id } : repair, 'repair');
       await sender.call('ControlRepair', { ...which, state: STATE(state, 'state'), who, why }, call);
     },
   };

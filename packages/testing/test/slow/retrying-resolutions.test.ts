@@ -221,7 +221,7 @@ it.each([2, 5])(
     await admin.repairs.alter(started, 'paused');
     await broker.advance('1h');
     expect(partner.attempts.length).toBeGreaterThan(0);
-    await admin.repairs.alter(started, 'running');
+    for (const listed of await admin.repairs.list()) await admin.repairs.alter(listed, 'running');
     await broker.advance('10s');
     expect(await admin.repairs.list()).toMatchObject([{ state: 'done', succeeded: 3 }]);
     expect(await waiting()).toEqual([]);

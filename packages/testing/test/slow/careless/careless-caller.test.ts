@@ -132,6 +132,8 @@ describe('an unknown option fails its call, and the error names it', () => {
     for (const place of pathsIn(one.given(scene))) {
       const value = valueAt(one.given(scene), place);
       if (kindOf(value) !== 'object' || place.some((key) => USERS_OWN.includes(key))) continue;
+      // `repairs.alter` takes a result, and requires both of the fields that it reads.
+      if (one.method === 'alter' && place.at(-1) === 'repair') continue;
       const path = [...place, 'bogus'];
       faults.push(...faultOf(path, 1, await outcomeOf(one, receiver, replaced(one.given(scene), path, 1))));
     }
