@@ -168,7 +168,7 @@ describe('a new cluster at the endpoint', () => {
       });
       expect(await stored(second, 't')).toEqual(['same', 'next', 'next']);
       await expect.poll(() => handled, { timeout: 20_000 }).toEqual(['same', 'next', 'next']);
-      expect(await readError).toMatchObject({ code: 'WRONG_CLUSTER' });
+      expect(await readError).toMatchObject({ code: 'READ_RESET', details: { reason: 'replaced' } });
       expect(warnings).toHaveBeenCalledTimes(1);
       await Promise.all([worker.close(), running]);
     },
