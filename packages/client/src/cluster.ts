@@ -26,7 +26,7 @@ const TOPIC_OPTIONS = optionsOf<{ readonly schema: unknown }>({ schema: (value) 
  * and tokens.
  *
  * After a switch, producers go on, and consumers start again. Running reads without `onReset` fail
- * with WRONG_CLUSTER. So do requests that the old cluster might have applied.
+ * with READ_RESET. Requests that the old cluster might have applied fail with WRONG_CLUSTER.
  *
  * @example
  * ```ts

@@ -86,10 +86,10 @@ export const readRequestCodec: Codec<ReadRequest> = {
     const reader = new ByteReader(bytes);
     const version = readVersion(reader);
     const fields = requestFields.read(reader);
-    if (version === VERSION_WITH_STAY)
-      return { ...fields, routeEpoch: reader.varint(), ...readSearch(reader) };
+    const routeEpoch = version === VERSION_WITH_STAY ? reader.varint() : 0;
+    if (routeEpoch > 0) return { ...fields, routeEpoch, ...readSearch(reader) };
     const withArrivals = !reader.done && flag.read(reader);
-    return { ...fields, routeEpoch: 0, ...(withArrivals && { withArrivals }) };
+    return { ...fields, routeEpoch, ...(withArrivals && { withArrivals }) };
   },
 };
 
