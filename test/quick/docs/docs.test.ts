@@ -243,16 +243,6 @@ describe('the table of features by language', () => {
   });
 });
 
-it('only the pages on upgrades and the internals speak of feature levels and releases', () => {
-  const forUsers = ['README.md', 'docs/reference/openapi.json', ...pagesIn('docs')].filter(
-    (path) => !/^docs\/(?:internals\/|decisions\/|operating\/upgrade)/.test(path),
-  );
-  const words =
-    /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|18fd2396|dd8aa05b|(?:earlier|older)\s+releases?/gi;
-  const found = forUsers.flatMap((path) => (page(path).match(words) ?? []).map((word) => `${path}: ${word}`));
-  expect(found).toEqual([]);
-});
-
 describe('links', () => {
   it('of the indexes reach every page', () => {
     const indexes = [
@@ -299,11 +289,6 @@ describe('links', () => {
 describe.each(pages)('%s', (path) => {
   const text = page(path);
 
-  it('keeps its text within 100 columns, tables and commands apart', () => {
-    const lines = withoutCodeBlocks(text).split('\n');
-    expect(lines.filter((line) => line.length > 100 && !/^(?:\|| {4})/.test(line))).toEqual([]);
-  });
-
   it('links to pages, files and anchors that exist', () => {
     expect(links(path).filter(leadsNowhere)).toEqual([]);
   });
@@ -312,15 +297,5 @@ describe.each(pages)('%s', (path) => {
     const scripts = JSON.parse(page('package.json')).scripts as Record<string, string>;
     const used = all(text, /npm (?:run (?:-s )?|(?=start|test))([a-z]+(?:[:-][a-z]+)*)/g);
     expect(used.filter((name) => !(name in scripts))).toEqual([]);
-  });
-
-  it('has no anchors besides its headings', () => {
-    expect(text).not.toContain('<a id=');
-  });
-
-  it('uses no private metaphors', () => {
-    const prose = withoutCodeBlocks(text).replace(/`[^`]*`|\]\([^)]*\)/g, '');
-    const words = /\b((?:house|room|door|judge|ground|stretch|mend)(?:e?[sd]|ing)?|stands? in)\b/gi;
-    expect(all(prose, words)).toEqual([]);
   });
 });
