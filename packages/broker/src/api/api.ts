@@ -33,7 +33,6 @@ import { admitWorker } from './consume/worker-admission.ts';
 import { slotsOf, type WorkerHeaders } from './consume/worker-headers.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
-import { learnLevel, mayMissLevel } from './feature-level.ts';
 import { callerOf, FORWARDED_LIST, FORWARDED_PRODUCE, forward, forwardingTarget } from './forwarding.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
@@ -146,9 +145,8 @@ export class Api {
     { mayForward = true, ...controls }: AnswerControls & { readonly mayForward?: boolean } = {},
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
-    const { audited, freshness, needsOpenNode } = CALL_TABLE[name];
-    if (mayMissLevel(this.#context, name)) await learnLevel(this.#context, name, deadline);
-    const isBehind = freshness === 'list' && (await catchUpIfPossible(this.#context, deadline)) !== null;
+    const { audited, isList, needsOpenNode } = CALL_TABLE[name];
+    const isBehind = isList && (await catchUpIfPossible(this.#context, deadline)) !== null;
     const target = isBehind && mayForward ? forwardingTarget(this.#context) : undefined;
     if (target !== undefined) {
       const forwarded = { origin: caller.origin, name, request };

@@ -1,25 +1,7 @@
 import type { WorkKind } from '@seriatim/multiraft';
-import {
-  type CreateSubscriptionRequest,
-  type MethodName,
-  type Methods,
-  REQUEST_TYPES,
-} from '@seriatim/protocol';
+import type { CreateSubscriptionRequest, MethodName, Methods } from '@seriatim/protocol';
 import { type Need, RIGHTS, type Right } from '@seriatim/protocol/grants';
 import type { MetaView } from '../contracts/cluster.ts';
-import {
-  BACKUP_WATCH_LEVEL,
-  DELETE_GROUP_LEVEL,
-  LASTING_SLEEP_LEVEL,
-  RELAY_LEVEL,
-  REPLIES_LEVEL,
-  STEP_LIST_LEVEL,
-  STEPS_LEVEL,
-  STUCK_SENDS_LEVEL,
-  TIMER_MESSAGES_LEVEL,
-  TIMERS_LEVEL,
-  WAITING_GROUPS_LEVEL,
-} from '../meta/model.ts';
 
 /** How the node treats a call. */
 export interface CallRule<Request> {
@@ -27,14 +9,8 @@ export interface CallRule<Request> {
   readonly needs: (request: Request, view: MetaView) => readonly Need[];
   /** True for an administrative action, which the audit log records. */
   readonly audited: boolean;
-  /** GetCapabilities lists the call from this feature level on. */
-  readonly level: number;
-  /**
-   * What the node learns from the meta leader first, if there is one:
-   * - `level`: the call answers otherwise below this program's feature level;
-   * - `list`: all of the meta state, because an old list would hide what was just created.
-   */
-  readonly freshness: 'none' | 'level' | 'list';
+  /** The node catches up first, because an old list would hide what was just created. */
+  readonly isList: boolean;
   readonly work: WorkKind;
   /** A node that shuts down refuses this unary call, as it refuses sends and new streams. */
   readonly needsOpenNode: boolean;
@@ -62,7 +38,7 @@ type RequestOf<Name extends MethodName> = Parameters<Methods[Name]['requestSeria
 
 type Traits = Omit<CallRule<never>, 'needs'>;
 
-const USUAL = { audited: false, level: 0, freshness: 'none', work: 'admin', needsOpenNode: false } as const;
+const USUAL = { audited: false, isList: false, work: 'admin', needsOpenNode: false } as const;
 
 const rowsWith =
   (shared: Partial<Traits> & Pick<Traits, 'ifLate'>) =>
@@ -100,20 +76,20 @@ export function subscriptionAdmin(request: Partial<CreateSubscriptionRequest> | 
 
 /** The rule of each call. A call without a rule does not compile. */
 export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Name>> } = {
-  GetCapabilities: harmless(nothing, { freshness: 'level', work: 'requests' }),
+  GetCapabilities: harmless(nothing, { work: 'requests' }),
   // Listings leave out the topics on which the caller has no right.
   DescribeCluster: harmless(nothing, { work: 'requests' }),
-  ListTopics: harmless(nothing, { freshness: 'list' }),
-  CreateTopic: action(onNamedTopic('admin'), { freshness: 'level', needsOpenNode: true }),
+  ListTopics: harmless(nothing, { isList: true }),
+  CreateTopic: action(onNamedTopic('admin'), { needsOpenNode: true }),
   // `ensure` needs `admin` only when it finds something to change. Its handler checks that.
   DeclareTopic: action(
     ({ topic, ensure }) => need(topic?.name ?? '', ...(ensure ? RIGHTS : ['admin' as const])),
     { needsOpenNode: true },
   ),
   DescribeTopic: harmless(onNamedTopic(...RIGHTS)),
-  AlterTopic: action(onNamedTopic('admin'), { freshness: 'level', needsOpenNode: true }),
-  DeleteTopic: action(onNamedTopic('admin'), { freshness: 'level', needsOpenNode: true }),
-  DiscardEmits: action(onNamedTopic('admin'), { level: STUCK_SENDS_LEVEL, needsOpenNode: true }),
+  AlterTopic: action(onNamedTopic('admin'), { needsOpenNode: true }),
+  DeleteTopic: action(onNamedTopic('admin'), { needsOpenNode: true }),
+  DiscardEmits: action(onNamedTopic('admin'), { needsOpenNode: true }),
   InitProducer: harmless(() => need(null, 'produce'), { work: 'requests', needsOpenNode: true }),
   // Opening a name fences its producer in all topics. So a name belongs to its first topic.
   OpenWriter: withEpoch(
@@ -131,42 +107,42 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListRoutes: harmless(onTopic('consume', 'resolve')),
   MoveGroups: action(onTopic('admin'), { needsOpenNode: true }),
   PinGroup: action(onTopic('admin'), { needsOpenNode: true }),
-  DeleteGroup: action(onTopic('admin'), { level: DELETE_GROUP_LEVEL }),
-  DiscardDamagedGroups: action(onTopic('admin'), { level: LASTING_SLEEP_LEVEL }),
+  DeleteGroup: action(onTopic('admin')),
+  DiscardDamagedGroups: action(onTopic('admin')),
   DescribeTraffic: harmless(onTopic('admin')),
-  ListOperations: harmless(clusterAdmin, { freshness: 'list' }),
-  ListTimers: harmless(onTopic('consume', 'resolve'), { level: TIMERS_LEVEL }),
+  ListOperations: harmless(clusterAdmin, { isList: true }),
+  ListTimers: harmless(onTopic('consume', 'resolve')),
   // These become messages of the topic, so they need the same right as Fetch.
-  GetTimerMessages: harmless(onTopic('read'), { level: TIMER_MESSAGES_LEVEL }),
-  CancelTimer: action(onTopic('produce', 'resolve'), { level: TIMERS_LEVEL }),
+  GetTimerMessages: harmless(onTopic('read')),
+  CancelTimer: action(onTopic('produce', 'resolve')),
 
   Consume: withEpoch(onTopic('consume')),
-  Work: withEpoch(onTopic('consume'), { level: RELAY_LEVEL }),
-  CreateSubscription: action(subscriptionAdmin, { freshness: 'level' }),
+  Work: withEpoch(onTopic('consume')),
+  CreateSubscription: action(subscriptionAdmin),
   DeclareSubscription: action(({ subscription, ensure }) =>
     ensure ? need(subscription?.topic ?? '', ...RIGHTS) : subscriptionAdmin(subscription),
   ),
   AlterSubscription: action(({ subscription }) => subscriptionAdmin(subscription)),
   ListSubscriptions: harmless(({ topic }) => (topic === '' ? [] : need(topic, ...RIGHTS)), {
-    freshness: 'list',
+    isList: true,
   }),
   DescribeSubscription: harmless(onTopic('consume', 'resolve')),
   DeleteSubscription: action(onTopic('admin')),
   ResetSubscription: action(onTopic('admin')),
-  PauseSubscription: action(onTopic('admin'), { freshness: 'level' }),
+  PauseSubscription: action(onTopic('admin')),
   ResumeSubscription: action(onTopic('admin')),
   RewindGroup: action(onTopic('admin')),
   ExplainGroup: harmless(onTopic('consume', 'resolve')),
   ListParkedGroups: harmless(onTopic('consume', 'resolve')),
-  ListWaitingGroups: harmless(onTopic('consume', 'resolve'), { level: WAITING_GROUPS_LEVEL }),
-  ResolveGroup: action(onTopic('resolve'), { freshness: 'level' }),
-  DiscardSends: action(onTopic('resolve'), { level: WAITING_GROUPS_LEVEL }),
-  GetState: harmless(onTopic('read', 'resolve'), { level: STEPS_LEVEL, work: 'requests' }),
-  ListStates: harmless(onTopic('read', 'resolve'), { level: WAITING_GROUPS_LEVEL }),
-  Call: send(({ topic }) => [...need(topic, 'produce'), ...need(topic, 'read')], { level: REPLIES_LEVEL }),
-  AwaitReplies: harmless(onTopic('read'), { level: REPLIES_LEVEL, work: 'requests' }),
-  AwaitRepliesStream: harmless(onTopic('read'), { level: REPLIES_LEVEL, work: 'requests' }),
-  SetState: action(onTopic('resolve'), { level: STEPS_LEVEL, freshness: 'level' }),
+  ListWaitingGroups: harmless(onTopic('consume', 'resolve')),
+  ResolveGroup: action(onTopic('resolve')),
+  DiscardSends: action(onTopic('resolve')),
+  GetState: harmless(onTopic('read', 'resolve'), { work: 'requests' }),
+  ListStates: harmless(onTopic('read', 'resolve')),
+  Call: send(({ topic }) => [...need(topic, 'produce'), ...need(topic, 'read')]),
+  AwaitReplies: harmless(onTopic('read'), { work: 'requests' }),
+  AwaitRepliesStream: harmless(onTopic('read'), { work: 'requests' }),
+  SetState: action(onTopic('resolve')),
   ListSubscriptionActions: harmless(onTopic('consume', 'resolve')),
 
   GetOverview: harmless(({ topic }) => (topic === '' ? [] : need(topic, 'consume', 'resolve'))),
@@ -174,13 +150,11 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   WatchOverview: harmless(nothing),
   StartRepair: action(onTopic('resolve')),
   ControlRepair: action(onTopic('resolve')),
-  ListRepairs: harmless(nothing, { freshness: 'list' }),
+  ListRepairs: harmless(nothing, { isList: true }),
   FindOffset: harmless(onTopic('read')),
   PreviewRetention: harmless(onTopic('admin')),
   // It shows data, and also the actions of operators.
-  ListSteps: harmless(({ topic }) => [...need(topic, 'read'), ...need(topic, 'consume', 'resolve')], {
-    level: STEP_LIST_LEVEL,
-  }),
+  ListSteps: harmless(({ topic }) => [...need(topic, 'read'), ...need(topic, 'consume', 'resolve')]),
 
   ListNodes: harmless(clusterAdmin),
   AddNode: action(clusterAdmin),
@@ -190,29 +164,15 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   RecoverCluster: action(clusterAdmin, { ifLate: 'asks-client-once' }),
 
   CreateIdentity: action(clusterAdmin),
-  ListIdentities: harmless(clusterAdmin, { freshness: 'list' }),
+  ListIdentities: harmless(clusterAdmin, { isList: true }),
   RevokeIdentity: action(clusterAdmin),
   DescribeCaller: harmless(nothing),
-  ListAuditEvents: harmless(clusterAdmin, { freshness: 'list' }),
+  ListAuditEvents: harmless(clusterAdmin, { isList: true }),
 
   TakeCut: harmless(backupRight, { audited: true, work: 'backup' }),
   ReadShardLog: harmless(backupRight, { work: 'backup' }),
   ReadShardImage: harmless(backupRight, { work: 'backup' }),
   // The audit log has each run already, as TakeCut.
-  ReportBackup: action(backupRight, { level: BACKUP_WATCH_LEVEL, audited: false }),
-  ExpectBackups: action(clusterAdmin, { level: BACKUP_WATCH_LEVEL }),
+  ReportBackup: action(backupRight, { audited: false }),
+  ExpectBackups: action(clusterAdmin),
 };
-
-const typeNameOf = (call: string): string => call.replace(/\B[A-Z]/g, '_$&').toUpperCase();
-
-/** By the names of REQUEST_TYPES. A relay is a way to open a stream, so it has no row. */
-const TYPE_LEVELS: ReadonlyMap<string, number> = new Map([
-  ['RELAY', RELAY_LEVEL],
-  ...Object.entries(CALL_TABLE).map(([call, { level }]) => [typeNameOf(call), level] as const),
-]);
-
-/** The request types that a node offers at a feature level. */
-export const requestTypesAt = (featureLevel: number): number[] =>
-  Object.entries(REQUEST_TYPES).flatMap(([name, type]) =>
-    featureLevel >= (TYPE_LEVELS.get(name) ?? 0) ? type : [],
-  );

@@ -5,7 +5,6 @@ import type { Methods, SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
-import { VERSION } from '../runtime/version.ts';
 import { type ActionControls, runAction, runRecovery } from './action.ts';
 import { BACKUP_WATCH_HANDLERS } from './admin/backup-watch.ts';
 import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
@@ -28,7 +27,8 @@ import { TOPIC_HANDLERS } from './admin/topics.ts';
 import type { TrendRecorder } from './admin/trend-recorder.ts';
 import { TrendService } from './admin/trend-service.ts';
 import type { CallControls, CallHandler } from './call/call-handler.ts';
-import { CALL_TABLE, requestTypesAt } from './call-table.ts';
+import { CALL_TABLE } from './call-table.ts';
+import { CAPABILITY_HANDLERS } from './capabilities.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { Followers } from './fetch/followers.ts';
 import { serveFetch } from './fetch/serve-fetch.ts';
@@ -149,6 +149,7 @@ const HANDLERS: Handlers<
   Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'GetTrend' | 'Call' | 'ListSteps'>
 > = {
   // The service Broker.
+  ...CAPABILITY_HANDLERS,
   ...TOPIC_DECLARATION_HANDLERS,
   ...TOPIC_HANDLERS,
   ...TOPIC_DELETION_HANDLERS,
@@ -157,12 +158,6 @@ const HANDLERS: Handlers<
   ...TIMER_HANDLERS,
   DeleteGroup: deleteGroup,
   DiscardDamagedGroups: discardDamagedGroups,
-  GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
-    const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
-    const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };
-    const requestTypes = requestTypesAt(featureLevel);
-    return { requestTypes, version: VERSION, featureLevel, ...limits };
-  },
   InitProducer: async ({ admin, state }, _request, deadline) => ({
     producerId: await admin.producerId(deadline),
     epoch: FIRST_EPOCH,

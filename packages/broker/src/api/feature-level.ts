@@ -1,21 +1,9 @@
-import { type MethodName, RefusalError } from '@seriatim/protocol';
-import { FEATURE_LEVEL } from '../meta/model.ts';
+import { RefusalError } from '@seriatim/protocol';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
-import { CALL_TABLE } from './call-table.ts';
 import type { ApiContext } from './context.ts';
 
 /** Sends and GetCapabilities must not wait for an election. They wait at most half of this. */
 const QUICK_MILLISECONDS = 400;
-
-/** True if the call depends on an upgrade that may have been finished through another node. */
-export const mayMissLevel = ({ state }: ApiContext, name: MethodName): boolean =>
-  state.featureLevel > 0 && state.featureLevel < FEATURE_LEVEL && CALL_TABLE[name].freshness === 'level';
-
-/** Catches up before such a call. Without a quorum, the call uses the level that is known. */
-export async function learnLevel(context: ApiContext, name: MethodName, deadline: number): Promise<void> {
-  const end = name === 'GetCapabilities' ? context.clock.now() + QUICK_MILLISECONDS : deadline;
-  await catchUpIfPossible(context, Math.min(deadline, end));
-}
 
 /** For a request that also works below `level`. Without a quorum, it uses the known level. */
 export async function hasFeatureLevel(

@@ -25,7 +25,7 @@ import {
 } from '../peer/codec.ts';
 import type { ApiContext } from './context.ts';
 
-/** A call whose row has the freshness `list`. */
+/** A call whose row says `isList`. */
 interface ForwardedList {
   readonly origin: Origin;
   readonly name: keyof SmallCalls;

@@ -3,12 +3,10 @@ import {
   idWindowOf,
   type PartitionInfo,
   type ReplicaInfo,
-  TOPIC_SETTINGS,
   type TopicInfo,
   topicSettings,
 } from '@seriatim/protocol';
 import type { PartitionView, TopicView } from '../../contracts/cluster.ts';
-import { IDS_LEVEL } from '../../meta/model.ts';
 import { type MemberStatus, type PartitionStatus, partitionStatuses } from '../../partition-calls/status.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { requireTopic } from '../look-up.ts';
@@ -62,7 +60,7 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
       topic.partitions.map((partition) => partition.shard),
     );
     return {
-      topic: topicInfo(topic, context.state.featureLevel),
+      topic: topicInfo(topic),
       partitions: topic.partitions.map((partition) =>
         partitionInfo(context, topic, partition, statuses.get(partition.shard), loads, true),
       ),
@@ -72,14 +70,8 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
   GetRoute: getRoute,
 };
 
-/**
- * A topic as the API shows it. Its id window is 0 while a node may not know ids, because a program
- * may pass these settings on to that node.
- */
-export function topicInfo(topic: TopicView, featureLevel: number): TopicInfo {
-  const window = idWindowOf(topic);
-  // A restored topic can have a window before the new cluster has a level.
-  const hasWindow = featureLevel >= IDS_LEVEL || window !== TOPIC_SETTINGS.idWindowMs.default;
+/** A topic as the API shows it. */
+export function topicInfo(topic: TopicView): TopicInfo {
   return {
     name: topic.name,
     id: topic.id,
@@ -87,7 +79,7 @@ export function topicInfo(topic: TopicView, featureLevel: number): TopicInfo {
     replicas: topic.replicas,
     holdTimers: 0,
     ...topicSettings((name) => topic[name]),
-    idWindowMs: hasWindow ? window : 0,
+    idWindowMs: idWindowOf(topic),
   };
 }
 

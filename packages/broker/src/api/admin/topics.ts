@@ -5,14 +5,14 @@ import { topicInfo } from './describe.ts';
 /** The RPCs that change and list topics. */
 export const TOPIC_HANDLERS: Handlers<'AlterTopic' | 'ListTopics'> = {
   /** Changes only the settings that the request names. */
-  async AlterTopic({ admin, state }, { name, settings, partitions }, deadline) {
+  async AlterTopic({ admin }, { name, settings, partitions }, deadline) {
     const changes = Object.fromEntries(settings.map((one) => [topicSettingNamed(one.name), one.value]));
     const topic = await admin.alterTopic(name, { ...changes, partitions }, deadline);
-    return { topic: topicInfo(topic, state.featureLevel) };
+    return { topic: topicInfo(topic) };
   },
 
   async ListTopics({ state }, _request, _deadline, caller) {
     const visible = state.topics().filter(({ name }) => caller.sees(name));
-    return { topics: visible.map((topic) => topicInfo(topic, state.featureLevel)) };
+    return { topics: visible.map(topicInfo) };
   },
 };

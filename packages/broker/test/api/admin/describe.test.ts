@@ -15,10 +15,9 @@ it.each([
 );
 
 it.each([
-  [8, 600_000, 0],
-  [9, 600_000, 600_000],
-  [0, 5_000, 5_000],
-])('at feature level %i, an id window of %i ms is shown as %i', (level, idWindowMs, shown) => {
+  [undefined, 600_000],
+  [5_000, 5_000],
+])('a stored id window of %s ms is shown as %i', (idWindowMs, shown) => {
   const topic = { name: 't', id: 1, partitions: [], replicas: 1, idWindowMs };
-  expect(topicInfo(topic as never, level).idWindowMs).toBe(shown);
+  expect(topicInfo(topic as never).idWindowMs).toBe(shown);
 });

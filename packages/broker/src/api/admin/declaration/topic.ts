@@ -52,7 +52,7 @@ const RULES: Rules<Values> = {
 
 export const TOPIC_DECLARATION_HANDLERS: Handlers<'DeclareTopic' | 'CreateTopic'> = {
   async DeclareTopic(context, { topic: request, named, ensure }, deadline, caller) {
-    const { admin, state } = context;
+    const { admin } = context;
     if (request === null) throw new RefusalError('INVALID_REQUEST', 'topic is missing');
     const { name } = request;
     const wanted = wantedBy(request, named);
@@ -76,15 +76,15 @@ export const TOPIC_DECLARATION_HANDLERS: Handlers<'DeclareTopic' | 'CreateTopic'
       },
     };
     const { found, report } = await declare(context, declared, ensure, deadline);
-    return { topic: topicInfo(found, state.featureLevel), report };
+    return { topic: topicInfo(found), report };
   },
 
   /** Clients of 0.2.0 call this. They expect a hint for each difference that `alter` can remove. */
-  async CreateTopic({ admin, state }, request, deadline) {
+  async CreateTopic({ admin }, request, deadline) {
     const topic = await admin.createTopic(request, deadline);
     const differences = compare(wantedBy(request, []), topic);
     const alterable = differences.filter(({ name, isSafer }) => name !== 'partitions' || isSafer);
-    return { topic: topicInfo(topic, state.featureLevel), hint: hintOf(`topic ${topic.name}`, alterable) };
+    return { topic: topicInfo(topic), hint: hintOf(`topic ${topic.name}`, alterable) };
   },
 };
 
