@@ -12,8 +12,7 @@ import (
 
 // CreateIdentity makes the call Access.CreateIdentity. Creates an identity. Repeat the call after
 // outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS. INVALID_ARGUMENT: INVALID_REQUEST (also if the
-// cluster has 10,000 identities). UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has
-// an earlier version).
+// cluster has 10,000 identities). UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) CreateIdentity(
@@ -114,8 +113,8 @@ func (c *Client) DescribeTopic(
 // AlterTopic makes the call Broker.AlterTopic. Changes settings of a topic, and adds partitions. It
 // answers when new groups go to the new partitions. Repeat the call after outcome unknown.
 // INVALID_ARGUMENT: INVALID_REQUEST, INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC.
-// UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version); NOT_COMMITTED with
-// outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will come.
+// UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with
+// outcome unknown, the new partitions will come.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) AlterTopic(
@@ -128,8 +127,7 @@ func (c *Client) AlterTopic(
 // DeleteTopic makes the call Broker.DeleteTopic. Deletes a topic with its messages and routes; its
 // name may be used again. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with
 // outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in
-// `emits_to`). From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it
-// go with it.
+// `emits_to`). The topic's unsent emits are still sent. Unsent emits to it go with it.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) DeleteTopic(
@@ -141,7 +139,7 @@ func (c *Client) DeleteTopic(
 
 // DiscardEmits makes the call Broker.DiscardEmits. Gives up the unsent emits of the deleted topics
 // of a name. It does not touch a topic that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has
-// any). UNIMPLEMENTED: UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+// any). UNAVAILABLE: as for DeleteTopic.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) DiscardEmits(
@@ -174,9 +172,9 @@ func (c *Client) ListRoutes(
 // MoveGroups makes the call Broker.MoveGroups. Moves groups to another partition of their topic,
 // and answers when they are there. Producers and consumers go on, and each group keeps its order
 // and its sequences. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT:
-// INVALID_REQUEST. UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version),
-// NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run).
-// DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes on.
+// INVALID_REQUEST. UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown.
+// RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with
+// outcome unknown; the move goes on.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) MoveGroups(
@@ -221,7 +219,7 @@ func (c *Client) ListOperations(
 // ListTimers makes the call Broker.ListTimers. The pending timers of a topic or of one group, the
 // earliest first. A group that does not exist has none. A topic's list may lack the groups that
 // move at this moment. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE
-// (the group moves). UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+// (the group moves).
 func (c *Client) ListTimers(
 	ctx context.Context, request ListTimersRequest,
 ) (*ListTimersResponse, error) {
@@ -230,8 +228,7 @@ func (c *Client) ListTimers(
 }
 
 // GetTimerMessages makes the call Broker.GetTimerMessages. The pending timers of one group with
-// their messages, the earliest first. It wakes no group. It needs feature level 9. Errors as
-// ListTimers.
+// their messages, the earliest first. It wakes no group. Errors as ListTimers.
 func (c *Client) GetTimerMessages(
 	ctx context.Context, request GetTimerMessagesRequest,
 ) (*GetTimerMessagesResponse, error) {
@@ -257,8 +254,7 @@ func (c *Client) CancelTimer(
 // end. Its next message continues its sequence. The bytes stay on disk until retention removes
 // them. After an error with outcome unknown, the group may be deleted in part: repeat the call. A
 // repeat also deletes what was sent meanwhile. NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT:
-// INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9). UNAVAILABLE: NO_LEADER,
-// NOT_LEADER, NOT_READY.
+// INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) DeleteGroup(
@@ -273,8 +269,7 @@ func (c *Client) DeleteGroup(
 // The groups fail with RECORDS_DAMAGED until retention has removed their entry. Then they begin
 // again at sequence 1 without a state. It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the
 // entry is readable, or has no such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
-// UNAVAILABLE: NOT_LEADER, NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED:
-// UNSUPPORTED below feature level 9.
+// UNAVAILABLE: NOT_LEADER, NOT_READY (a replica that may have the entry is silent).
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) DiscardDamagedGroups(
@@ -307,7 +302,7 @@ func (c *Client) WatchOverview(
 // look for it in ListRepairs. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION:
 // GROUP_NOT_PARKED (no group has this cause), REPAIR_CONFLICT (a repair of this cause is open, or
 // too many are). INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER,
-// NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+// NO_META_LEADER, NOT_COMMITTED.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) StartRepair(
@@ -350,8 +345,7 @@ func (c *Client) FindOffset(
 
 // PreviewRetention makes the call Desk.PreviewRetention. Counts the messages that retention would
 // remove at once after a change. It changes nothing. NOT_FOUND: UNKNOWN_TOPIC,
-// UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER. UNIMPLEMENTED: UNSUPPORTED (the feature
-// level is below 8).
+// UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
 func (c *Client) PreviewRetention(
 	ctx context.Context, request PreviewRetentionRequest,
 ) (*PreviewRetentionResponse, error) {
@@ -370,8 +364,7 @@ func (c *Client) PreviewRetention(
 // the start, and fails for other named `steps`. With nothing to change, any right on the topic is
 // enough. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST.
 // ALREADY_EXISTS: SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256
-// subscriptions). UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE:
-// NOT_READY.
+// subscriptions). UNAVAILABLE: NOT_READY.
 func (c *Client) DeclareSubscription(
 	ctx context.Context, request DeclareSubscriptionRequest,
 ) (*DeclareSubscriptionResponse, error) {
@@ -381,8 +374,7 @@ func (c *Client) DeclareSubscription(
 
 // AlterSubscription makes the call Subscriptions.AlterSubscription. Changes settings of a
 // subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a setting),
-// INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster does not
-// support this yet).
+// INVALID_REQUEST (a name in `changed`).
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) AlterSubscription(
@@ -435,10 +427,9 @@ func (c *Client) ResetSubscription(
 }
 
 // PauseSubscription makes the call Subscriptions.PauseSubscription. Stops delivery of the whole
-// subscription or of one group. Consumers may still settle messages that they hold. From feature
-// level 9 on, it also recalls the messages whose handling has not begun, and waits up to 2.5
-// seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
-// again. NOT_FOUND: UNKNOWN_GROUP.
+// subscription or of one group. Consumers may still settle messages that they hold. It also recalls
+// the messages whose handling has not begun, and waits up to 2.5 seconds until the consumers have
+// confirmed that. A repeated call changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) PauseSubscription(
@@ -496,7 +487,7 @@ func (c *Client) ListParkedGroups(
 
 // ListWaitingGroups makes the call Subscriptions.ListWaitingGroups. Gives one page of the groups
 // that are parked, paused by name, postponed or blocked, sorted by name. Errors as
-// ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+// ListParkedGroups.
 func (c *Client) ListWaitingGroups(
 	ctx context.Context, request ListWaitingGroupsRequest,
 ) (*ListWaitingGroupsResponse, error) {
@@ -521,8 +512,7 @@ func (c *Client) ResolveGroup(
 
 // DiscardSends makes the call Subscriptions.DiscardSends. Drops the stuck sends of a blocked group
 // for good, and records that as an action. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION:
-// GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED: UNSUPPORTED (the feature level is below
-// 9).
+// GROUP_NOT_PARKED (it has no stuck send).
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) DiscardSends(
@@ -557,8 +547,7 @@ func (c *Client) GetState(
 // until that is empty. Any page can be empty. The list has no order and is no snapshot. A group
 // that has a state all the time comes exactly once. If groups of the topic move meanwhile, the call
 // fails: the first page with STALE_ROUTE, and a later one with READ_RESET. Then drop what you have,
-// and begin again. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
-// cursor or limit.
+// and begin again. Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
 func (c *Client) ListStates(
 	ctx context.Context, request ListStatesRequest,
 ) (*ListStatesResponse, error) {
@@ -568,8 +557,7 @@ func (c *Client) ListStates(
 
 // SetState makes the call Subscriptions.SetState. Corrects the state of a group, and records that
 // as an action. A step that began with the old state has no effect, and runs again. A parked group
-// stays parked. Below feature level 9, the group must be parked. Errors as GetState and
-// ResolveGroup.
+// stays parked. Errors as GetState and ResolveGroup.
 //
 // The client does not repeat it after an unknown outcome.
 func (c *Client) SetState(

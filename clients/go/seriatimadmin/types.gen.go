@@ -255,9 +255,8 @@ type CreateIdentityRequest struct {
 	// 1 to 128 of [A-Za-z0-9._@-].
 	Name string
 
-	// Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9),
-	// consume, resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant
-	// `backup:*` allows only backups.
+	// Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read, consume, resolve or admin.
+	// TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*` allows only backups.
 	Grants []string
 
 	Limits *IdentityLimits
@@ -372,7 +371,7 @@ type GetCapabilitiesResponse struct {
 	// The server's version, for people.
 	Version string
 
-	// The cluster's feature level, from 1. It rises only when all nodes support the new level.
+	// The cluster's feature level. It rises only when all nodes support the new level.
 	FeatureLevel uint32
 
 	// Maximum bytes of one encoded Message. Default 1,048,576.
@@ -394,8 +393,7 @@ type DescribeClusterRequest struct {
 	NodesOnly bool
 
 	// With NodesOnly: gives the partitions of these topics all the same, and skips unknown names.
-	// Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a
-	// release before feature level 9 refuses this field.
+	// Nobody asks their leaders, so they are `silent` and their watermarks are 0.
 	LeadersOf []string
 }
 
@@ -413,7 +411,7 @@ type DescribeClusterResponse struct {
 	Partitions []PartitionInfo
 
 	// How much of the meta shard's log the answering node has applied. Of two lists of nodes, the
-	// one with the higher index is newer. Older nodes give 0.
+	// one with the higher index is newer.
 	MetaIndex uint64
 }
 
@@ -431,8 +429,7 @@ type NodeInfo struct {
 	// Process id, as the node registered it at its last start.
 	PID uint32
 
-	// Version of the node's program at its last start. Empty if it is unknown, and always if the
-	// answering node has a release before 0.2.0.
+	// Version of the node's program at its last start. Empty if it is unknown.
 	Version string
 
 	// The commit that this program was built from. Empty if it is unknown.
@@ -478,8 +475,7 @@ type PartitionInfo struct {
 	Groups uint64
 
 	// True: no leader answered. The watermarks are then those of the answering node's replica,
-	// which can be behind. They are 0 if that node has no replica. Always false if that node has a
-	// release before feature level 8.
+	// which can be behind. They are 0 if that node has no replica.
 	Silent bool
 
 	// Groups that sleep in this partition; unknown if Silent. The number may include up to 1,024
@@ -625,7 +621,7 @@ type TopicInfo struct {
 	// 1: timers do not fire.
 	HoldTimers uint64
 
-	// The time for which the topic remembers ids and replies. 0: below feature level 9.
+	// The time for which the topic remembers ids and replies.
 	IDWindow time.Duration
 
 	// 1: the nodes compress new batches where that saves space.
@@ -687,8 +683,7 @@ type DeleteTopicRequest struct {
 	DiscardEmits bool
 }
 
-// DeleteTopicResponse is the response of [Client.DeleteTopic]. Below feature level 9, a deletion
-// drops unsent emits, and both fields are 0.
+// DeleteTopicResponse is the response of [Client.DeleteTopic].
 type DeleteTopicResponse struct {
 	// The topic's emits to other topics that were unsent just before the deletion.
 	UnsentEmits uint64
@@ -813,8 +808,8 @@ type CancelTimerRequest struct {
 	Name string
 
 	// Cancels only the timer that has this due time and this Subscription, as ListTimers gave them.
-	// It needs feature level 9. zero: all pending timers of this name, whoever has set them.
-	// INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
+	// zero: all pending timers of this name, whoever has set them. INVALID_REQUEST if several
+	// timers fit: those of deleted subscriptions look like a producer's.
 	Due time.Time
 
 	// Only with Due: the subscription whose handler has set the timer; empty for a producer's.
@@ -864,8 +859,7 @@ type Route struct {
 	// See PinGroup.
 	Pinned bool
 
-	// True: no leader answered, so LastSequence and LastAccess are unknown. Always false if the
-	// answering node has a release before feature level 8.
+	// True: no leader answered, so LastSequence and LastAccess are unknown.
 	Silent bool
 
 	// True: the group sleeps, so its route is not in memory. Its next message wakes it.
@@ -1066,8 +1060,8 @@ type PendingTimer struct {
 	// The size of its encoded Message.
 	MessageBytes uint32
 
-	// The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
-	// was set below feature level 9.
+	// The subscription whose handler has set it. Empty for a producer's timer, and for some timers
+	// that earlier releases have stored.
 	Subscription string
 }
 
@@ -1220,8 +1214,7 @@ type SubscriptionSummary struct {
 	SettledPerSecond uint64
 
 	// True: the two rates leave out partitions that have not measured them yet. This happens if the
-	// previous overview was more than a minute ago, and after a change of leaders. Nodes of a
-	// release before feature level 8 report such a rate as 0, and do not set this field.
+	// previous overview was more than a minute ago, and after a change of leaders.
 	RatesUnknown bool
 
 	// As in PartitionLag.
@@ -1288,8 +1281,7 @@ type StartRepairRequest struct {
 
 	Why string
 
-	// Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level
-	// 10.
+	// Repairs the retrying groups of the cause, in place of the parked ones.
 	Retrying bool
 
 	// Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB.
@@ -1456,7 +1448,7 @@ type CreateSubscriptionRequest struct {
 	BackoffMax time.Duration
 
 	// Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
-	// Effects. It implies RetainUnread, and can't be changed. Needs feature level 8.
+	// Effects. It implies RetainUnread, and can't be changed.
 	Steps bool
 
 	// Only with Steps: up to 64 existing topics that handlers can emit to. The creator and each
@@ -1466,13 +1458,12 @@ type CreateSubscriptionRequest struct {
 	// Only with Steps: a handler gets its timer before each message of the group that was stored at
 	// or after the due time, also in a backlog. So the timer's message can come ahead of its place,
 	// with a higher sequence than the next message has. Its time stamp is its due time. Without the
-	// setting, that happens only while a group has about 768 fired and pending timers. Needs
-	// feature level 9.
+	// setting, that happens only while a group has about 768 fired and pending timers.
 	TimersInOrder bool
 
 	// The policy applies when a message has failed for this long, and no longer after MaxDeliveries
 	// failures. Only crashes of consumers still count for that limit. The pauses are spread at
-	// random. 0: off; [Forever]: for ever. Needs feature level 10.
+	// random. 0: off; [Forever]: for ever.
 	RetryFor time.Duration
 }
 
@@ -1586,7 +1577,7 @@ type DescribeSubscriptionRequest struct {
 	TopGroups uint32
 
 	// Look for these groups among the next 4,096 undelivered messages of each partition, instead of
-	// the next 262,144. This is faster with a large backlog. It needs feature level 6.
+	// the next 262,144. This is faster with a large backlog.
 	Quick bool
 }
 
@@ -1837,8 +1828,7 @@ type ExplainGroupResponse struct {
 	// paused, postponed or blocked.
 	HeadValue []byte
 
-	// An operator has replaced the head, so HeadValue is the value of the replacement. Always false
-	// if the answering node or the partition's leader has a release before feature level 8.
+	// An operator has replaced the head, so HeadValue is the value of the replacement.
 	HeadReplaced bool
 
 	// Only for DELAYED: a consumer postponed the group, and Why is its reason.
@@ -1854,11 +1844,10 @@ type ExplainGroupResponse struct {
 	Steps *GroupSteps
 
 	// The head, for ResolveGroup and SetState: the message after SettledSequence, or a timer that
-	// has come ahead of it. 0 if the answering node has a release before feature level 9.
+	// has come ahead of it.
 	HeadSequence uint64
 
-	// Whether the group may leave the memory of Partition. Not set if that is unknown, because the
-	// answering node or the partition's leader has a release before feature level 9.
+	// Whether the group may leave the memory of Partition.
 	Memory *GroupMemory
 
 	// With `retry_for_ms`: when the head first failed; otherwise zero.
@@ -1902,8 +1891,7 @@ type ListParkedGroupsRequest struct {
 type ListParkedGroupsResponse struct {
 	Groups []ParkedGroup
 
-	// The node has applied `cause`, `prefix`, `after` and `limit`. A node of a release before
-	// feature level 8 ignores these fields, and leaves this one false.
+	// Always true. Only clients of 0.2.0 read it.
 	Filtered bool
 }
 
@@ -1948,8 +1936,7 @@ type ListWaitingGroupsRequest struct {
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32
 
-	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
-	// level 10.
+	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest.
 	Cause string
 }
 
@@ -2034,9 +2021,9 @@ type ResolveGroupRequest struct {
 
 	Why string
 
-	// The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it
-	// must below feature level 9. For the empty group, parked ones with that head come first, so a
-	// repeat of the call can hit another partition.
+	// The group may also be paused, postponed or blocked. Otherwise it must be parked. For the
+	// empty group, parked ones with that head come first, so a repeat of the call can hit another
+	// partition.
 	AnyWaiting bool
 
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
@@ -2240,7 +2227,7 @@ type NodeDetails struct {
 	// Its role in the meta shard: "leader", "voter" or "learner".
 	Role string
 
-	// Version of its program. Empty below feature level 7.
+	// Version of its program.
 	Version string
 
 	// The highest level that its program knows.

@@ -113,9 +113,8 @@ type CreateIdentityRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 128 of [A-Za-z0-9._@-].
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
-	// resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*`
-	// allows only backups.
+	// Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read, consume, resolve or admin.
+	// TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*` allows only backups.
 	Grants []string        `protobuf:"bytes,2,rep,name=grants,proto3" json:"grants,omitempty"`
 	Limits *IdentityLimits `protobuf:"bytes,3,opt,name=limits,proto3" json:"limits,omitempty"`
 	// SHA-256 of the token, as 64 lower-case hexadecimal digits. The caller draws the token from at

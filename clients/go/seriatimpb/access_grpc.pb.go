@@ -42,7 +42,7 @@ const (
 type AccessClient interface {
 	// Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
 	// INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-	// NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+	// NO_META_LEADER, NOT_COMMITTED.
 	CreateIdentity(ctx context.Context, in *CreateIdentityRequest, opts ...grpc.CallOption) (*CreateIdentityResponse, error)
 	// All identities, sorted by name.
 	ListIdentities(ctx context.Context, in *ListIdentitiesRequest, opts ...grpc.CallOption) (*ListIdentitiesResponse, error)
@@ -131,7 +131,7 @@ func (c *accessClient) ListAuditEvents(ctx context.Context, in *ListAuditEventsR
 type AccessServer interface {
 	// Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
 	// INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-	// NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+	// NO_META_LEADER, NOT_COMMITTED.
 	CreateIdentity(context.Context, *CreateIdentityRequest) (*CreateIdentityResponse, error)
 	// All identities, sorted by name.
 	ListIdentities(context.Context, *ListIdentitiesRequest) (*ListIdentitiesResponse, error)

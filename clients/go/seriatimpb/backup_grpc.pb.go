@@ -223,7 +223,7 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-// UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+// INVALID_REQUEST beyond 16 expected locations.
 type BackupWatchClient interface {
 	// `seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
 	// `admin:*`.
@@ -265,7 +265,7 @@ func (c *backupWatchClient) ExpectBackups(ctx context.Context, in *ExpectBackups
 // for forward compatibility.
 //
 // The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-// UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+// INVALID_REQUEST beyond 16 expected locations.
 type BackupWatchServer interface {
 	// `seriatim backup create` says that a run begins, or has succeeded. It needs `backup:*` or
 	// `admin:*`.

@@ -63,9 +63,8 @@ const (
 	RequestType_REQUEST_TYPE_REVOKE_IDENTITY           RequestType = 35
 	RequestType_REQUEST_TYPE_DESCRIBE_CALLER           RequestType = 36
 	RequestType_REQUEST_TYPE_LIST_AUDIT_EVENTS         RequestType = 37
-	// Consume with `ConsumeOpen.node`. A node lists it from feature level 8 on.
-	RequestType_REQUEST_TYPE_RELAY RequestType = 38
-	// A node lists it from feature level 8 on.
+	// Consume with `ConsumeOpen.node`.
+	RequestType_REQUEST_TYPE_RELAY                  RequestType = 38
 	RequestType_REQUEST_TYPE_WORK                   RequestType = 39
 	RequestType_REQUEST_TYPE_ORDERED_PRODUCE_STREAM RequestType = 40
 	RequestType_REQUEST_TYPE_GET_OVERVIEW           RequestType = 41
@@ -75,44 +74,32 @@ const (
 	RequestType_REQUEST_TYPE_LIST_REPAIRS           RequestType = 45
 	RequestType_REQUEST_TYPE_FIND_OFFSET            RequestType = 46
 	RequestType_REQUEST_TYPE_PREVIEW_RETENTION      RequestType = 47
-	// A node lists these two from feature level 8 on. It then accepts timers and postponing too.
-	RequestType_REQUEST_TYPE_LIST_TIMERS     RequestType = 48
-	RequestType_REQUEST_TYPE_CANCEL_TIMER    RequestType = 49
-	RequestType_REQUEST_TYPE_LIST_NODES      RequestType = 50
-	RequestType_REQUEST_TYPE_ADD_NODE        RequestType = 51
-	RequestType_REQUEST_TYPE_DRAIN_NODE      RequestType = 52
-	RequestType_REQUEST_TYPE_REMOVE_NODE     RequestType = 53
-	RequestType_REQUEST_TYPE_FINISH_UPGRADE  RequestType = 54
-	RequestType_REQUEST_TYPE_RECOVER_CLUSTER RequestType = 55
-	// A node lists these two from feature level 8 on. It then accepts subscriptions with steps too.
-	RequestType_REQUEST_TYPE_GET_STATE RequestType = 56
-	RequestType_REQUEST_TYPE_SET_STATE RequestType = 57
-	// A node lists these two from feature level 9 on.
-	RequestType_REQUEST_TYPE_LIST_WAITING_GROUPS RequestType = 58
-	RequestType_REQUEST_TYPE_DISCARD_SENDS       RequestType = 59
-	RequestType_REQUEST_TYPE_TAKE_CUT            RequestType = 60
-	RequestType_REQUEST_TYPE_READ_SHARD_LOG      RequestType = 61
-	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE    RequestType = 62
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_DISCARD_EMITS RequestType = 63
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_LIST_STATES RequestType = 65
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_DELETE_GROUP RequestType = 66
-	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_LIST_TIMERS            RequestType = 48
+	RequestType_REQUEST_TYPE_CANCEL_TIMER           RequestType = 49
+	RequestType_REQUEST_TYPE_LIST_NODES             RequestType = 50
+	RequestType_REQUEST_TYPE_ADD_NODE               RequestType = 51
+	RequestType_REQUEST_TYPE_DRAIN_NODE             RequestType = 52
+	RequestType_REQUEST_TYPE_REMOVE_NODE            RequestType = 53
+	RequestType_REQUEST_TYPE_FINISH_UPGRADE         RequestType = 54
+	RequestType_REQUEST_TYPE_RECOVER_CLUSTER        RequestType = 55
+	RequestType_REQUEST_TYPE_GET_STATE              RequestType = 56
+	RequestType_REQUEST_TYPE_SET_STATE              RequestType = 57
+	RequestType_REQUEST_TYPE_LIST_WAITING_GROUPS    RequestType = 58
+	RequestType_REQUEST_TYPE_DISCARD_SENDS          RequestType = 59
+	RequestType_REQUEST_TYPE_TAKE_CUT               RequestType = 60
+	RequestType_REQUEST_TYPE_READ_SHARD_LOG         RequestType = 61
+	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE       RequestType = 62
+	RequestType_REQUEST_TYPE_DISCARD_EMITS          RequestType = 63
+	RequestType_REQUEST_TYPE_LIST_STATES            RequestType = 65
+	RequestType_REQUEST_TYPE_DELETE_GROUP           RequestType = 66
 	RequestType_REQUEST_TYPE_DISCARD_DAMAGED_GROUPS RequestType = 67
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_CALL RequestType = 68
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_AWAIT_REPLIES RequestType = 69
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_AWAIT_REPLIES_STREAM RequestType = 70
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_LIST_STEPS RequestType = 71
-	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES   RequestType = 72
-	RequestType_REQUEST_TYPE_DECLARE_TOPIC        RequestType = 73
-	RequestType_REQUEST_TYPE_DECLARE_SUBSCRIPTION RequestType = 74
+	RequestType_REQUEST_TYPE_CALL                   RequestType = 68
+	RequestType_REQUEST_TYPE_AWAIT_REPLIES          RequestType = 69
+	RequestType_REQUEST_TYPE_AWAIT_REPLIES_STREAM   RequestType = 70
+	RequestType_REQUEST_TYPE_LIST_STEPS             RequestType = 71
+	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES     RequestType = 72
+	RequestType_REQUEST_TYPE_DECLARE_TOPIC          RequestType = 73
+	RequestType_REQUEST_TYPE_DECLARE_SUBSCRIPTION   RequestType = 74
 )
 
 // Enum value maps for RequestType.
@@ -365,7 +352,7 @@ func (MessageStatus) EnumDescriptor() ([]byte, []int) {
 type CancelResult int32
 
 const (
-	// The change is no such cancel, this request has not stored it, or the feature level is below 9.
+	// The change is no such cancel, or this request has not stored it.
 	CancelResult_CANCEL_RESULT_UNKNOWN CancelResult = 0
 	// It has removed a pending timer.
 	CancelResult_CANCEL_RESULT_CANCELLED CancelResult = 1
@@ -424,7 +411,6 @@ const (
 	// After the last record that is readable when the call begins.
 	FetchFrom_FETCH_FROM_LATEST FetchFrom = 2
 	// At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
-	// Earlier releases refuse this value and the next two with INVALID_REQUEST.
 	FetchFrom_FETCH_FROM_TIME FetchFrom = 3
 	// Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
 	// group has ended and begun again since that epoch, at its first message. Without an epoch, a
@@ -524,7 +510,7 @@ type GetCapabilitiesResponse struct {
 	RequestTypes []uint32 `protobuf:"varint,1,rep,packed,name=request_types,json=requestTypes,proto3" json:"request_types,omitempty"`
 	// The server's version, for people.
 	Version string `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
-	// The cluster's feature level, from 1. It rises only when all nodes support the new level.
+	// The cluster's feature level. It rises only when all nodes support the new level.
 	FeatureLevel uint32 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// Maximum bytes of one encoded Message. Default 1,048,576.
 	MessageBytesMax uint32 `protobuf:"varint,4,opt,name=message_bytes_max,json=messageBytesMax,proto3" json:"message_bytes_max,omitempty"`
@@ -622,8 +608,7 @@ type DescribeClusterRequest struct {
 	// True: leave the partitions out. The node then answers from its memory and asks no other node.
 	NodesOnly bool `protobuf:"varint,1,opt,name=nodes_only,json=nodesOnly,proto3" json:"nodes_only,omitempty"`
 	// With `nodes_only`: gives the partitions of these topics all the same, and skips unknown names.
-	// Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a release
-	// before feature level 9 refuses this field.
+	// Nobody asks their leaders, so they are `silent` and their watermarks are 0.
 	LeadersOf     []string `protobuf:"bytes,2,rep,name=leaders_of,json=leadersOf,proto3" json:"leaders_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -683,7 +668,7 @@ type DescribeClusterResponse struct {
 	// The partitions of all topics, sorted by topic and number.
 	Partitions []*PartitionInfo `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
-	// with the higher index is newer. Older nodes give 0.
+	// with the higher index is newer.
 	MetaIndex     uint64 `protobuf:"varint,5,opt,name=meta_index,json=metaIndex,proto3" json:"meta_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -764,8 +749,7 @@ type NodeInfo struct {
 	Alive bool `protobuf:"varint,3,opt,name=alive,proto3" json:"alive,omitempty"`
 	// Process id, as the node registered it at its last start.
 	Pid uint32 `protobuf:"varint,4,opt,name=pid,proto3" json:"pid,omitempty"`
-	// Version of the node's program at its last start. Empty if it is unknown, and always if the
-	// answering node has a release before 0.2.0.
+	// Version of the node's program at its last start. Empty if it is unknown.
 	Version string `protobuf:"bytes,5,opt,name=version,proto3" json:"version,omitempty"`
 	// The commit that this program was built from. Empty if it is unknown.
 	Commit        string `protobuf:"bytes,6,opt,name=commit,proto3" json:"commit,omitempty"`
@@ -919,8 +903,7 @@ type PartitionInfo struct {
 	// Groups that are awake, and whose route points here.
 	Groups uint64 `protobuf:"varint,9,opt,name=groups,proto3" json:"groups,omitempty"`
 	// True: no leader answered. The watermarks are then those of the answering node's replica, which
-	// can be behind. They are 0 if that node has no replica. Always false if that node has a release
-	// before feature level 8.
+	// can be behind. They are 0 if that node has no replica.
 	Silent bool `protobuf:"varint,10,opt,name=silent,proto3" json:"silent,omitempty"`
 	// Groups that sleep in this partition; unknown if `silent`. The number may include up to 1,024
 	// groups that retention has just ended.
@@ -1573,7 +1556,7 @@ type TopicInfo struct {
 	AutoBalance uint64 `protobuf:"varint,10,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
 	// 1: timers do not fire.
 	HoldTimers uint64 `protobuf:"varint,11,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
-	// Milliseconds for which the topic remembers ids and replies. 0: below feature level 9.
+	// Milliseconds for which the topic remembers ids and replies.
 	IdWindowMs uint64 `protobuf:"varint,12,opt,name=id_window_ms,json=idWindowMs,proto3" json:"id_window_ms,omitempty"`
 	// 1: the nodes compress new batches where that saves space.
 	Compress      uint64 `protobuf:"varint,13,opt,name=compress,proto3" json:"compress,omitempty"`
@@ -2093,7 +2076,6 @@ func (x *DeleteTopicRequest) GetDiscardEmits() bool {
 	return false
 }
 
-// Below feature level 9, a deletion drops unsent emits, and both fields are 0.
 type DeleteTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The topic's emits to other topics that were unsent just before the deletion.
@@ -2386,7 +2368,7 @@ type InitProducerResponse struct {
 	ProducerId uint64 `protobuf:"varint,1,opt,name=producer_id,json=producerId,proto3" json:"producer_id,omitempty"`
 	// Always 1.
 	Epoch uint32 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// The cluster's feature level. 0: the node has a release before feature level 9.
+	// The cluster's feature level.
 	FeatureLevel  uint32 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2704,15 +2686,13 @@ type OrderedProduceRequest struct {
 	// still counts as a duplicate. The run needs a `producer_id` or an id.
 	RunExpectedSequences []uint64 `protobuf:"varint,6,rep,packed,name=run_expected_sequences,json=runExpectedSequences,proto3" json:"run_expected_sequences,omitempty"`
 	// Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
-	// all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
-	// request is refused with UNSUPPORTED.
+	// all its messages in this request. A retry repeats them unchanged.
 	Timers []*TimerChange `protobuf:"bytes,7,rep,name=timers,proto3" json:"timers,omitempty"`
 	// Left out, or one value per run: the run's id, up to 256 bytes; empty: none. An id names one run
 	// of one group for the topic's `id_window_ms`, and for as long as a step for it is outstanding. A
 	// repeat from any process gets MESSAGE_STATUS_REPEAT and the first receipt. Other values under
 	// that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
-	// `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
-	// request is refused with UNSUPPORTED.
+	// `producer_id`: give `run_lengths` without `run_sequences` then.
 	//
 	// To compare two runs, the broker looks at the values of the messages, and at the names, values
 	// and `cancel` of the timer changes. It ignores keys, headers, time stamps and due times, and
@@ -2721,12 +2701,11 @@ type OrderedProduceRequest struct {
 	// Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
 	// since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
 	// age. If the group may have stored the run and ended since, the node stores nothing, and refuses
-	// the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
+	// the run with WRITER_UNKNOWN.
 	RunAgesMs []uint64 `protobuf:"varint,9,rep,packed,name=run_ages_ms,json=runAgesMs,proto3" json:"run_ages_ms,omitempty"`
 	// Left out, or one value per run: the number of its parts, up to 1,024; 0: it has none. A part is
 	// one send, so sends with ids can share a run. A run with parts needs a `producer_id`, and has no
-	// value in `run_ids` and no timer changes. Send it only if the producer's `feature_level` is at
-	// least 10.
+	// value in `run_ids` and no timer changes.
 	//
 	// The broker stores all parts of a run or none. It stores none if a part gets
 	// MESSAGE_STATUS_REPEAT, ID_REUSED or TOO_MANY_IDS. The response then names every such part, and
@@ -2740,19 +2719,17 @@ type OrderedProduceRequest struct {
 	PartIds []string `protobuf:"bytes,12,rep,name=part_ids,json=partIds,proto3" json:"part_ids,omitempty"`
 	// The node may hold a large request back for this many milliseconds, to give way to a quiet
 	// topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
-	// Send it only if the producer's `feature_level` is at least 10.
 	WaitMs uint32 `protobuf:"varint,13,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// Withdraws the `wait_ms` of the producer's requests to this topic, on all nodes, and also of
 	// those that are still on their way. Such a request has a `producer_id` and its epoch, and no
-	// messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
+	// messages. Its response is empty.
 	StopWaiting bool `protobuf:"varint,14,opt,name=stop_waiting,json=stopWaiting,proto3" json:"stop_waiting,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	// The id of a named producer, which need not be the sender; 0: none. A run gets PRODUCER_FENCED
 	// if its partition has fenced `guard_epoch`, or if the node knows a higher epoch. The node always
 	// knows an epoch that is older than the partition. An id that belongs to no name gets that error
-	// too. An earlier attempt of a refused run may be stored. Send this field only if the producer's
-	// `feature_level` is at least 10.
+	// too. An earlier attempt of a refused run may be stored.
 	GuardProducerId uint64 `protobuf:"varint,16,opt,name=guard_producer_id,json=guardProducerId,proto3" json:"guard_producer_id,omitempty"`
 	// The epoch that OpenWriter gave with `guard_producer_id`.
 	GuardEpoch    uint32 `protobuf:"varint,17,opt,name=guard_epoch,json=guardEpoch,proto3" json:"guard_epoch,omitempty"`
@@ -3350,8 +3327,8 @@ type CancelTimerRequest struct {
 	Group string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	Name  string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	// Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
-	// It needs feature level 9. 0: all pending timers of this name, whoever has set them.
-	// INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
+	// 0: all pending timers of this name, whoever has set them. INVALID_REQUEST if several timers
+	// fit: those of deleted subscriptions look like a producer's.
 	DueMs uint64 `protobuf:"varint,4,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	// Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's.
 	Subscription  string `protobuf:"bytes,5,opt,name=subscription,proto3" json:"subscription,omitempty"`
@@ -3492,7 +3469,7 @@ type OrderedProduceResponse struct {
 	// One for each of the request's `timers`, in their order; empty if all are unknown.
 	CancelResults []CancelResult `protobuf:"varint,9,rep,packed,name=cancel_results,json=cancelResults,proto3,enum=seriatim.v1.CancelResult" json:"cancel_results,omitempty"`
 	// One for each message: the route epoch that its sequence belongs to; 0 where not stored, or not
-	// known. Empty below feature level 9.
+	// known.
 	RouteEpochs   []uint64 `protobuf:"varint,10,rep,packed,name=route_epochs,json=routeEpochs,proto3" json:"route_epochs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3737,7 +3714,7 @@ type CallError struct {
 	// With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`.
 	Limit        string `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	RetryAfterMs uint64 `protobuf:"varint,6,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// `seriatim-retry`. Nodes of earlier releases leave it false.
+	// `seriatim-retry`.
 	Retryable bool `protobuf:"varint,7,opt,name=retryable,proto3" json:"retryable,omitempty"`
 	// `seriatim-run`, if the refusal has it: one value.
 	RefusedRuns []uint32 `protobuf:"varint,8,rep,packed,name=refused_runs,json=refusedRuns,proto3" json:"refused_runs,omitempty"`
@@ -3842,7 +3819,7 @@ func (x *CallError) GetFirstReceipt() *FirstReceipt {
 
 // Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
 // AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
-// a node of an earlier release has refused the run, or if a status refuses more than 64 runs.
+// a status refuses more than 64 runs.
 type FirstReceipt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -4009,7 +3986,7 @@ type PartitionError struct {
 	LeaderAddress string `protobuf:"bytes,6,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
 	// With SEQUENCE_CONFLICT: the group's last sequence. Else 0.
 	CurrentSequence uint64 `protobuf:"varint,7,opt,name=current_sequence,json=currentSequence,proto3" json:"current_sequence,omitempty"`
-	// As the trailer `seriatim-retry`. Nodes of earlier releases leave it false.
+	// As the trailer `seriatim-retry`.
 	Retryable bool `protobuf:"varint,8,opt,name=retryable,proto3" json:"retryable,omitempty"`
 	// Only with ID_REUSED. An error that has it is about one run, or one part.
 	FirstReceipt  *FirstReceipt `protobuf:"bytes,9,opt,name=first_receipt,json=firstReceipt,proto3" json:"first_receipt,omitempty"`
@@ -4271,13 +4248,12 @@ type FetchRequest struct {
 	TimeMs uint64 `protobuf:"varint,10,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
 	// count removed messages where a broken one stopped. Send the sequence of your last message, or a
-	// later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
+	// later `passed_sequence` that is not 0.
 	AfterSequence uint64 `protobuf:"varint,11,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	// Only with FETCH_FROM_LAST_MESSAGES.
 	LastMessages uint64 `protobuf:"varint,12,opt,name=last_messages,json=lastMessages,proto3" json:"last_messages,omitempty"`
 	// Report positions, and a reset if the reader's position does not continue the stored history.
 	// Each response then has either messages or a `position`, and the first one has a `position`.
-	// Earlier releases refuse this field with INVALID_REQUEST.
 	Notices bool `protobuf:"varint,13,opt,name=notices,proto3" json:"notices,omitempty"`
 	// Only with `notices`: continue after this position, whatever `from` says. A stream with
 	// `notices` and `follow_group` can't begin at an offset.
@@ -4763,8 +4739,7 @@ type Route struct {
 	LastAccessMs int64 `protobuf:"varint,7,opt,name=last_access_ms,json=lastAccessMs,proto3" json:"last_access_ms,omitempty"`
 	// See PinGroup.
 	Pinned bool `protobuf:"varint,8,opt,name=pinned,proto3" json:"pinned,omitempty"`
-	// True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. Always false if
-	// the answering node has a release before feature level 8.
+	// True: no leader answered, so `last_sequence` and `last_access_ms` are unknown.
 	Silent bool `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`
 	// True: the group sleeps, so its route is not in memory. Its next message wakes it.
 	Asleep        bool `protobuf:"varint,10,opt,name=asleep,proto3" json:"asleep,omitempty"`

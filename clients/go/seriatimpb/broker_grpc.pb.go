@@ -65,7 +65,7 @@ const (
 //   - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
 //     `partition:offset:sequence:route_epoch`.
 //
-// Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+// errors.proto lists the codes.
 //
 // Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
 // wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -103,19 +103,17 @@ type BrokerClient interface {
 	DescribeTopic(ctx context.Context, in *DescribeTopicRequest, opts ...grpc.CallOption) (*DescribeTopicResponse, error)
 	// Changes settings of a topic, and adds partitions. It answers when new groups go to the new
 	// partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-	// INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-	// node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-	// with outcome unknown, the new partitions will come.
+	// INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+	// with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+	// come.
 	AlterTopic(ctx context.Context, in *AlterTopicRequest, opts ...grpc.CallOption) (*AlterTopicResponse, error)
 	// Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
 	// INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-	// From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-	// it.
+	// The topic's unsent emits are still sent. Unsent emits to it go with it.
 	DeleteTopic(ctx context.Context, in *DeleteTopicRequest, opts ...grpc.CallOption) (*DeleteTopicResponse, error)
 	// Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-	// that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
-	// UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+	// that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
 	DiscardEmits(ctx context.Context, in *DiscardEmitsRequest, opts ...grpc.CallOption) (*DiscardEmitsResponse, error)
 	// Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
 	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.
@@ -164,9 +162,9 @@ type BrokerClient interface {
 	// Moves groups to another partition of their topic, and answers when they are there. Producers
 	// and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
 	// UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-	// UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-	// outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-	// DEADLINE with outcome unknown; the move goes on.
+	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+	// (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+	// on.
 	MoveGroups(ctx context.Context, in *MoveGroupsRequest, opts ...grpc.CallOption) (*MoveGroupsResponse, error)
 	// Keeps a group in a partition, and answers when it is there. Balancing leaves the group out, and
 	// if it ends and begins again, it begins there. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
@@ -183,10 +181,9 @@ type BrokerClient interface {
 	// The pending timers of a topic or of one group, the earliest first. A group that does not exist
 	// has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	ListTimers(ctx context.Context, in *ListTimersRequest, opts ...grpc.CallOption) (*ListTimersResponse, error)
 	// The pending timers of one group with their messages, the earliest first. It wakes no group.
-	// It needs feature level 9. Errors as ListTimers.
+	// Errors as ListTimers.
 	GetTimerMessages(ctx context.Context, in *GetTimerMessagesRequest, opts ...grpc.CallOption) (*GetTimerMessagesResponse, error)
 	// Cancels one timer, and says whether it was pending. This call is for operators: it has no order
 	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
@@ -196,16 +193,15 @@ type BrokerClient interface {
 	// all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
 	// bytes stay on disk until retention removes them. After an error with outcome unknown, the group
 	// may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-	// feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+	// NOT_READY.
 	DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
 	// Gives up the sleeping groups of log entries that no replica can read, with their states
 	// and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
 	// retention has removed their entry. Then they begin again at sequence 1 without a state.
 	// It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
 	// such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
-	// NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
-	// feature level 9.
+	// NOT_READY (a replica that may have the entry is silent).
 	DiscardDamagedGroups(ctx context.Context, in *DiscardDamagedGroupsRequest, opts ...grpc.CallOption) (*DiscardDamagedGroupsResponse, error)
 }
 
@@ -517,7 +513,7 @@ func (c *brokerClient) DiscardDamagedGroups(ctx context.Context, in *DiscardDama
 //   - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
 //     `partition:offset:sequence:route_epoch`.
 //
-// Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+// errors.proto lists the codes.
 //
 // Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
 // wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -555,19 +551,17 @@ type BrokerServer interface {
 	DescribeTopic(context.Context, *DescribeTopicRequest) (*DescribeTopicResponse, error)
 	// Changes settings of a topic, and adds partitions. It answers when new groups go to the new
 	// partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-	// INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-	// node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-	// with outcome unknown, the new partitions will come.
+	// INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+	// with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+	// come.
 	AlterTopic(context.Context, *AlterTopicRequest) (*AlterTopicResponse, error)
 	// Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
 	// INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-	// From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-	// it.
+	// The topic's unsent emits are still sent. Unsent emits to it go with it.
 	DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error)
 	// Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-	// that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
-	// UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+	// that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
 	DiscardEmits(context.Context, *DiscardEmitsRequest) (*DiscardEmitsResponse, error)
 	// Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
 	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.
@@ -616,9 +610,9 @@ type BrokerServer interface {
 	// Moves groups to another partition of their topic, and answers when they are there. Producers
 	// and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
 	// UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-	// UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-	// outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-	// DEADLINE with outcome unknown; the move goes on.
+	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+	// (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+	// on.
 	MoveGroups(context.Context, *MoveGroupsRequest) (*MoveGroupsResponse, error)
 	// Keeps a group in a partition, and answers when it is there. Balancing leaves the group out, and
 	// if it ends and begins again, it begins there. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION.
@@ -635,10 +629,9 @@ type BrokerServer interface {
 	// The pending timers of a topic or of one group, the earliest first. A group that does not exist
 	// has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	ListTimers(context.Context, *ListTimersRequest) (*ListTimersResponse, error)
 	// The pending timers of one group with their messages, the earliest first. It wakes no group.
-	// It needs feature level 9. Errors as ListTimers.
+	// Errors as ListTimers.
 	GetTimerMessages(context.Context, *GetTimerMessagesRequest) (*GetTimerMessagesResponse, error)
 	// Cancels one timer, and says whether it was pending. This call is for operators: it has no order
 	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
@@ -648,16 +641,15 @@ type BrokerServer interface {
 	// all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
 	// bytes stay on disk until retention removes them. After an error with outcome unknown, the group
 	// may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-	// feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+	// NOT_READY.
 	DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
 	// Gives up the sleeping groups of log entries that no replica can read, with their states
 	// and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
 	// retention has removed their entry. Then they begin again at sequence 1 without a state.
 	// It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
 	// such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
-	// NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
-	// feature level 9.
+	// NOT_READY (a replica that may have the entry is silent).
 	DiscardDamagedGroups(context.Context, *DiscardDamagedGroupsRequest) (*DiscardDamagedGroupsResponse, error)
 	mustEmbedUnimplementedBrokerServer()
 }

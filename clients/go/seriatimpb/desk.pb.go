@@ -629,8 +629,7 @@ type SubscriptionSummary struct {
 	StoredPerSecond  uint64 `protobuf:"varint,10,opt,name=stored_per_second,json=storedPerSecond,proto3" json:"stored_per_second,omitempty"`
 	SettledPerSecond uint64 `protobuf:"varint,11,opt,name=settled_per_second,json=settledPerSecond,proto3" json:"settled_per_second,omitempty"`
 	// True: the two rates leave out partitions that have not measured them yet. This happens if the
-	// previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
-	// before feature level 8 report such a rate as 0, and do not set this field.
+	// previous overview was more than a minute ago, and after a change of leaders.
 	RatesUnknown bool `protobuf:"varint,12,opt,name=rates_unknown,json=ratesUnknown,proto3" json:"rates_unknown,omitempty"`
 	// As in PartitionLag.
 	GroupsBlocked  uint64 `protobuf:"varint,13,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
@@ -1112,7 +1111,7 @@ type StartRepairRequest struct {
 	// Who asks and why, each up to 256 bytes. The broker stores them with each group's action.
 	Who string `protobuf:"bytes,8,opt,name=who,proto3" json:"who,omitempty"`
 	Why string `protobuf:"bytes,9,opt,name=why,proto3" json:"why,omitempty"`
-	// Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
+	// Repairs the retrying groups of the cause, in place of the parked ones.
 	Retrying bool `protobuf:"varint,10,opt,name=retrying,proto3" json:"retrying,omitempty"`
 	// Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`

@@ -53,7 +53,7 @@ type DeskClient interface {
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
 	// has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
 	// INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-	// NOT_COMMITTED, NOT_READY (a node has an earlier version).
+	// NOT_COMMITTED.
 	StartRepair(ctx context.Context, in *StartRepairRequest, opts ...grpc.CallOption) (*StartRepairResponse, error)
 	// Pauses, continues or cancels a repair. Groups that it has resolved stay resolved. NOT_FOUND:
 	// UNKNOWN_REPAIR. FAILED_PRECONDITION: REPAIR_CONFLICT (it has ended).
@@ -65,11 +65,10 @@ type DeskClient interface {
 	FindOffset(ctx context.Context, in *FindOffsetRequest, opts ...grpc.CallOption) (*FindOffsetResponse, error)
 	// Counts the messages that retention would remove at once after a change. It changes nothing.
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	PreviewRetention(ctx context.Context, in *PreviewRetentionRequest, opts ...grpc.CallOption) (*PreviewRetentionResponse, error)
 	// Searches the log for what steps and operators did with some messages of a group. Call it with
 	// each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-	// It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+	// Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
 	ListSteps(ctx context.Context, in *ListStepsRequest, opts ...grpc.CallOption) (*ListStepsResponse, error)
 }
 
@@ -204,7 +203,7 @@ type DeskServer interface {
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
 	// has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
 	// INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-	// NOT_COMMITTED, NOT_READY (a node has an earlier version).
+	// NOT_COMMITTED.
 	StartRepair(context.Context, *StartRepairRequest) (*StartRepairResponse, error)
 	// Pauses, continues or cancels a repair. Groups that it has resolved stay resolved. NOT_FOUND:
 	// UNKNOWN_REPAIR. FAILED_PRECONDITION: REPAIR_CONFLICT (it has ended).
@@ -216,11 +215,10 @@ type DeskServer interface {
 	FindOffset(context.Context, *FindOffsetRequest) (*FindOffsetResponse, error)
 	// Counts the messages that retention would remove at once after a change. It changes nothing.
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	PreviewRetention(context.Context, *PreviewRetentionRequest) (*PreviewRetentionResponse, error)
 	// Searches the log for what steps and operators did with some messages of a group. Call it with
 	// each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-	// It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+	// Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
 	ListSteps(context.Context, *ListStepsRequest) (*ListStepsResponse, error)
 	mustEmbedUnimplementedDeskServer()
 }

@@ -179,8 +179,8 @@ type PendingTimer struct {
 	DueMs uint64 `protobuf:"varint,3,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	// The size of its encoded Message.
 	MessageBytes uint32 `protobuf:"varint,4,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
-	// The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
-	// was set below feature level 9.
+	// The subscription whose handler has set it. Empty for a producer's timer, and for some timers
+	// that earlier releases have stored.
 	Subscription  string `protobuf:"bytes,5,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -282,8 +282,8 @@ type TimerChange struct {
 	// in the producer's sequence, and gets a status with offset 0 and sequence 0.
 	TimersOnly bool `protobuf:"varint,6,opt,name=timers_only,json=timersOnly,proto3" json:"timers_only,omitempty"`
 	// For a timer that a step sets: the other subscriptions with steps also get its message, and
-	// their changes of this name remove it while it is pending. Send it only if the delivery or the
-	// task has `can_share_timers`. A cancel ignores it, and a producer must leave it out.
+	// their changes of this name remove it while it is pending. A cancel ignores it, and a producer
+	// must leave it out.
 	Shared bool `protobuf:"varint,7,opt,name=shared,proto3" json:"shared,omitempty"`
 	// The timer's message, without `message_group`. It has at most 16 KiB (MESSAGE_TOO_LARGE) and 62
 	// headers.
@@ -392,11 +392,9 @@ type Effects struct {
 	Emits []*Emit `protobuf:"bytes,3,rep,name=emits,proto3" json:"emits,omitempty"`
 	// Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
 	// has its own names, but a change also removes a producer's or a `shared` timer of that name. A
-	// message has up to 2 KiB. The timers count for the limits of their group; below feature level 9,
-	// for 32.
+	// message has up to 2 KiB. The timers count for the limits of their group.
 	Timers []*TimerChange `protobuf:"bytes,4,rep,name=timers,proto3" json:"timers,omitempty"`
 	// The answers for callers, at most one for each message of the step. They count for the 2 MiB.
-	// Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
 	Replies       []*Reply `protobuf:"bytes,5,rep,name=replies,proto3" json:"replies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

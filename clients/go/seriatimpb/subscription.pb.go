@@ -40,20 +40,15 @@ const (
 	// consumers get the unsettled messages at once.
 	SettlementKind_SETTLEMENT_KIND_RELEASE SettlementKind = 5
 	// As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect.
-	// With `steps`, the next `task_messages` messages then come one by one. Send it only after an
-	// ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
-	// UNSUPPORTED, and the lease continues.
+	// With `steps`, the next `task_messages` messages then come one by one.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE SettlementKind = 6
 	// The head is not to blame, but the group can't go on, for example because its state can't be
-	// decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-	// only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
-	// the valid message into a dead letter.
+	// decoded. The group is parked whatever the poison policy is, and no failure is counted.
 	SettlementKind_SETTLEMENT_KIND_PARK SettlementKind = 7
-	// As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
-	// with `keeps_failures`; otherwise send POSTPONE.
+	// As POSTPONE, but the head's failures stay as they are.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES SettlementKind = 8
 	// As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
-	// one by one. Send it only after an ATTACHED event with `postpones_whole`.
+	// one by one.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE_WHOLE SettlementKind = 9
 	// As POSTPONE_WHOLE, but the head's failures stay as they are.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES SettlementKind = 10
@@ -119,7 +114,7 @@ func (SettlementKind) EnumDescriptor() ([]byte, []int) {
 type TimerKeeping int32
 
 const (
-	// Below feature level 9: the consumer lists its timers, see StoredState.
+	// The default value. No response with runs of a stream with `steps` has it.
 	TimerKeeping_TIMER_KEEPING_CONSUMER TimerKeeping = 0
 	// The broker delivers no stale timer. The message of a handler's timer has a lease of its own.
 	TimerKeeping_TIMER_KEEPING_BROKER TimerKeeping = 1
@@ -644,8 +639,7 @@ type ConsumeRequest struct {
 	// How many fewer messages the broker may send. The credit may become negative, because messages
 	// may be on their way.
 	WithdrawMessages uint32 `protobuf:"varint,12,opt,name=withdraw_messages,json=withdrawMessages,proto3" json:"withdraw_messages,omitempty"`
-	// The fields from here on keep busy groups from delaying others. Send them only after an ATTACHED
-	// event with `takes_turns`. Each request states them anew.
+	// The fields from here on keep busy groups from delaying others. Each request states them anew.
 	//
 	// Maximum number of unsettled messages of a group that no row has set a limit for. 0: none, and
 	// the limits of rows do not count either.
@@ -661,11 +655,10 @@ type ConsumeRequest struct {
 	SeeksQuiet bool `protobuf:"varint,16,opt,name=seeks_quiet,json=seeksQuiet,proto3" json:"seeks_quiet,omitempty"`
 	// The consumer handles up to this many messages of a group together, at most 1,024. The node
 	// rounds what a group gets up to a multiple of it, even if the credit of messages becomes
-	// negative. From a suspect on, this many messages of its group come one by one. Send it only
-	// after an ATTACHED event with `fills_tasks`. 0: 1.
+	// negative. From a suspect on, this many messages of its group come one by one. 0: 1.
 	TaskMessages uint32 `protobuf:"varint,17,opt,name=task_messages,json=taskMessages,proto3" json:"task_messages,omitempty"`
 	// Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
-	// stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+	// stream open after its node has failed.
 	Ping bool `protobuf:"varint,18,opt,name=ping,proto3" json:"ping,omitempty"`
 	// On a stream with `steps`: one for each ACK row, in order.
 	Steps []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
@@ -674,8 +667,7 @@ type ConsumeRequest struct {
 	// Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
 	// is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
 	// retry would get this number or a higher one. 0: no limit. Each request states it anew. It
-	// counts only for a subscription with `retry_for_ms`. Send it only after an ATTACHED event with
-	// `limits_retries`.
+	// counts only for a subscription with `retry_for_ms`.
 	RetriesBelow  uint64 `protobuf:"varint,21,opt,name=retries_below,json=retriesBelow,proto3" json:"retries_below,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -904,20 +896,19 @@ type ConsumeOpen struct {
 	// always applies. 0: only that limit.
 	GroupMessagesMax uint32 `protobuf:"varint,16,opt,name=group_messages_max,json=groupMessagesMax,proto3" json:"group_messages_max,omitempty"`
 	// Id of the node that must serve this stream; 0: the node that receives it. If the ids differ,
-	// the receiving node relays the stream, so a consumer needs only one address. Set it only if
-	// GetCapabilities lists REQUEST_TYPE_RELAY. The stream ends with UNAVAILABLE: PEER_UNREACHABLE if
-	// the relay can't reach the node, or loses it.
+	// the receiving node relays the stream, so a consumer needs only one address. The stream ends
+	// with UNAVAILABLE: PEER_UNREACHABLE if the relay can't reach the node, or loses it.
 	Node uint32 `protobuf:"varint,17,opt,name=node,proto3" json:"node,omitempty"`
 	// Partitions in which the consumer may have leases that `resume_*` does not name, because it
 	// expects their leaders on other nodes. If this node leads one, it keeps waiting for those
-	// leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+	// leases.
 	UnlistedPartitions []uint32 `protobuf:"varint,18,rep,packed,name=unlisted_partitions,json=unlistedPartitions,proto3" json:"unlisted_partitions,omitempty"`
 	// The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
 	// stream ends with INVALID_SUBSCRIPTION.
 	Steps bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
 	// Rises with each stream that the session opens. If the node has seen a higher one of this
-	// session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature level
-	// 10. Once a session has set it, each of its streams needs it.
+	// session, this stream is late, and ends with SESSION_REPLACED. Once a session has set it, each
+	// of its streams needs it.
 	StreamNumber  uint64 `protobuf:"varint,20,opt,name=stream_number,json=streamNumber,proto3" json:"stream_number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1128,7 +1119,7 @@ type ConsumeResponse struct {
 	// (a row with a reason is not of the head, or a sequence did not come with this lease),
 	// NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
 	// has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
-	// UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
+	// INVALID_REQUEST.
 	RefusedCodes []string        `protobuf:"bytes,13,rep,name=refused_codes,json=refusedCodes,proto3" json:"refused_codes,omitempty"`
 	Events       []*ConsumeEvent `protobuf:"bytes,14,rep,name=events,proto3" json:"events,omitempty"`
 	// As their producers sent them, byte for byte (or as an operator replaced them).
@@ -1148,13 +1139,11 @@ type ConsumeResponse struct {
 	// For each of these runs, the encoded StoredState before its first message. States do not count
 	// for `credit_bytes`.
 	States [][]byte `protobuf:"bytes,20,rep,name=states,proto3" json:"states,omitempty"`
-	// On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
+	// On a stream with `steps`: how timers are ordered among the response's runs.
 	TimerKeeping TimerKeeping `protobuf:"varint,21,opt,name=timer_keeping,json=timerKeeping,proto3,enum=seriatim.v1.TimerKeeping" json:"timer_keeping,omitempty"`
-	// On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
-	// it, leave the replies out: nobody can wait for one, and an older node would end the stream.
+	// True for runs with `steps`. Only clients of 0.2.0 read it.
 	CanReply bool `protobuf:"varint,22,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
-	// On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
-	// false at feature level 9, which can't share a timer. Below that level, every timer is shared.
+	// True for runs with `steps`. Only clients of 0.2.0 read it.
 	CanShareTimers bool `protobuf:"varint,23,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
 	// Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no
 	// death counts against them, and they have an excuse left (see README.md).
@@ -1399,11 +1388,11 @@ type ConsumeEvent struct {
 	// ATTACHED: this stream was opened before the node led the partition, and the node still waits
 	// for the consumer to name its leases. Open the stream again, even if there is nothing to name.
 	AwaitsResume bool `protobuf:"varint,11,opt,name=awaits_resume,json=awaitsResume,proto3" json:"awaits_resume,omitempty"`
-	// ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` to `seeks_quiet`.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	TakesTurns bool `protobuf:"varint,12,opt,name=takes_turns,json=takesTurns,proto3" json:"takes_turns,omitempty"`
 	// Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
 	LeaderNode uint32 `protobuf:"varint,13,opt,name=leader_node,json=leaderNode,proto3" json:"leader_node,omitempty"`
-	// ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	FillsTasks bool `protobuf:"varint,14,opt,name=fills_tasks,json=fillsTasks,proto3" json:"fills_tasks,omitempty"`
 	// LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
 	// failure of the step's first message, which `first_sequence` names.
@@ -1412,16 +1401,15 @@ type ConsumeEvent struct {
 	// `refused_rows` names them in this response or an earlier one. `settled_rows` can be lower,
 	// because it also waits for the stream's other partitions. 0: no news.
 	DecidedRows uint64 `protobuf:"varint,16,opt,name=decided_rows,json=decidedRows,proto3" json:"decided_rows,omitempty"`
-	// ATTACHED: the node knows SETTLEMENT_KIND_PARK.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	Parks bool `protobuf:"varint,17,opt,name=parks,proto3" json:"parks,omitempty"`
-	// With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	KeepsFailures bool `protobuf:"varint,18,opt,name=keeps_failures,json=keepsFailures,proto3" json:"keeps_failures,omitempty"`
-	// With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
-	// that you send again after a change of the leader.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	KnowsSharedTimers bool `protobuf:"varint,19,opt,name=knows_shared_timers,json=knowsSharedTimers,proto3" json:"knows_shared_timers,omitempty"`
-	// With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	PostponesWhole bool `protobuf:"varint,20,opt,name=postpones_whole,json=postponesWhole,proto3" json:"postpones_whole,omitempty"`
-	// With ATTACHED: the node knows `retries_below`.
+	// True with ATTACHED. Only clients of 0.2.0 read it.
 	LimitsRetries bool `protobuf:"varint,21,opt,name=limits_retries,json=limitsRetries,proto3" json:"limits_retries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1630,7 +1618,7 @@ type CreateSubscriptionRequest struct {
 	// Longest back-off, milliseconds, at least `backoff_ms`, up to 86,400,000; 0: 30,000.
 	BackoffMaxMs uint32 `protobuf:"varint,12,opt,name=backoff_max_ms,json=backoffMaxMs,proto3" json:"backoff_max_ms,omitempty"`
 	// Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
-	// Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+	// Effects. It implies `retain_unread`, and can't be changed.
 	Steps bool `protobuf:"varint,13,opt,name=steps,proto3" json:"steps,omitempty"`
 	// Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
 	// consumer need the right to produce to them. A topic can't be deleted while it is named here.
@@ -1638,12 +1626,11 @@ type CreateSubscriptionRequest struct {
 	// Only with `steps`: a handler gets its timer before each message of the group that was stored at
 	// or after the due time, also in a backlog. So the timer's message can come ahead of its place,
 	// with a higher sequence than the next message has. Its time stamp is its due time. Without the
-	// setting, that happens only while a group has about 768 fired and pending timers. Needs feature
-	// level 9.
+	// setting, that happens only while a group has about 768 fired and pending timers.
 	TimersInOrder bool `protobuf:"varint,15,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	// The policy applies when a message has failed for this many milliseconds, and no longer after
 	// `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-	// spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+	// spread at random. 0: off; 2^53 - 1: for ever.
 	RetryForMs    uint64 `protobuf:"varint,16,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2382,7 +2369,7 @@ type DescribeSubscriptionRequest struct {
 	// How many of the groups that lag most to return, 0 to 1,000.
 	TopGroups uint32 `protobuf:"varint,3,opt,name=top_groups,json=topGroups,proto3" json:"top_groups,omitempty"`
 	// Look for these groups among the next 4,096 undelivered messages of each partition, instead of
-	// the next 262,144. This is faster with a large backlog. It needs feature level 6.
+	// the next 262,144. This is faster with a large backlog.
 	Quick         bool `protobuf:"varint,4,opt,name=quick,proto3" json:"quick,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3538,8 +3525,7 @@ type ExplainGroupResponse struct {
 	// The first 1,024 bytes of the head's value, if the head has failed, or if the group is parked,
 	// paused, postponed or blocked.
 	HeadValue []byte `protobuf:"bytes,16,opt,name=head_value,json=headValue,proto3" json:"head_value,omitempty"`
-	// An operator has replaced the head, so `head_value` is the value of the replacement. Always
-	// false if the answering node or the partition's leader has a release before feature level 8.
+	// An operator has replaced the head, so `head_value` is the value of the replacement.
 	HeadReplaced bool `protobuf:"varint,17,opt,name=head_replaced,json=headReplaced,proto3" json:"head_replaced,omitempty"`
 	// Only for DELAYED: a consumer postponed the group, and `why` is its reason.
 	Postponed bool `protobuf:"varint,18,opt,name=postponed,proto3" json:"postponed,omitempty"`
@@ -3550,10 +3536,9 @@ type ExplainGroupResponse struct {
 	// Only for a subscription with `steps`.
 	Steps *GroupSteps `protobuf:"bytes,21,opt,name=steps,proto3" json:"steps,omitempty"`
 	// The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
-	// has come ahead of it. 0 if the answering node has a release before feature level 9.
+	// has come ahead of it.
 	HeadSequence uint64 `protobuf:"varint,22,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
-	// Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
-	// answering node or the partition's leader has a release before feature level 9.
+	// Whether the group may leave the memory of `partition`.
 	Memory *GroupMemory `protobuf:"bytes,23,opt,name=memory,proto3" json:"memory,omitempty"`
 	// With `retry_for_ms`: when the head first failed, milliseconds since 1970-01-01 UTC; otherwise
 	// 0.
@@ -3910,8 +3895,7 @@ func (x *ListParkedGroupsRequest) GetLimit() uint32 {
 type ListParkedGroupsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Groups []*ParkedGroup         `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
-	// The node has applied `cause`, `prefix`, `after` and `limit`. A node of a release before feature
-	// level 8 ignores these fields, and leaves this one false.
+	// Always true. Only clients of 0.2.0 read it.
 	Filtered      bool `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4084,11 +4068,9 @@ type ListWaitingGroupsRequest struct {
 	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
 	// As in ListParkedGroupsRequest, but 0 means 1,000.
 	Limit uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. Below
-	// feature level 10, some or all of them can be missing.
+	// Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to.
 	WithRetrying bool `protobuf:"varint,7,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
-	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
-	// level 10.
+	// Only parked or retrying groups with this cause, as in ListParkedGroupsRequest.
 	Cause         string `protobuf:"bytes,8,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4485,12 +4467,11 @@ type ResolveGroupRequest struct {
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
 	Who string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
 	Why string `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
-	// The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-	// below feature level 9. For the empty group, parked ones with that head come first, so a repeat
-	// of the call can hit another partition.
+	// The group may also be paused, postponed or blocked. Otherwise it must be parked. For the empty
+	// group, parked ones with that head come first, so a repeat of the call can hit another
+	// partition.
 	AnyWaiting bool `protobuf:"varint,8,opt,name=any_waiting,json=anyWaiting,proto3" json:"any_waiting,omitempty"`
-	// The group may also be retrying. All but RETRY then need `head_sequence`. Below feature level 10
-	// it has no effect.
+	// The group may also be retrying. All but RETRY then need `head_sequence`.
 	WithRetrying bool `protobuf:"varint,9,opt,name=with_retrying,json=withRetrying,proto3" json:"with_retrying,omitempty"`
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`
@@ -4867,7 +4848,7 @@ type Step struct {
 	Checksum uint32 `protobuf:"varint,2,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	// Here `state` is an encoded StoredState, and `clears_state` stands for an empty one.
 	Effects *Effects `protobuf:"bytes,3,opt,name=effects,proto3" json:"effects,omitempty"`
-	// The step has not listed its timers, because `timer_keeping` was not CONSUMER.
+	// Clients of 0.2.0 set it. It has no effect.
 	ListsNoTimers bool `protobuf:"varint,4,opt,name=lists_no_timers,json=listsNoTimers,proto3" json:"lists_no_timers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4932,23 +4913,15 @@ func (x *Step) GetListsNoTimers() bool {
 }
 
 // What the broker keeps for one group in a subscription with `steps`.
-//
-// Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
-// message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
-// lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
-// if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
-// a step removes a timer from the list when it handles, cancels or replaces that timer.
-//
-// Put the header last, and trust it only if just the broker's two timer headers follow it. Remove
-// it from the headers that a handler gives an emit or a timer. A producer must remove it from a
-// copy of a timer's message, or consumers skip the copy.
 type StoredState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The application's state; empty: none.
 	State []byte `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
-	// At most 256. A timer stays here if its message never completes a step, for example after a
-	// skip. So only timers that are not overdue count for the limit of 32, and a full list drops the
-	// timer that has been due for longest.
+	// Timers that steps of earlier releases have listed, at most 256. Add none, and carry the list
+	// into each new state. Remove a timer when a step handles, cancels or replaces it.
+	//
+	// The message of such a timer has the header `seriatim-step`. Remove that header from a copy of
+	// the message.
 	Timers        []*StoredTimer `protobuf:"bytes,2,rep,name=timers,proto3" json:"timers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5451,7 +5424,7 @@ type CallAnswer struct {
 	// unless the caller may call ExplainGroup.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
-	// certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
+	// certainly none was, or `unknown`.
 	StepOutcome string `protobuf:"bytes,5,opt,name=step_outcome,json=stepOutcome,proto3" json:"step_outcome,omitempty"`
 	// The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED.
 	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
@@ -5537,8 +5510,8 @@ type AwaitRepliesRequest struct {
 	// The subscription.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// Up to 1,024. A request with none checks what a call needs before its message is sent: the right
-	// `read`, the feature level, and a subscription with steps whose start is stored (else
-	// SUBSCRIPTION_NOT_READY). Its stream has no response.
+	// `read`, and a subscription with steps whose start is stored (else SUBSCRIPTION_NOT_READY). Its
+	// stream has no response.
 	Receipts []*CallReceipt `protobuf:"bytes,3,rep,name=receipts,proto3" json:"receipts,omitempty"`
 	// As in CallRequest.
 	TimeoutMs     uint32 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`

@@ -87,14 +87,13 @@ type SubscriptionsClient interface {
 	//
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
 	// SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-	// UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+	// UNAVAILABLE: NOT_READY.
 	DeclareSubscription(ctx context.Context, in *DeclareSubscriptionRequest, opts ...grpc.CallOption) (*DeclareSubscriptionResponse, error)
 	// For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
 	// any settings but another start or other `steps`, and only names the differences in `hint`.
 	CreateSubscription(ctx context.Context, in *CreateSubscriptionRequest, opts ...grpc.CallOption) (*CreateSubscriptionResponse, error)
 	// Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-	// setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-	// does not support this yet).
+	// setting), INVALID_REQUEST (a name in `changed`).
 	AlterSubscription(ctx context.Context, in *AlterSubscriptionRequest, opts ...grpc.CallOption) (*AlterSubscriptionResponse, error)
 	// Lists the subscriptions of one topic or of all topics, sorted by topic and name, as the
 	// answering node knows them.
@@ -110,9 +109,9 @@ type SubscriptionsClient interface {
 	// INVALID_SUBSCRIPTION.
 	ResetSubscription(ctx context.Context, in *ResetSubscriptionRequest, opts ...grpc.CallOption) (*ResetSubscriptionResponse, error)
 	// Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-	// that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-	// begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-	// changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+	// that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+	// seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+	// again. NOT_FOUND: UNKNOWN_GROUP.
 	PauseSubscription(ctx context.Context, in *PauseSubscriptionRequest, opts ...grpc.CallOption) (*PauseSubscriptionResponse, error)
 	// Ends the pause of the whole subscription or of one group. A repeated call changes nothing.
 	// NOT_FOUND: UNKNOWN_GROUP.
@@ -130,7 +129,7 @@ type SubscriptionsClient interface {
 	// INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
 	ListParkedGroups(ctx context.Context, in *ListParkedGroupsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListParkedGroupsResponse], error)
 	// Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-	// name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+	// name. Errors as ListParkedGroups.
 	ListWaitingGroups(ctx context.Context, in *ListWaitingGroupsRequest, opts ...grpc.CallOption) (*ListWaitingGroupsResponse, error)
 	// Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
 	// one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
@@ -139,8 +138,7 @@ type SubscriptionsClient interface {
 	// RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
 	ResolveGroup(ctx context.Context, in *ResolveGroupRequest, opts ...grpc.CallOption) (*ResolveGroupResponse, error)
 	// Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-	// UNSUPPORTED (the feature level is below 9).
+	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
 	DiscardSends(ctx context.Context, in *DiscardSendsRequest, opts ...grpc.CallOption) (*DiscardSendsResponse, error)
 	// Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
 	// the newest 1,000 actions of each partition, and of the whole subscription.
@@ -153,18 +151,17 @@ type SubscriptionsClient interface {
 	// it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
 	// has no order and is no snapshot. A group that has a state all the time comes exactly once. If
 	// groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-	// later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-	// Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+	// later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+	// INVALID_REQUEST for a wrong cursor or limit.
 	ListStates(ctx context.Context, in *ListStatesRequest, opts ...grpc.CallOption) (*ListStatesResponse, error)
 	// Corrects the state of a group, and records that as an action. A step that began with the old
-	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-	// group must be parked. Errors as GetState and ResolveGroup.
+	// state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+	// ResolveGroup.
 	SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error)
 	// Stores a message under an id, and waits for the reply of its step. Once the message is stored,
 	// the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
 	// its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
 	// NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
 	Call(ctx context.Context, in *CallRequest, opts ...grpc.CallOption) (*CallResponse, error)
 	// Waits for the replies to stored messages, and never sends. It answers each receipt once, as
 	// soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
@@ -483,14 +480,13 @@ type SubscriptionsServer interface {
 	//
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
 	// SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-	// UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+	// UNAVAILABLE: NOT_READY.
 	DeclareSubscription(context.Context, *DeclareSubscriptionRequest) (*DeclareSubscriptionResponse, error)
 	// For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
 	// any settings but another start or other `steps`, and only names the differences in `hint`.
 	CreateSubscription(context.Context, *CreateSubscriptionRequest) (*CreateSubscriptionResponse, error)
 	// Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-	// setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-	// does not support this yet).
+	// setting), INVALID_REQUEST (a name in `changed`).
 	AlterSubscription(context.Context, *AlterSubscriptionRequest) (*AlterSubscriptionResponse, error)
 	// Lists the subscriptions of one topic or of all topics, sorted by topic and name, as the
 	// answering node knows them.
@@ -506,9 +502,9 @@ type SubscriptionsServer interface {
 	// INVALID_SUBSCRIPTION.
 	ResetSubscription(context.Context, *ResetSubscriptionRequest) (*ResetSubscriptionResponse, error)
 	// Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-	// that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-	// begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-	// changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+	// that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+	// seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+	// again. NOT_FOUND: UNKNOWN_GROUP.
 	PauseSubscription(context.Context, *PauseSubscriptionRequest) (*PauseSubscriptionResponse, error)
 	// Ends the pause of the whole subscription or of one group. A repeated call changes nothing.
 	// NOT_FOUND: UNKNOWN_GROUP.
@@ -526,7 +522,7 @@ type SubscriptionsServer interface {
 	// INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
 	ListParkedGroups(*ListParkedGroupsRequest, grpc.ServerStreamingServer[ListParkedGroupsResponse]) error
 	// Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-	// name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+	// name. Errors as ListParkedGroups.
 	ListWaitingGroups(context.Context, *ListWaitingGroupsRequest) (*ListWaitingGroupsResponse, error)
 	// Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
 	// one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
@@ -535,8 +531,7 @@ type SubscriptionsServer interface {
 	// RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
 	ResolveGroup(context.Context, *ResolveGroupRequest) (*ResolveGroupResponse, error)
 	// Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-	// UNSUPPORTED (the feature level is below 9).
+	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
 	DiscardSends(context.Context, *DiscardSendsRequest) (*DiscardSendsResponse, error)
 	// Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
 	// the newest 1,000 actions of each partition, and of the whole subscription.
@@ -549,18 +544,17 @@ type SubscriptionsServer interface {
 	// it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
 	// has no order and is no snapshot. A group that has a state all the time comes exactly once. If
 	// groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-	// later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-	// Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+	// later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+	// INVALID_REQUEST for a wrong cursor or limit.
 	ListStates(context.Context, *ListStatesRequest) (*ListStatesResponse, error)
 	// Corrects the state of a group, and records that as an action. A step that began with the old
-	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-	// group must be parked. Errors as GetState and ResolveGroup.
+	// state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+	// ResolveGroup.
 	SetState(context.Context, *SetStateRequest) (*SetStateResponse, error)
 	// Stores a message under an id, and waits for the reply of its step. Once the message is stored,
 	// the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
 	// its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
 	// NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
 	Call(context.Context, *CallRequest) (*CallResponse, error)
 	// Waits for the replies to stored messages, and never sends. It answers each receipt once, as
 	// soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A

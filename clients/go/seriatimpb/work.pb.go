@@ -33,12 +33,11 @@ const (
 	// The message can never be handled. The subscription's poison policy applies at once.
 	TaskOutcome_TASK_OUTCOME_REJECTED TaskOutcome = 3
 	// The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
-	// of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+	// of its group wait.
 	TaskOutcome_TASK_OUTCOME_POSTPONED TaskOutcome = 4
 	// The message is not to blame, but the group can't go on, for example because its state can't be
 	// decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-	// only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
-	// earlier release, the group is postponed for 10 s instead.
+	// only for a task with `can_park`; otherwise send REJECTED.
 	TaskOutcome_TASK_OUTCOME_PARKED TaskOutcome = 5
 	// After a status. No handler has seen the message after `done_messages`. The node gives the group
 	// back, and counts no failure. Send it for a task that waits for a slot, or for its group's
@@ -496,7 +495,7 @@ type WorkStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The partitions from which no task can come at the moment, ascending.
 	MissingPartitions []uint32 `protobuf:"varint,1,rep,packed,name=missing_partitions,json=missingPartitions,proto3" json:"missing_partitions,omitempty"`
-	// The subscription has `steps`, and the node knows `WorkRequest.takes_steps_ahead`.
+	// The subscription has `steps`, so the worker may send `WorkRequest.takes_steps_ahead`.
 	GivesStepsAhead bool `protobuf:"varint,2,opt,name=gives_steps_ahead,json=givesStepsAhead,proto3" json:"gives_steps_ahead,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -567,18 +566,15 @@ type Task struct {
 	Token   *FencingToken `protobuf:"bytes,9,opt,name=token,proto3" json:"token,omitempty"`
 	// Only for a subscription with `steps`: the group's state before these messages; empty: none.
 	State []byte `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`
-	// Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED.
+	// The subscription has `steps`, so the result may be TASK_OUTCOME_PARKED.
 	CanPark bool `protobuf:"varint,11,opt,name=can_park,json=canPark,proto3" json:"can_park,omitempty"`
-	// Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
-	// the replies out: nobody can wait for one, and an older node would end the stream.
+	// True with `steps`. Only clients of 0.2.0 read it.
 	CanReply bool `protobuf:"varint,12,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
-	// The node and the partition's leader know `TaskResult.keeps_failures`.
+	// Always true. Only clients of 0.2.0 read it.
 	CanKeepFailures bool `protobuf:"varint,13,opt,name=can_keep_failures,json=canKeepFailures,proto3" json:"can_keep_failures,omitempty"`
-	// Only for a subscription with `steps`: the node knows `TaskResult.postpones_whole`.
+	// True with `steps`. Only clients of 0.2.0 read it.
 	CanPostponeWhole bool `protobuf:"varint,14,opt,name=can_postpone_whole,json=canPostponeWhole,proto3" json:"can_postpone_whole,omitempty"`
-	// Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
-	// with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
-	// shares every timer, so leave the field out.
+	// True with `steps`. Only clients of 0.2.0 read it.
 	CanShareTimers bool `protobuf:"varint,15,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
 	// Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
 	// handled before the task's next message.
@@ -819,11 +815,9 @@ type TaskResult struct {
 	// so `done_messages` counts as 0. Invalid effects fail the task, and so do effects without
 	// `steps`. ExplainGroup gives the reason.
 	Effects *Effects `protobuf:"bytes,6,opt,name=effects,proto3" json:"effects,omitempty"`
-	// POSTPONED: the message's failures stay as they are. Send it only for a task with
-	// `can_keep_failures`.
+	// POSTPONED: the message's failures stay as they are.
 	KeepsFailures bool `protobuf:"varint,7,opt,name=keeps_failures,json=keepsFailures,proto3" json:"keeps_failures,omitempty"`
-	// POSTPONED with `steps`: all messages of the task wait, and can come again in one task. Send it
-	// only for a task with `can_postpone_whole`.
+	// POSTPONED with `steps`: all messages of the task wait, and can come again in one task.
 	PostponesWhole bool `protobuf:"varint,8,opt,name=postpones_whole,json=postponesWhole,proto3" json:"postpones_whole,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

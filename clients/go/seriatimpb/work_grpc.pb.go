@@ -36,13 +36,12 @@ type WorkersClient interface {
 	//
 	// A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
 	// (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-	// PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
-	// close the connection first. The next stream then gets UNAUTHENTICATED.
+	// PERMISSION_DENIED. If a token is revoked, the node might close the connection first. The next
+	// stream then gets UNAUTHENTICATED.
 	//
 	// A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
-	// NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
-	// TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
-	// silent) and NOT_COMMITTED (a result may be lost during a stop).
+	// NOT_READY. RESOURCE_EXHAUSTED: TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps
+	// after DEADLINE (the worker was silent) and NOT_COMMITTED (a result may be lost during a stop).
 	//
 	// If a stream ends while tasks have no result, the worker counts as crashed. The first message of
 	// each such task comes again, alone and with a higher attempt. So the poison policy applies in
@@ -53,7 +52,7 @@ type WorkersClient interface {
 	// A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
 	// now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
 	// heartbeat comes before any task. A worker may use the parts that say "after a status" only when
-	// it has got a status on this stream. A node of an earlier release sends none, and refuses them.
+	// it has got a status on this stream.
 	Work(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WorkRequest, WorkResponse], error)
 }
 
@@ -93,13 +92,12 @@ type WorkersServer interface {
 	//
 	// A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
 	// (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-	// PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
-	// close the connection first. The next stream then gets UNAUTHENTICATED.
+	// PERMISSION_DENIED. If a token is revoked, the node might close the connection first. The next
+	// stream then gets UNAUTHENTICATED.
 	//
 	// A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
-	// NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
-	// TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
-	// silent) and NOT_COMMITTED (a result may be lost during a stop).
+	// NOT_READY. RESOURCE_EXHAUSTED: TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps
+	// after DEADLINE (the worker was silent) and NOT_COMMITTED (a result may be lost during a stop).
 	//
 	// If a stream ends while tasks have no result, the worker counts as crashed. The first message of
 	// each such task comes again, alone and with a higher attempt. So the poison policy applies in
@@ -110,7 +108,7 @@ type WorkersServer interface {
 	// A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
 	// now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
 	// heartbeat comes before any task. A worker may use the parts that say "after a status" only when
-	// it has got a status on this stream. A node of an earlier release sends none, and refuses them.
+	// it has got a status on this stream.
 	Work(grpc.BidiStreamingServer[WorkRequest, WorkResponse]) error
 	mustEmbedUnimplementedWorkersServer()
 }

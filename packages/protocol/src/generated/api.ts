@@ -23,7 +23,7 @@ export const BROKER_SERVICE_NAME = 'seriatim.v1.Broker';
  * - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
  *   `partition:offset:sequence:route_epoch`.
  *
- * Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+ * errors.proto lists the codes.
  *
  * Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
  * wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -71,22 +71,21 @@ export interface BrokerService extends ServiceDefinition {
   /**
    * Changes settings of a topic, and adds partitions. It answers when new groups go to the new
    * partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-   * INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-   * node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-   * with outcome unknown, the new partitions will come.
+   * INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+   * with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+   * come.
    */
   readonly AlterTopic: MethodDefinition<AlterTopicRequest, AlterTopicResponse>;
   /**
    * Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
-   * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`). From
-   * feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with it.
+   * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`). The
+   * topic's unsent emits are still sent. Unsent emits to it go with it.
    */
   readonly DeleteTopic: MethodDefinition<DeleteTopicRequest, DeleteTopicResponse>;
   /**
    * Gives up the unsent emits of the deleted topics of a name. It does not touch a topic that
-   * exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED: UNSUPPORTED below
-   * feature level 9. UNAVAILABLE: as for DeleteTopic.
+   * exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
    */
   readonly DiscardEmits: MethodDefinition<DiscardEmitsRequest, DiscardEmitsResponse>;
   /**
@@ -153,9 +152,9 @@ export interface BrokerService extends ServiceDefinition {
    * Moves groups to another partition of their topic, and answers when they are there. Producers
    * and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
    * UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-   * UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-   * outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-   * DEADLINE with outcome unknown; the move goes on.
+   * UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+   * (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+   * on.
    */
   readonly MoveGroups: MethodDefinition<MoveGroupsRequest, MoveGroupsResponse>;
   /**
@@ -180,12 +179,11 @@ export interface BrokerService extends ServiceDefinition {
    * The pending timers of a topic or of one group, the earliest first. A group that does not exist
    * has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   readonly ListTimers: MethodDefinition<ListTimersRequest, ListTimersResponse>;
   /**
-   * The pending timers of one group with their messages, the earliest first. It wakes no group. It
-   * needs feature level 9. Errors as ListTimers.
+   * The pending timers of one group with their messages, the earliest first. It wakes no group.
+   * Errors as ListTimers.
    */
   readonly GetTimerMessages: MethodDefinition<GetTimerMessagesRequest, GetTimerMessagesResponse>;
   /**
@@ -199,8 +197,8 @@ export interface BrokerService extends ServiceDefinition {
    * all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
    * bytes stay on disk until retention removes them. After an error with outcome unknown, the group
    * may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-   * feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+   * NOT_READY.
    */
   readonly DeleteGroup: MethodDefinition<DeleteGroupRequest, DeleteGroupResponse>;
   /**
@@ -209,7 +207,7 @@ export interface BrokerService extends ServiceDefinition {
    * removed their entry. Then they begin again at sequence 1 without a state. It is safe to repeat.
    * INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no such groups). NOT_FOUND:
    * UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER, NOT_READY (a replica that may have
-   * the entry is silent). UNIMPLEMENTED: UNSUPPORTED below feature level 9.
+   * the entry is silent).
    */
   readonly DiscardDamagedGroups: MethodDefinition<DiscardDamagedGroupsRequest, DiscardDamagedGroupsResponse>;
 }
@@ -295,7 +293,7 @@ export interface SubscriptionsService extends ServiceDefinition {
    *
    * INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
    * SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-   * UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+   * UNAVAILABLE: NOT_READY.
    */
   readonly DeclareSubscription: MethodDefinition<DeclareSubscriptionRequest, DeclareSubscriptionResponse>;
   /**
@@ -305,8 +303,7 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly CreateSubscription: MethodDefinition<CreateSubscriptionRequest, CreateSubscriptionResponse>;
   /**
    * Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-   * setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-   * does not support this yet).
+   * setting), INVALID_REQUEST (a name in `changed`).
    */
   readonly AlterSubscription: MethodDefinition<AlterSubscriptionRequest, AlterSubscriptionResponse>;
   /**
@@ -330,9 +327,9 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly ResetSubscription: MethodDefinition<ResetSubscriptionRequest, ResetSubscriptionResponse>;
   /**
    * Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-   * that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-   * begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-   * changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+   * that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+   * seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+   * again. NOT_FOUND: UNKNOWN_GROUP.
    */
   readonly PauseSubscription: MethodDefinition<PauseSubscriptionRequest, PauseSubscriptionResponse>;
   /**
@@ -360,7 +357,7 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly ListParkedGroups: MethodDefinition<ListParkedGroupsRequest, ListParkedGroupsResponse>;
   /**
    * Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-   * name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+   * name. Errors as ListParkedGroups.
    */
   readonly ListWaitingGroups: MethodDefinition<ListWaitingGroupsRequest, ListWaitingGroupsResponse>;
   /**
@@ -373,8 +370,7 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly ResolveGroup: MethodDefinition<ResolveGroupRequest, ResolveGroupResponse>;
   /**
    * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-   * UNSUPPORTED (the feature level is below 9).
+   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
    */
   readonly DiscardSends: MethodDefinition<DiscardSendsRequest, DiscardSendsResponse>;
   /**
@@ -393,14 +389,14 @@ export interface SubscriptionsService extends ServiceDefinition {
    * it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
    * has no order and is no snapshot. A group that has a state all the time comes exactly once. If
    * groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-   * later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-   * Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+   * later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+   * INVALID_REQUEST for a wrong cursor or limit.
    */
   readonly ListStates: MethodDefinition<ListStatesRequest, ListStatesResponse>;
   /**
    * Corrects the state of a group, and records that as an action. A step that began with the old
-   * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-   * group must be parked. Errors as GetState and ResolveGroup.
+   * state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+   * ResolveGroup.
    */
   readonly SetState: MethodDefinition<SetStateRequest, SetStateResponse>;
   /**
@@ -408,7 +404,6 @@ export interface SubscriptionsService extends ServiceDefinition {
    * the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
    * its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
    * NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
    */
   readonly Call: MethodDefinition<CallRequest, CallResponse>;
   /**
@@ -475,7 +470,7 @@ export interface AccessService extends ServiceDefinition {
   /**
    * Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
    * INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-   * NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   * NO_META_LEADER, NOT_COMMITTED.
    */
   readonly CreateIdentity: MethodDefinition<CreateIdentityRequest, CreateIdentityResponse>;
   /** All identities, sorted by name. */
@@ -536,7 +531,7 @@ export interface DeskService extends ServiceDefinition {
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
    * has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
    * INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-   * NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   * NOT_COMMITTED.
    */
   readonly StartRepair: MethodDefinition<StartRepairRequest, StartRepairResponse>;
   /**
@@ -556,13 +551,12 @@ export interface DeskService extends ServiceDefinition {
   /**
    * Counts the messages that retention would remove at once after a change. It changes nothing.
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   readonly PreviewRetention: MethodDefinition<PreviewRetentionRequest, PreviewRetentionResponse>;
   /**
    * Searches the log for what steps and operators did with some messages of a group. Call it with
    * each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-   * It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+   * Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
    */
   readonly ListSteps: MethodDefinition<ListStepsRequest, ListStepsResponse>;
 }
@@ -665,7 +659,7 @@ export const BACKUPWATCH_SERVICE_NAME = 'seriatim.v1.BackupWatch';
 
 /**
  * The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
- * UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+ * INVALID_REQUEST beyond 16 expected locations.
  */
 export interface BackupWatchService extends ServiceDefinition {
   /**
@@ -703,13 +697,12 @@ export interface WorkersService extends ServiceDefinition {
    *
    * A new stream does not help after these errors. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION
    * (also when it is deleted). INVALID_ARGUMENT: INVALID_REQUEST. UNAUTHENTICATED and
-   * PERMISSION_DENIED. UNIMPLEMENTED: the node is too old. If a token is revoked, the node might
-   * close the connection first. The next stream then gets UNAUTHENTICATED.
+   * PERMISSION_DENIED. If a token is revoked, the node might close the connection first. The next
+   * stream then gets UNAUTHENTICATED.
    *
    * A new stream can help after these errors. UNAVAILABLE: SHUTTING_DOWN, SUBSCRIPTION_NOT_READY,
-   * NOT_READY (also while the cluster's feature level is below 8). RESOURCE_EXHAUSTED:
-   * TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps after DEADLINE (the worker was
-   * silent) and NOT_COMMITTED (a result may be lost during a stop).
+   * NOT_READY. RESOURCE_EXHAUSTED: TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps
+   * after DEADLINE (the worker was silent) and NOT_COMMITTED (a result may be lost during a stop).
    *
    * If a stream ends while tasks have no result, the worker counts as crashed. The first message of
    * each such task comes again, alone and with a higher attempt. So the poison policy applies in
@@ -720,7 +713,7 @@ export interface WorkersService extends ServiceDefinition {
    * A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
    * now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
    * heartbeat comes before any task. A worker may use the parts that say "after a status" only when
-   * it has got a status on this stream. A node of an earlier release sends none, and refuses them.
+   * it has got a status on this stream.
    */
   readonly Work: MethodDefinition<Buffer, Buffer>;
 }
@@ -951,9 +944,7 @@ export const MESSAGE_STATUS_REPEAT = 4;
 
 // CancelResult
 
-/**
- * The change is no such cancel, this request has not stored it, or the feature level is below 9.
- */
+/** The change is no such cancel, or this request has not stored it. */
 export const CANCEL_RESULT_UNKNOWN = 0;
 /** It has removed a pending timer. */
 export const CANCEL_RESULT_CANCELLED = 1;
@@ -970,10 +961,7 @@ export const FETCH_FROM_OFFSET = 0;
 export const FETCH_FROM_EARLIEST = 1;
 /** After the last record that is readable when the call begins. */
 export const FETCH_FROM_LATEST = 2;
-/**
- * At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
- * Earlier releases refuse this value and the next two with INVALID_REQUEST.
- */
+/** At the first stored record whose time stamp is at least `time_ms`; without one, at the end. */
 export const FETCH_FROM_TIME = 3;
 /**
  * Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the group
@@ -1013,26 +1001,19 @@ export const SETTLEMENT_KIND_BEGIN = 4;
 export const SETTLEMENT_KIND_RELEASE = 5;
 /**
  * As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect. With
- * `steps`, the next `task_messages` messages then come one by one. Send it only after an ATTACHED
- * event with `fills_tasks`. Below feature level 8, the node refuses the row with UNSUPPORTED, and
- * the lease continues.
+ * `steps`, the next `task_messages` messages then come one by one.
  */
 export const SETTLEMENT_KIND_POSTPONE = 6;
 /**
  * The head is not to blame, but the group can't go on, for example because its state can't be
- * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
- * only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn the
- * valid message into a dead letter.
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted.
  */
 export const SETTLEMENT_KIND_PARK = 7;
-/**
- * As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event with
- * `keeps_failures`; otherwise send POSTPONE.
- */
+/** As POSTPONE, but the head's failures stay as they are. */
 export const SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES = 8;
 /**
  * As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come one
- * by one. Send it only after an ATTACHED event with `postpones_whole`.
+ * by one.
  */
 export const SETTLEMENT_KIND_POSTPONE_WHOLE = 9;
 /** As POSTPONE_WHOLE, but the head's failures stay as they are. */
@@ -1040,7 +1021,7 @@ export const SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES = 10;
 
 // TimerKeeping
 
-/** Below feature level 9: the consumer lists its timers, see StoredState. */
+/** The default value. No response with runs of a stream with `steps` has it. */
 export const TIMER_KEEPING_CONSUMER = 0;
 /** The broker delivers no stale timer. The message of a handler's timer has a lease of its own. */
 export const TIMER_KEEPING_BROKER = 1;
@@ -1176,14 +1157,13 @@ export const TASK_OUTCOME_FAILED = 2;
 export const TASK_OUTCOME_REJECTED = 3;
 /**
  * The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
- * of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+ * of its group wait.
  */
 export const TASK_OUTCOME_POSTPONED = 4;
 /**
  * The message is not to blame, but the group can't go on, for example because its state can't be
  * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
- * only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
- * earlier release, the group is postponed for 10 s instead.
+ * only for a task with `can_park`; otherwise send REJECTED.
  */
 export const TASK_OUTCOME_PARKED = 5;
 /**
@@ -1201,7 +1181,7 @@ export interface GetCapabilitiesResponse {
   readonly requestTypes: readonly number[];
   /** The server's version, for people. */
   readonly version: string;
-  /** The cluster's feature level, from 1. It rises only when all nodes support the new level. */
+  /** The cluster's feature level. It rises only when all nodes support the new level. */
   readonly featureLevel: number;
   /** Maximum bytes of one encoded Message. Default 1,048,576. */
   readonly messageBytesMax: number;
@@ -1220,8 +1200,7 @@ export interface DescribeClusterRequest {
   readonly nodesOnly: boolean;
   /**
    * With `nodes_only`: gives the partitions of these topics all the same, and skips unknown names.
-   * Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a release
-   * before feature level 9 refuses this field.
+   * Nobody asks their leaders, so they are `silent` and their watermarks are 0.
    */
   readonly leadersOf?: readonly string[];
 }
@@ -1236,7 +1215,7 @@ export interface DescribeClusterResponse {
   readonly partitions: readonly PartitionInfo[];
   /**
    * How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
-   * with the higher index is newer. Older nodes give 0.
+   * with the higher index is newer.
    */
   readonly metaIndex: number;
 }
@@ -1250,10 +1229,7 @@ export interface NodeInfo {
   readonly alive: boolean;
   /** Process id, as the node registered it at its last start. */
   readonly pid: number;
-  /**
-   * Version of the node's program at its last start. Empty if it is unknown, and always if the
-   * answering node has a release before 0.2.0.
-   */
+  /** Version of the node's program at its last start. Empty if it is unknown. */
   readonly version?: string;
   /** The commit that this program was built from. Empty if it is unknown. */
   readonly commit?: string;
@@ -1288,8 +1264,7 @@ export interface PartitionInfo {
   readonly groups: number;
   /**
    * True: no leader answered. The watermarks are then those of the answering node's replica, which
-   * can be behind. They are 0 if that node has no replica. Always false if that node has a release
-   * before feature level 8.
+   * can be behind. They are 0 if that node has no replica.
    */
   readonly silent: boolean;
   /**
@@ -1428,7 +1403,7 @@ export interface TopicInfo {
   readonly autoBalance: number;
   /** 1: timers do not fire. */
   readonly holdTimers: number;
-  /** Milliseconds for which the topic remembers ids and replies. 0: below feature level 9. */
+  /** Milliseconds for which the topic remembers ids and replies. */
   readonly idWindowMs: number;
   /** 1: the nodes compress new batches where that saves space. */
   readonly compress?: number;
@@ -1478,7 +1453,6 @@ export interface DeleteTopicRequest {
   readonly discardEmits?: boolean;
 }
 
-/** Below feature level 9, a deletion drops unsent emits, and both fields are 0. */
 export interface DeleteTopicResponse {
   /** The topic's emits to other topics that were unsent just before the deletion. */
   readonly unsentEmits: number;
@@ -1518,7 +1492,7 @@ export interface InitProducerResponse {
   readonly producerId: number;
   /** Always 1. */
   readonly epoch: number;
-  /** The cluster's feature level. 0: the node has a release before feature level 9. */
+  /** The cluster's feature level. */
   readonly featureLevel?: number;
 }
 
@@ -1636,8 +1610,7 @@ export interface OrderedProduceRequest {
   readonly runExpectedSequences: readonly number[];
   /**
    * Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
-   * all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
-   * request is refused with UNSUPPORTED.
+   * all its messages in this request. A retry repeats them unchanged.
    */
   readonly timers?: readonly TimerChange[];
   /**
@@ -1645,8 +1618,7 @@ export interface OrderedProduceRequest {
    * of one group for the topic's `id_window_ms`, and for as long as a step for it is outstanding. A
    * repeat from any process gets MESSAGE_STATUS_REPEAT and the first receipt. Other values under
    * that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
-   * `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
-   * request is refused with UNSUPPORTED.
+   * `producer_id`: give `run_lengths` without `run_sequences` then.
    *
    * To compare two runs, the broker looks at the values of the messages, and at the names, values
    * and `cancel` of the timer changes. It ignores keys, headers, time stamps and due times, and
@@ -1657,14 +1629,13 @@ export interface OrderedProduceRequest {
    * Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
    * since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
    * age. If the group may have stored the run and ended since, the node stores nothing, and refuses
-   * the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
+   * the run with WRITER_UNKNOWN.
    */
   readonly runAgesMs?: readonly number[];
   /**
    * Left out, or one value per run: the number of its parts, up to 1,024; 0: it has none. A part is
    * one send, so sends with ids can share a run. A run with parts needs a `producer_id`, and has no
-   * value in `run_ids` and no timer changes. Send it only if the producer's `feature_level` is at
-   * least 10.
+   * value in `run_ids` and no timer changes.
    *
    * The broker stores all parts of a run or none. It stores none if a part gets
    * MESSAGE_STATUS_REPEAT, ID_REUSED or TOO_MANY_IDS. The response then names every such part, and
@@ -1682,21 +1653,19 @@ export interface OrderedProduceRequest {
   /**
    * The node may hold a large request back for this many milliseconds, to give way to a quiet
    * topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
-   * Send it only if the producer's `feature_level` is at least 10.
    */
   readonly waitMs?: number;
   /**
    * Withdraws the `wait_ms` of the producer's requests to this topic, on all nodes, and also of
    * those that are still on their way. Such a request has a `producer_id` and its epoch, and no
-   * messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
+   * messages. Its response is empty.
    */
   readonly stopWaiting?: boolean;
   /**
    * The id of a named producer, which need not be the sender; 0: none. A run gets PRODUCER_FENCED
    * if its partition has fenced `guard_epoch`, or if the node knows a higher epoch. The node always
    * knows an epoch that is older than the partition. An id that belongs to no name gets that error
-   * too. An earlier attempt of a refused run may be stored. Send this field only if the producer's
-   * `feature_level` is at least 10.
+   * too. An earlier attempt of a refused run may be stored.
    */
   readonly guardProducerId?: number;
   /** The epoch that OpenWriter gave with `guard_producer_id`. */
@@ -1768,8 +1737,8 @@ export interface CancelTimerRequest {
   readonly name: string;
   /**
    * Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
-   * It needs feature level 9. 0: all pending timers of this name, whoever has set them.
-   * INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
+   * 0: all pending timers of this name, whoever has set them. INVALID_REQUEST if several timers
+   * fit: those of deleted subscriptions look like a producer's.
    */
   readonly dueMs?: number;
   /**
@@ -1810,7 +1779,7 @@ export interface OrderedProduceResponse {
   readonly cancelResults: readonly number[];
   /**
    * One for each message: the route epoch that its sequence belongs to; 0 where not stored, or not
-   * known. Empty below feature level 9.
+   * known.
    */
   readonly routeEpochs: readonly number[];
 }
@@ -1847,7 +1816,7 @@ export interface CallError {
   /** With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`. */
   readonly limit: string;
   readonly retryAfterMs: number;
-  /** `seriatim-retry`. Nodes of earlier releases leave it false. */
+  /** `seriatim-retry`. */
   readonly retryable?: boolean;
   /** `seriatim-run`, if the refusal has it: one value. */
   readonly refusedRuns?: readonly number[];
@@ -1858,7 +1827,7 @@ export interface CallError {
 /**
  * Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
  * AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
- * a node of an earlier release has refused the run, or if a status refuses more than 64 runs.
+ * a status refuses more than 64 runs.
  */
 export interface FirstReceipt {
   readonly partition: number;
@@ -1898,7 +1867,7 @@ export interface PartitionError {
   readonly leaderAddress: string;
   /** With SEQUENCE_CONFLICT: the group's last sequence. Else 0. */
   readonly currentSequence: number;
-  /** As the trailer `seriatim-retry`. Nodes of earlier releases leave it false. */
+  /** As the trailer `seriatim-retry`. */
   readonly retryable?: boolean;
   /** Only with ID_REUSED. An error that has it is about one run, or one part. */
   readonly firstReceipt?: FirstReceipt | null;
@@ -1956,7 +1925,7 @@ export interface FetchRequest {
   /**
    * For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
    * count removed messages where a broken one stopped. Send the sequence of your last message, or a
-   * later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
+   * later `passed_sequence` that is not 0.
    */
   readonly afterSequence?: number;
   /** Only with FETCH_FROM_LAST_MESSAGES. */
@@ -1964,7 +1933,6 @@ export interface FetchRequest {
   /**
    * Report positions, and a reset if the reader's position does not continue the stored history.
    * Each response then has either messages or a `position`, and the first one has a `position`.
-   * Earlier releases refuse this field with INVALID_REQUEST.
    */
   readonly notices?: boolean;
   /**
@@ -2084,10 +2052,7 @@ export interface Route {
   readonly lastAccessMs: number;
   /** See PinGroup. */
   readonly pinned: boolean;
-  /**
-   * True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. Always false if
-   * the answering node has a release before feature level 8.
-   */
+  /** True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. */
   readonly silent: boolean;
   /** True: the group sleeps, so its route is not in memory. Its next message wakes it. */
   readonly asleep: boolean;
@@ -2259,8 +2224,8 @@ export interface PendingTimer {
   /** The size of its encoded Message. */
   readonly messageBytes: number;
   /**
-   * The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
-   * was set below feature level 9.
+   * The subscription whose handler has set it. Empty for a producer's timer, and for some timers
+   * that earlier releases have stored.
    */
   readonly subscription: string;
 }
@@ -2304,8 +2269,8 @@ export interface TimerChange {
   readonly timersOnly: boolean;
   /**
    * For a timer that a step sets: the other subscriptions with steps also get its message, and
-   * their changes of this name remove it while it is pending. Send it only if the delivery or the
-   * task has `can_share_timers`. A cancel ignores it, and a producer must leave it out.
+   * their changes of this name remove it while it is pending. A cancel ignores it, and a producer
+   * must leave it out.
    */
   readonly shared?: boolean;
   /**
@@ -2333,13 +2298,11 @@ export interface Effects {
   /**
    * Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription has
    * its own names, but a change also removes a producer's or a `shared` timer of that name. A
-   * message has up to 2 KiB. The timers count for the limits of their group; below feature level 9,
-   * for 32.
+   * message has up to 2 KiB. The timers count for the limits of their group.
    */
   readonly timers: readonly TimerChange[];
   /**
    * The answers for callers, at most one for each message of the step. They count for the 2 MiB.
-   * Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
    */
   readonly replies?: readonly Reply[];
 }
@@ -2415,8 +2378,7 @@ export interface ConsumeRequest {
    */
   readonly withdrawMessages: number;
   /**
-   * The fields from here on keep busy groups from delaying others. Send them only after an ATTACHED
-   * event with `takes_turns`. Each request states them anew.
+   * The fields from here on keep busy groups from delaying others. Each request states them anew.
    *
    * Maximum number of unsettled messages of a group that no row has set a limit for. 0: none, and
    * the limits of rows do not count either.
@@ -2440,13 +2402,12 @@ export interface ConsumeRequest {
   /**
    * The consumer handles up to this many messages of a group together, at most 1,024. The node
    * rounds what a group gets up to a multiple of it, even if the credit of messages becomes
-   * negative. From a suspect on, this many messages of its group come one by one. Send it only
-   * after an ATTACHED event with `fills_tasks`. 0: 1.
+   * negative. From a suspect on, this many messages of its group come one by one. 0: 1.
    */
   readonly taskMessages: number;
   /**
    * Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
-   * stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+   * stream open after its node has failed.
    */
   readonly ping: boolean;
   /** On a stream with `steps`: one for each ACK row, in order. */
@@ -2457,8 +2418,7 @@ export interface ConsumeRequest {
    * Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
    * is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
    * retry would get this number or a higher one. 0: no limit. Each request states it anew. It
-   * counts only for a subscription with `retry_for_ms`. Send it only after an ATTACHED event with
-   * `limits_retries`.
+   * counts only for a subscription with `retry_for_ms`.
    */
   readonly retriesBelow?: number;
 }
@@ -2525,15 +2485,14 @@ export interface ConsumeOpen {
   readonly groupMessagesMax: number;
   /**
    * Id of the node that must serve this stream; 0: the node that receives it. If the ids differ,
-   * the receiving node relays the stream, so a consumer needs only one address. Set it only if
-   * GetCapabilities lists REQUEST_TYPE_RELAY. The stream ends with UNAVAILABLE: PEER_UNREACHABLE if
-   * the relay can't reach the node, or loses it.
+   * the receiving node relays the stream, so a consumer needs only one address. The stream ends
+   * with UNAVAILABLE: PEER_UNREACHABLE if the relay can't reach the node, or loses it.
    */
   readonly node: number;
   /**
    * Partitions in which the consumer may have leases that `resume_*` does not name, because it
    * expects their leaders on other nodes. If this node leads one, it keeps waiting for those
-   * leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+   * leases.
    */
   readonly unlistedPartitions: readonly number[];
   /**
@@ -2543,8 +2502,8 @@ export interface ConsumeOpen {
   readonly steps: boolean;
   /**
    * Rises with each stream that the session opens. If the node has seen a higher one of this
-   * session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature level
-   * 10. Once a session has set it, each of its streams needs it.
+   * session, this stream is late, and ends with SESSION_REPLACED. Once a session has set it, each
+   * of its streams needs it.
    */
   readonly streamNumber?: number;
 }
@@ -2594,7 +2553,7 @@ export interface ConsumeResponse {
    * (a row with a reason is not of the head, or a sequence did not come with this lease),
    * NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
    * has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
-   * UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
+   * INVALID_REQUEST.
    */
   readonly refusedCodes: readonly string[];
   readonly events: readonly ConsumeEvent[];
@@ -2623,19 +2582,11 @@ export interface ConsumeResponse {
    * for `credit_bytes`.
    */
   readonly states: readonly Uint8Array[];
-  /**
-   * On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
-   */
+  /** On a stream with `steps`: how timers are ordered among the response's runs. */
   readonly timerKeeping: number;
-  /**
-   * On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
-   * it, leave the replies out: nobody can wait for one, and an older node would end the stream.
-   */
+  /** True for runs with `steps`. Only clients of 0.2.0 read it. */
   readonly canReply: boolean;
-  /**
-   * On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
-   * false at feature level 9, which can't share a timer. Below that level, every timer is shared.
-   */
+  /** True for runs with `steps`. Only clients of 0.2.0 read it. */
   readonly canShareTimers: boolean;
   /**
    * Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no death
@@ -2682,15 +2633,13 @@ export interface ConsumeEvent {
    * for the consumer to name its leases. Open the stream again, even if there is nothing to name.
    */
   readonly awaitsResume: boolean;
-  /**
-   * ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` to `seeks_quiet`.
-   */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly takesTurns: boolean;
   /**
    * Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address.
    */
   readonly leaderNode: number;
-  /** ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE. */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly fillsTasks: boolean;
   /**
    * LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
@@ -2703,18 +2652,15 @@ export interface ConsumeEvent {
    * because it also waits for the stream's other partitions. 0: no news.
    */
   readonly decidedRows: number;
-  /** ATTACHED: the node knows SETTLEMENT_KIND_PARK. */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly parks: boolean;
-  /** With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES. */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly keepsFailures: boolean;
-  /**
-   * With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
-   * that you send again after a change of the leader.
-   */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly knowsSharedTimers: boolean;
-  /** With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE. */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly postponesWhole: boolean;
-  /** With ATTACHED: the node knows `retries_below`. */
+  /** True with ATTACHED. Only clients of 0.2.0 read it. */
   readonly limitsRetries?: boolean;
 }
 
@@ -2748,7 +2694,7 @@ export interface CreateSubscriptionRequest {
   readonly backoffMaxMs: number;
   /**
    * Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
-   * Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+   * Effects. It implies `retain_unread`, and can't be changed.
    */
   readonly steps?: boolean;
   /**
@@ -2760,14 +2706,13 @@ export interface CreateSubscriptionRequest {
    * Only with `steps`: a handler gets its timer before each message of the group that was stored at
    * or after the due time, also in a backlog. So the timer's message can come ahead of its place,
    * with a higher sequence than the next message has. Its time stamp is its due time. Without the
-   * setting, that happens only while a group has about 768 fired and pending timers. Needs feature
-   * level 9.
+   * setting, that happens only while a group has about 768 fired and pending timers.
    */
   readonly timersInOrder?: boolean;
   /**
    * The policy applies when a message has failed for this many milliseconds, and no longer after
    * `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-   * spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+   * spread at random. 0: off; 2^53 - 1: for ever.
    */
   readonly retryForMs?: number;
 }
@@ -2860,7 +2805,7 @@ export interface DescribeSubscriptionRequest {
   readonly topGroups: number;
   /**
    * Look for these groups among the next 4,096 undelivered messages of each partition, instead of
-   * the next 262,144. This is faster with a large backlog. It needs feature level 6.
+   * the next 262,144. This is faster with a large backlog.
    */
   readonly quick: boolean;
 }
@@ -3035,10 +2980,7 @@ export interface ExplainGroupResponse {
    * paused, postponed or blocked.
    */
   readonly headValue: Uint8Array;
-  /**
-   * An operator has replaced the head, so `head_value` is the value of the replacement. Always
-   * false if the answering node or the partition's leader has a release before feature level 8.
-   */
+  /** An operator has replaced the head, so `head_value` is the value of the replacement. */
   readonly headReplaced: boolean;
   /** Only for DELAYED: a consumer postponed the group, and `why` is its reason. */
   readonly postponed: boolean;
@@ -3050,13 +2992,10 @@ export interface ExplainGroupResponse {
   readonly steps: GroupSteps | null;
   /**
    * The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
-   * has come ahead of it. 0 if the answering node has a release before feature level 9.
+   * has come ahead of it.
    */
   readonly headSequence: number;
-  /**
-   * Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
-   * answering node or the partition's leader has a release before feature level 9.
-   */
+  /** Whether the group may leave the memory of `partition`. */
   readonly memory: GroupMemory | null;
   /**
    * With `retry_for_ms`: when the head first failed, milliseconds since 1970-01-01 UTC; otherwise
@@ -3100,10 +3039,7 @@ export interface ListParkedGroupsRequest {
 
 export interface ListParkedGroupsResponse {
   readonly groups: readonly ParkedGroup[];
-  /**
-   * The node has applied `cause`, `prefix`, `after` and `limit`. A node of a release before feature
-   * level 8 ignores these fields, and leaves this one false.
-   */
+  /** Always true. Only clients of 0.2.0 read it. */
   readonly filtered: boolean;
 }
 
@@ -3133,15 +3069,9 @@ export interface ListWaitingGroupsRequest {
   readonly after: string;
   /** As in ListParkedGroupsRequest, but 0 means 1,000. */
   readonly limit: number;
-  /**
-   * Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. Below
-   * feature level 10, some or all of them can be missing.
-   */
+  /** Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. */
   readonly withRetrying?: boolean;
-  /**
-   * Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
-   * level 10.
-   */
+  /** Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. */
   readonly cause?: string;
 }
 
@@ -3205,15 +3135,12 @@ export interface ResolveGroupRequest {
   readonly who: string;
   readonly why: string;
   /**
-   * The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-   * below feature level 9. For the empty group, parked ones with that head come first, so a repeat
-   * of the call can hit another partition.
+   * The group may also be paused, postponed or blocked. Otherwise it must be parked. For the empty
+   * group, parked ones with that head come first, so a repeat of the call can hit another
+   * partition.
    */
   readonly anyWaiting?: boolean;
-  /**
-   * The group may also be retrying. All but RETRY then need `head_sequence`. Below feature level 10
-   * it has no effect.
-   */
+  /** The group may also be retrying. All but RETRY then need `head_sequence`. */
   readonly withRetrying?: boolean;
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
   readonly replacement: Message | null;
@@ -3268,30 +3195,20 @@ export interface Step {
   readonly checksum: number;
   /** Here `state` is an encoded StoredState, and `clears_state` stands for an empty one. */
   readonly effects: Effects | null;
-  /** The step has not listed its timers, because `timer_keeping` was not CONSUMER. */
+  /** Clients of 0.2.0 set it. It has no effect. */
   readonly listsNoTimers?: boolean;
 }
 
-/**
- * What the broker keeps for one group in a subscription with `steps`.
- *
- * Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
- * message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
- * lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
- * if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
- * a step removes a timer from the list when it handles, cancels or replaces that timer.
- *
- * Put the header last, and trust it only if just the broker's two timer headers follow it. Remove
- * it from the headers that a handler gives an emit or a timer. A producer must remove it from a
- * copy of a timer's message, or consumers skip the copy.
- */
+/** What the broker keeps for one group in a subscription with `steps`. */
 export interface StoredState {
   /** The application's state; empty: none. */
   readonly state: Uint8Array;
   /**
-   * At most 256. A timer stays here if its message never completes a step, for example after a
-   * skip. So only timers that are not overdue count for the limit of 32, and a full list drops the
-   * timer that has been due for longest.
+   * Timers that steps of earlier releases have listed, at most 256. Add none, and carry the list
+   * into each new state. Remove a timer when a step handles, cancels or replaces it.
+   *
+   * The message of such a timer has the header `seriatim-step`. Remove that header from a copy of
+   * the message.
    */
   readonly timers: readonly StoredTimer[];
 }
@@ -3384,7 +3301,7 @@ export interface CallAnswer {
   readonly reason?: string;
   /**
    * With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
-   * certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
+   * certainly none was, or `unknown`.
    */
   readonly stepOutcome?: string;
   /**
@@ -3399,8 +3316,8 @@ export interface AwaitRepliesRequest {
   readonly name: string;
   /**
    * Up to 1,024. A request with none checks what a call needs before its message is sent: the right
-   * `read`, the feature level, and a subscription with steps whose start is stored (else
-   * SUBSCRIPTION_NOT_READY). Its stream has no response.
+   * `read`, and a subscription with steps whose start is stored (else SUBSCRIPTION_NOT_READY). Its
+   * stream has no response.
    */
   readonly receipts: readonly CallReceipt[];
   /** As in CallRequest. */
@@ -3487,9 +3404,8 @@ export interface CreateIdentityRequest {
   /** 1 to 128 of [A-Za-z0-9._@-]. */
   readonly name: string;
   /**
-   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
-   * resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*` allows
-   * only backups.
+   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read, consume, resolve or admin.
+   * TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*` allows only backups.
    */
   readonly grants: readonly string[];
   readonly limits: IdentityLimits | null;
@@ -3671,8 +3587,7 @@ export interface SubscriptionSummary {
   readonly settledPerSecond: number;
   /**
    * True: the two rates leave out partitions that have not measured them yet. This happens if the
-   * previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
-   * before feature level 8 report such a rate as 0, and do not set this field.
+   * previous overview was more than a minute ago, and after a change of leaders.
    */
   readonly ratesUnknown: boolean;
   /** As in PartitionLag. */
@@ -3747,9 +3662,7 @@ export interface StartRepairRequest {
   /** Who asks and why, each up to 256 bytes. The broker stores them with each group's action. */
   readonly who: string;
   readonly why: string;
-  /**
-   * Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
-   */
+  /** Repairs the retrying groups of the cause, in place of the parked ones. */
   readonly retrying?: boolean;
   /** Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB. */
   readonly replacement: Message | null;
@@ -3972,7 +3885,7 @@ export interface NodeDetails {
   readonly state: string;
   /** Its role in the meta shard: "leader", "voter" or "learner". */
   readonly role: string;
-  /** Version of its program. Empty below feature level 7. */
+  /** Version of its program. */
   readonly version: string;
   /** The highest level that its program knows. */
   readonly featureLevel: number;
@@ -4223,7 +4136,7 @@ export interface WorkResponse {
 export interface WorkStatus {
   /** The partitions from which no task can come at the moment, ascending. */
   readonly missingPartitions: readonly number[];
-  /** The subscription has `steps`, and the node knows `WorkRequest.takes_steps_ahead`. */
+  /** The subscription has `steps`, so the worker may send `WorkRequest.takes_steps_ahead`. */
   readonly givesStepsAhead?: boolean;
 }
 
@@ -4250,22 +4163,15 @@ export interface Task {
   readonly token: FencingToken | null;
   /** Only for a subscription with `steps`: the group's state before these messages; empty: none. */
   readonly state: Uint8Array;
-  /** Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED. */
+  /** The subscription has `steps`, so the result may be TASK_OUTCOME_PARKED. */
   readonly canPark: boolean;
-  /**
-   * Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
-   * the replies out: nobody can wait for one, and an older node would end the stream.
-   */
+  /** True with `steps`. Only clients of 0.2.0 read it. */
   readonly canReply: boolean;
-  /** The node and the partition's leader know `TaskResult.keeps_failures`. */
+  /** Always true. Only clients of 0.2.0 read it. */
   readonly canKeepFailures: boolean;
-  /** Only for a subscription with `steps`: the node knows `TaskResult.postpones_whole`. */
+  /** True with `steps`. Only clients of 0.2.0 read it. */
   readonly canPostponeWhole: boolean;
-  /**
-   * Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
-   * with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
-   * shares every timer, so leave the field out.
-   */
+  /** True with `steps`. Only clients of 0.2.0 read it. */
   readonly canShareTimers: boolean;
   /**
    * Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
@@ -4308,15 +4214,9 @@ export interface TaskResult {
    * `steps`. ExplainGroup gives the reason.
    */
   readonly effects: Effects | null;
-  /**
-   * POSTPONED: the message's failures stay as they are. Send it only for a task with
-   * `can_keep_failures`.
-   */
+  /** POSTPONED: the message's failures stay as they are. */
   readonly keepsFailures?: boolean;
-  /**
-   * POSTPONED with `steps`: all messages of the task wait, and can come again in one task. Send it
-   * only for a task with `can_postpone_whole`.
-   */
+  /** POSTPONED with `steps`: all messages of the task wait, and can come again in one task. */
   readonly postponesWhole?: boolean;
 }
 

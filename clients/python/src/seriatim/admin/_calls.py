@@ -31,14 +31,13 @@ class Admin:
     ) -> None:
         """Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS:
         IDENTITY_EXISTS. INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000
-        identities). UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier
-        version).
+        identities). UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED.
 
         Args:
             name: 1 to 128 of [A-Za-z0-9._@-].
-            grants: Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature
-                level 9), consume, resolve or admin. TOPIC is a name, or a prefix with `*` at its
-                end. The grant `backup:*` allows only backups.
+            grants: Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read, consume,
+                resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant
+                `backup:*` allows only backups.
             token_hash: SHA-256 of the token, as 64 lower-case hexadecimal digits. The caller
                 draws the token from at least 32 random bytes. Empty: the identity uses a
                 certificate whose common name is `name`.
@@ -118,7 +117,7 @@ class Admin:
                 asks no other node.
             leaders_of: With `nodes_only`: gives the partitions of these topics all the same, and
                 skips unknown names. Nobody asks their leaders, so they are `silent` and their
-                watermarks are 0. A node of a release before feature level 9 refuses this field.
+                watermarks are 0.
         """
         fields: dict[str, object] = {"nodes_only": nodes_only, "leaders_of": leaders_of}
         return self._invoker.call(
@@ -174,9 +173,9 @@ class Admin:
     ) -> types.AlterTopicResponse:
         """Changes settings of a topic, and adds partitions. It answers when new groups go to the
         new partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-        INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY
-        (a node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED:
-        DEADLINE with outcome unknown, the new partitions will come.
+        INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER;
+        NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the
+        new partitions will come.
 
         Args:
             settings: The settings to change. The others stay as they are.
@@ -192,8 +191,7 @@ class Admin:
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
         INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-        From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go
-        with it.
+        The topic's unsent emits are still sent. Unsent emits to it go with it.
 
         Args:
             discard_emits: Also does what DiscardEmits does. The topic may then be deleted
@@ -204,8 +202,8 @@ class Admin:
 
     def discard_emits(self, name: str, *, timeout: Duration = 30) -> None:
         """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED: UNSUPPORTED
-        below feature level 9. UNAVAILABLE: as for DeleteTopic.
+        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for
+        DeleteTopic.
         """
         fields: dict[str, object] = {"name": name_of(name, "name")}
         self._invoker.command("Broker", "DiscardEmits", fields, timeout, repeatable=False)
@@ -255,9 +253,9 @@ class Admin:
         """Moves groups to another partition of their topic, and answers when they are there.
         Producers and consumers go on, and each group keeps its order and its sequences.
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT:
-        INVALID_REQUEST. UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version),
-        NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic
-        run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes on.
+        INVALID_REQUEST. UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown.
+        RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE
+        with outcome unknown; the move goes on.
 
         Args:
             groups: 1 to 1,000 groups.
@@ -314,7 +312,7 @@ class Admin:
         """The pending timers of a topic or of one group, the earliest first. A group that does
         not exist has none. A topic's list may lack the groups that move at this moment.
         NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group
-        moves). UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+        moves).
 
         Args:
             group: Omitted: all groups.
@@ -326,7 +324,7 @@ class Admin:
 
     def get_timer_messages(self, topic: str, group: str, *, timeout: Duration = 30) -> types.GetTimerMessagesResponse:
         """The pending timers of one group with their messages, the earliest first. It wakes no
-        group. It needs feature level 9. Errors as ListTimers.
+        group. Errors as ListTimers.
 
         Args:
             group: It must not be empty.
@@ -352,9 +350,9 @@ class Admin:
 
         Args:
             due: Cancels only the timer that has this due time and this `subscription`, as
-                ListTimers gave them. It needs feature level 9. None: all pending timers of this
-                name, whoever has set them. INVALID_REQUEST if several timers fit: those of
-                deleted subscriptions look like a producer's.
+                ListTimers gave them. None: all pending timers of this name, whoever has set
+                them. INVALID_REQUEST if several timers fit: those of deleted subscriptions look
+                like a producer's.
             subscription: Only with `due`: the subscription whose handler has set the timer;
                 empty for a producer's.
         """
@@ -375,8 +373,7 @@ class Admin:
         continues its sequence. The bytes stay on disk until retention removes them. After an
         error with outcome unknown, the group may be deleted in part: repeat the call. A repeat
         also deletes what was sent meanwhile. NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT:
-        INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9). UNAVAILABLE:
-        NO_LEADER, NOT_LEADER, NOT_READY.
+        INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
 
         Args:
             group: It must not be empty.
@@ -398,8 +395,7 @@ class Admin:
         until retention has removed their entry. Then they begin again at sequence 1 without a
         state. It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or
         has no such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE:
-        NOT_LEADER, NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED:
-        UNSUPPORTED below feature level 9.
+        NOT_LEADER, NOT_READY (a replica that may have the entry is silent).
 
         Args:
             entry: The log index that a finding of the overview names. The call also gives up the
@@ -448,7 +444,7 @@ class Admin:
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no
         group has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
         INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER,
-        NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+        NO_META_LEADER, NOT_COMMITTED.
 
         Args:
             name: The subscription.
@@ -460,7 +456,6 @@ class Admin:
             who: Who asks and why, each up to 256 bytes. The broker stores them with each group's
                 action.
             retrying: Repairs the retrying groups of the cause, in place of the parked ones.
-                Needs feature level 10.
             replacement: Only with REPLACE: the message that all groups get. It has no group, and
                 at most 64 KiB.
         """
@@ -520,7 +515,7 @@ class Admin:
     ) -> types.PreviewRetentionResponse:
         """Counts the messages that retention would remove at once after a change. It changes
         nothing. NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER,
-        NOT_LEADER. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+        NOT_LEADER.
 
         Args:
             retention: The topic's limits after the change, as in TopicInfo. None: no limit.
@@ -562,8 +557,7 @@ class Admin:
           enough.
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST.
         ALREADY_EXISTS: SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256
-        subscriptions). UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level).
-        UNAVAILABLE: NOT_READY.
+        subscriptions). UNAVAILABLE: NOT_READY.
 
         Args:
             named: As in DeclareTopicRequest. It can also have `steps` and the fields of the
@@ -584,8 +578,7 @@ class Admin:
         timeout: Duration = 30,
     ) -> types.AlterSubscriptionResponse:
         """Changes settings of a subscription; consumers go on. INVALID_ARGUMENT:
-        INVALID_SUBSCRIPTION (a setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE:
-        NOT_READY (a node of the cluster does not support this yet).
+        INVALID_SUBSCRIPTION (a setting), INVALID_REQUEST (a name in `changed`).
 
         Args:
             subscription: Topic and name of the subscription, and the new values. 0 means the
@@ -620,8 +613,7 @@ class Admin:
         Args:
             top_groups: How many of the groups that lag most to return, 0 to 1,000.
             quick: Look for these groups among the next 4,096 undelivered messages of each
-                partition, instead of the next 262,144. This is faster with a large backlog. It
-                needs feature level 6.
+                partition, instead of the next 262,144. This is faster with a large backlog.
         """
         fields: dict[str, object] = {
             "topic": name_of(topic, "topic"),
@@ -688,9 +680,9 @@ class Admin:
         self, topic: str, name: str, group: str = OMITTED, *, who: str = "", why: str = "", timeout: Duration = 30
     ) -> types.PauseSubscriptionResponse:
         """Stops delivery of the whole subscription or of one group. Consumers may still settle
-        messages that they hold. From feature level 9 on, it also recalls the messages whose
-        handling has not begun, and waits up to 2.5 seconds until the consumers have confirmed
-        that. A repeated call changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+        messages that they hold. It also recalls the messages whose handling has not begun, and
+        waits up to 2.5 seconds until the consumers have confirmed that. A repeated call changes
+        nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
 
         Args:
             group: One group, up to 256 bytes; omitted: all.
@@ -824,8 +816,7 @@ class Admin:
         timeout: Duration = 30,
     ) -> types.ListWaitingGroupsResponse:
         """Gives one page of the groups that are parked, paused by name, postponed or blocked,
-        sorted by name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level
-        is below 9).
+        sorted by name. Errors as ListParkedGroups.
 
         Args:
             kind: Only groups to which this kind applies, even if another one counts first;
@@ -833,9 +824,8 @@ class Admin:
             prefix: As in ListParkedGroupsRequest.
             limit: As in ListParkedGroupsRequest, but 0 means 1,000.
             with_retrying: Without a `kind`: also list the retrying groups. Set it, unless your
-                caller asks not to. Below feature level 10, some or all of them can be missing.
+                caller asks not to.
             cause: Only parked or retrying groups with this cause, as in ListParkedGroupsRequest.
-                Needs feature level 10.
         """
         fields: dict[str, object] = {
             "topic": name_of(topic, "topic"),
@@ -880,10 +870,10 @@ class Admin:
                 to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
             who: Who asks and why, each up to 256 bytes. The broker stores them with the action.
             any_waiting: The group may also be paused, postponed or blocked. Otherwise it must be
-                parked, and so it must below feature level 9. For the empty group, parked ones
-                with that head come first, so a repeat of the call can hit another partition.
+                parked. For the empty group, parked ones with that head come first, so a repeat
+                of the call can hit another partition.
             with_retrying: The group may also be retrying. All but RETRY then need
-                `head_sequence`. Below feature level 10 it has no effect.
+                `head_sequence`.
             replacement: Only with REPLACE. It has the same group, or no group; the broker then
                 sets it.
         """
@@ -908,7 +898,6 @@ class Admin:
     ) -> types.DiscardSendsResponse:
         """Drops the stuck sends of a blocked group for good, and records that as an action.
         NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
 
         Args:
             name: The subscription.
@@ -974,8 +963,7 @@ class Admin:
         empty. The list has no order and is no snapshot. A group that has a state all the time
         comes exactly once. If groups of the topic move meanwhile, the call fails: the first page
         with STALE_ROUTE, and a later one with READ_RESET. Then drop what you have, and begin
-        again. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
-        cursor or limit.
+        again. Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
 
         Args:
             name: The subscription.
@@ -1010,8 +998,8 @@ class Admin:
         timeout: Duration = 30,
     ) -> None:
         """Corrects the state of a group, and records that as an action. A step that began with
-        the old state has no effect, and runs again. A parked group stays parked. Below feature
-        level 9, the group must be parked. Errors as GetState and ResolveGroup.
+        the old state has no effect, and runs again. A parked group stays parked. Errors as
+        GetState and ResolveGroup.
 
         Args:
             name: The subscription.

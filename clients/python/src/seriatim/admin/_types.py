@@ -188,7 +188,7 @@ class GetCapabilitiesResponse:
     version: str = ""
     """The server's version, for people."""
     feature_level: int = 0
-    """The cluster's feature level, from 1. It rises only when all nodes support the new level."""
+    """The cluster's feature level. It rises only when all nodes support the new level."""
     message_bytes_max: int = 0
     """Maximum bytes of one encoded Message. Default 1,048,576."""
     request_bytes_max: int = 0
@@ -212,7 +212,7 @@ class DescribeClusterResponse:
     """The partitions of all topics, sorted by topic and number."""
     meta_index: int = 0
     """How much of the meta shard's log the answering node has applied. Of two lists of nodes,
-    the one with the higher index is newer. Older nodes give 0.
+    the one with the higher index is newer.
     """
 
 
@@ -229,9 +229,7 @@ class NodeInfo:
     pid: int = 0
     """Process id, as the node registered it at its last start."""
     version: str = ""
-    """Version of the node's program at its last start. Empty if it is unknown, and always if the
-    answering node has a release before 0.2.0.
-    """
+    """Version of the node's program at its last start. Empty if it is unknown."""
     commit: str = ""
     """The commit that this program was built from. Empty if it is unknown."""
 
@@ -271,8 +269,7 @@ class PartitionInfo:
     """Groups that are awake, and whose route points here."""
     silent: bool = False
     """True: no leader answered. The watermarks are then those of the answering node's replica,
-    which can be behind. They are 0 if that node has no replica. Always false if that node has a
-    release before feature level 8.
+    which can be behind. They are 0 if that node has no replica.
     """
     sleeping_groups: int = 0
     """Groups that sleep in this partition; unknown if `silent`. The number may include up to
@@ -401,7 +398,7 @@ class TopicInfo:
     hold_timers: int = 0
     """1: timers do not fire."""
     id_window: timedelta | None = None
-    """The time for which the topic remembers ids and replies. None: below feature level 9."""
+    """The time for which the topic remembers ids and replies."""
     compress: int = 0
     """1: the nodes compress new batches where that saves space."""
 
@@ -441,7 +438,7 @@ class AlterTopicResponse:
 
 @dataclass(frozen=True, kw_only=True)
 class DeleteTopicResponse:
-    """Below feature level 9, a deletion drops unsent emits, and both fields are 0."""
+    """The result of `delete_topic`."""
 
     unsent_emits: int = 0
     """The topic's emits to other topics that were unsent just before the deletion."""
@@ -540,9 +537,7 @@ class Route:
     pinned: bool = False
     """See PinGroup."""
     silent: bool = False
-    """True: no leader answered, so `last_sequence` and `last_access` are unknown. Always false
-    if the answering node has a release before feature level 8.
-    """
+    """True: no leader answered, so `last_sequence` and `last_access` are unknown."""
     asleep: bool = False
     """True: the group sleeps, so its route is not in memory. Its next message wakes it."""
 
@@ -699,8 +694,8 @@ class PendingTimer:
     message_bytes: int = 0
     """The size of its encoded Message."""
     subscription: str = ""
-    """The subscription whose handler has set it. Empty for a producer's timer, and for a timer
-    that was set below feature level 9.
+    """The subscription whose handler has set it. Empty for a producer's timer, and for some
+    timers that earlier releases have stored.
     """
 
 
@@ -818,8 +813,7 @@ class SubscriptionSummary:
     settled_per_second: int = 0
     rates_unknown: bool = False
     """True: the two rates leave out partitions that have not measured them yet. This happens if
-    the previous overview was more than a minute ago, and after a change of leaders. Nodes of a
-    release before feature level 8 report such a rate as 0, and do not set this field.
+    the previous overview was more than a minute ago, and after a change of leaders.
     """
     groups_blocked: int = 0
     """As in PartitionLag."""
@@ -951,7 +945,7 @@ class CreateSubscriptionRequest:
     """Longest back-off, milliseconds, at least `backoff`, up to 86,400,000; None: 30,000 ms."""
     steps: bool = False
     """Handlers keep state, emit messages and set timers in one commit with the acknowledgement,
-    see Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+    see Effects. It implies `retain_unread`, and can't be changed.
     """
     emits_to: Sequence[str] = ()
     """Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and
@@ -963,12 +957,11 @@ class CreateSubscriptionRequest:
     stored at or after the due time, also in a backlog. So the timer's message can come ahead of
     its place, with a higher sequence than the next message has. Its time stamp is its due time.
     Without the setting, that happens only while a group has about 768 fired and pending timers.
-    Needs feature level 9.
     """
     retry_for: timedelta | None = None
     """The policy applies when a message has failed for this long, and no longer after
     `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
-    are spread at random. None: off; `seriatim.FOREVER`: for ever. Needs feature level 10.
+    are spread at random. None: off; `seriatim.FOREVER`: for ever.
     """
 
 
@@ -1155,9 +1148,7 @@ class ExplainGroupResponse:
     parked, paused, postponed or blocked.
     """
     head_replaced: bool = False
-    """An operator has replaced the head, so `head_value` is the value of the replacement. Always
-    false if the answering node or the partition's leader has a release before feature level 8.
-    """
+    """An operator has replaced the head, so `head_value` is the value of the replacement."""
     postponed: bool = False
     """Only for DELAYED: a consumer postponed the group, and `why` is its reason."""
     timers: Sequence[PendingTimer] = ()
@@ -1168,12 +1159,10 @@ class ExplainGroupResponse:
     """Only for a subscription with `steps`."""
     head_sequence: int = 0
     """The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer
-    that has come ahead of it. 0 if the answering node has a release before feature level 9.
+    that has come ahead of it.
     """
     memory: GroupMemory | None = None
-    """Whether the group may leave the memory of `partition`. Not set if that is unknown, because
-    the answering node or the partition's leader has a release before feature level 9.
-    """
+    """Whether the group may leave the memory of `partition`."""
     failing_since: datetime | None = None
     """With `retry_for`: when the head first failed; otherwise None."""
 
@@ -1198,9 +1187,7 @@ class ListParkedGroupsResponse:
 
     groups: Sequence[ParkedGroup] = ()
     filtered: bool = False
-    """The node has applied `cause`, `prefix`, `after` and `limit`. A node of a release before
-    feature level 8 ignores these fields, and leaves this one false.
-    """
+    """Always true. Only clients of 0.2.0 read it."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1387,7 +1374,7 @@ class NodeDetails:
     role: str = ""
     """Its role in the meta shard: "leader", "voter" or "learner"."""
     version: str = ""
-    """Version of its program. Empty below feature level 7."""
+    """Version of its program."""
     feature_level: int = 0
     """The highest level that its program knows."""
     machine: str = ""
@@ -1511,7 +1498,7 @@ class SubscriptionSettings(TypedDict, total=False):
     """Longest back-off, milliseconds, at least `backoff`, up to 86,400,000; None: 30,000 ms."""
     steps: bool
     """Handlers keep state, emit messages and set timers in one commit with the acknowledgement,
-    see Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+    see Effects. It implies `retain_unread`, and can't be changed.
     """
     emits_to: Sequence[str]
     """Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and
@@ -1523,10 +1510,9 @@ class SubscriptionSettings(TypedDict, total=False):
     stored at or after the due time, also in a backlog. So the timer's message can come ahead of
     its place, with a higher sequence than the next message has. Its time stamp is its due time.
     Without the setting, that happens only while a group has about 768 fired and pending timers.
-    Needs feature level 9.
     """
     retry_for: timedelta | None
     """The policy applies when a message has failed for this long, and no longer after
     `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
-    are spread at random. None: off; `seriatim.FOREVER`: for ever. Needs feature level 10.
+    are spread at random. None: off; `seriatim.FOREVER`: for ever.
     """

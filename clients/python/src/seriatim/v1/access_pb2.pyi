@@ -64,9 +64,8 @@ class CreateIdentityRequest(google.protobuf.message.Message):
     """
     @property
     def grants(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
-        """Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
-        resolve or admin. TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*`
-        allows only backups.
+        """Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read, consume, resolve or admin.
+        TOPIC is a name, or a prefix with `*` at its end. The grant `backup:*` allows only backups.
         """
 
     @property

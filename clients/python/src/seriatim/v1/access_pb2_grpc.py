@@ -67,7 +67,7 @@ class AccessServicer(object):
     def CreateIdentity(self, request, context):
         """Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
         INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-        NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+        NO_META_LEADER, NOT_COMMITTED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

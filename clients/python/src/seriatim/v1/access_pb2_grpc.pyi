@@ -37,7 +37,7 @@ class AccessStub:
     ]
     """Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
     INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-    NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+    NO_META_LEADER, NOT_COMMITTED.
     """
 
     ListIdentities: grpc.UnaryUnaryMultiCallable[
@@ -87,7 +87,7 @@ class AccessAsyncStub:
     ]
     """Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
     INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-    NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+    NO_META_LEADER, NOT_COMMITTED.
     """
 
     ListIdentities: grpc.aio.UnaryUnaryMultiCallable[
@@ -139,7 +139,7 @@ class AccessServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.access_pb2.CreateIdentityResponse, collections.abc.Awaitable[seriatim.v1.access_pb2.CreateIdentityResponse]]:
         """Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
         INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-        NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+        NO_META_LEADER, NOT_COMMITTED.
         """
 
     @abc.abstractmethod

@@ -148,7 +148,7 @@ class Backup(object):
 
 class BackupWatchStub(object):
     """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    INVALID_REQUEST beyond 16 expected locations.
     """
 
     def __init__(self, channel):
@@ -171,7 +171,7 @@ class BackupWatchStub(object):
 
 class BackupWatchServicer(object):
     """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    INVALID_REQUEST beyond 16 expected locations.
     """
 
     def ReportBackup(self, request, context):
@@ -211,7 +211,7 @@ def add_BackupWatchServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class BackupWatch(object):
     """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    INVALID_REQUEST beyond 16 expected locations.
     """
 
     @staticmethod

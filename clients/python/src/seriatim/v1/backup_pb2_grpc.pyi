@@ -112,7 +112,7 @@ def add_BackupServicer_to_server(servicer: BackupServicer, server: typing.Union[
 
 class BackupWatchStub:
     """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    INVALID_REQUEST beyond 16 expected locations.
     """
 
     def __init__(self, channel: typing.Union[grpc.Channel, grpc.aio.Channel]) -> None: ...
@@ -132,7 +132,7 @@ class BackupWatchStub:
 
 class BackupWatchAsyncStub:
     """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    INVALID_REQUEST beyond 16 expected locations.
     """
 
     ReportBackup: grpc.aio.UnaryUnaryMultiCallable[
@@ -151,7 +151,7 @@ class BackupWatchAsyncStub:
 
 class BackupWatchServicer(metaclass=abc.ABCMeta):
     """The cluster remembers its backups, so that it can warn when they stop. Both calls refuse with
-    UNSUPPORTED below feature level 10, and with INVALID_REQUEST beyond 16 expected locations.
+    INVALID_REQUEST beyond 16 expected locations.
     """
 
     @abc.abstractmethod

@@ -65,9 +65,8 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_DESCRIBE_CALLER: _RequestType.ValueType  # 36
     REQUEST_TYPE_LIST_AUDIT_EVENTS: _RequestType.ValueType  # 37
     REQUEST_TYPE_RELAY: _RequestType.ValueType  # 38
-    """Consume with `ConsumeOpen.node`. A node lists it from feature level 8 on."""
+    """Consume with `ConsumeOpen.node`."""
     REQUEST_TYPE_WORK: _RequestType.ValueType  # 39
-    """A node lists it from feature level 8 on."""
     REQUEST_TYPE_ORDERED_PRODUCE_STREAM: _RequestType.ValueType  # 40
     REQUEST_TYPE_GET_OVERVIEW: _RequestType.ValueType  # 41
     REQUEST_TYPE_WATCH_OVERVIEW: _RequestType.ValueType  # 42
@@ -77,7 +76,6 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_FIND_OFFSET: _RequestType.ValueType  # 46
     REQUEST_TYPE_PREVIEW_RETENTION: _RequestType.ValueType  # 47
     REQUEST_TYPE_LIST_TIMERS: _RequestType.ValueType  # 48
-    """A node lists these two from feature level 8 on. It then accepts timers and postponing too."""
     REQUEST_TYPE_CANCEL_TIMER: _RequestType.ValueType  # 49
     REQUEST_TYPE_LIST_NODES: _RequestType.ValueType  # 50
     REQUEST_TYPE_ADD_NODE: _RequestType.ValueType  # 51
@@ -86,32 +84,21 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_FINISH_UPGRADE: _RequestType.ValueType  # 54
     REQUEST_TYPE_RECOVER_CLUSTER: _RequestType.ValueType  # 55
     REQUEST_TYPE_GET_STATE: _RequestType.ValueType  # 56
-    """A node lists these two from feature level 8 on. It then accepts subscriptions with steps too."""
     REQUEST_TYPE_SET_STATE: _RequestType.ValueType  # 57
     REQUEST_TYPE_LIST_WAITING_GROUPS: _RequestType.ValueType  # 58
-    """A node lists these two from feature level 9 on."""
     REQUEST_TYPE_DISCARD_SENDS: _RequestType.ValueType  # 59
     REQUEST_TYPE_TAKE_CUT: _RequestType.ValueType  # 60
     REQUEST_TYPE_READ_SHARD_LOG: _RequestType.ValueType  # 61
     REQUEST_TYPE_READ_SHARD_IMAGE: _RequestType.ValueType  # 62
     REQUEST_TYPE_DISCARD_EMITS: _RequestType.ValueType  # 63
-    """It needs feature level 9."""
     REQUEST_TYPE_LIST_STATES: _RequestType.ValueType  # 65
-    """It needs feature level 9."""
     REQUEST_TYPE_DELETE_GROUP: _RequestType.ValueType  # 66
-    """It needs feature level 9."""
     REQUEST_TYPE_DISCARD_DAMAGED_GROUPS: _RequestType.ValueType  # 67
-    """It needs feature level 9."""
     REQUEST_TYPE_CALL: _RequestType.ValueType  # 68
-    """It needs feature level 9."""
     REQUEST_TYPE_AWAIT_REPLIES: _RequestType.ValueType  # 69
-    """It needs feature level 9."""
     REQUEST_TYPE_AWAIT_REPLIES_STREAM: _RequestType.ValueType  # 70
-    """It needs feature level 9."""
     REQUEST_TYPE_LIST_STEPS: _RequestType.ValueType  # 71
-    """It needs feature level 9."""
     REQUEST_TYPE_GET_TIMER_MESSAGES: _RequestType.ValueType  # 72
-    """It needs feature level 9."""
     REQUEST_TYPE_DECLARE_TOPIC: _RequestType.ValueType  # 73
     REQUEST_TYPE_DECLARE_SUBSCRIPTION: _RequestType.ValueType  # 74
 
@@ -159,9 +146,8 @@ REQUEST_TYPE_REVOKE_IDENTITY: RequestType.ValueType  # 35
 REQUEST_TYPE_DESCRIBE_CALLER: RequestType.ValueType  # 36
 REQUEST_TYPE_LIST_AUDIT_EVENTS: RequestType.ValueType  # 37
 REQUEST_TYPE_RELAY: RequestType.ValueType  # 38
-"""Consume with `ConsumeOpen.node`. A node lists it from feature level 8 on."""
+"""Consume with `ConsumeOpen.node`."""
 REQUEST_TYPE_WORK: RequestType.ValueType  # 39
-"""A node lists it from feature level 8 on."""
 REQUEST_TYPE_ORDERED_PRODUCE_STREAM: RequestType.ValueType  # 40
 REQUEST_TYPE_GET_OVERVIEW: RequestType.ValueType  # 41
 REQUEST_TYPE_WATCH_OVERVIEW: RequestType.ValueType  # 42
@@ -171,7 +157,6 @@ REQUEST_TYPE_LIST_REPAIRS: RequestType.ValueType  # 45
 REQUEST_TYPE_FIND_OFFSET: RequestType.ValueType  # 46
 REQUEST_TYPE_PREVIEW_RETENTION: RequestType.ValueType  # 47
 REQUEST_TYPE_LIST_TIMERS: RequestType.ValueType  # 48
-"""A node lists these two from feature level 8 on. It then accepts timers and postponing too."""
 REQUEST_TYPE_CANCEL_TIMER: RequestType.ValueType  # 49
 REQUEST_TYPE_LIST_NODES: RequestType.ValueType  # 50
 REQUEST_TYPE_ADD_NODE: RequestType.ValueType  # 51
@@ -180,32 +165,21 @@ REQUEST_TYPE_REMOVE_NODE: RequestType.ValueType  # 53
 REQUEST_TYPE_FINISH_UPGRADE: RequestType.ValueType  # 54
 REQUEST_TYPE_RECOVER_CLUSTER: RequestType.ValueType  # 55
 REQUEST_TYPE_GET_STATE: RequestType.ValueType  # 56
-"""A node lists these two from feature level 8 on. It then accepts subscriptions with steps too."""
 REQUEST_TYPE_SET_STATE: RequestType.ValueType  # 57
 REQUEST_TYPE_LIST_WAITING_GROUPS: RequestType.ValueType  # 58
-"""A node lists these two from feature level 9 on."""
 REQUEST_TYPE_DISCARD_SENDS: RequestType.ValueType  # 59
 REQUEST_TYPE_TAKE_CUT: RequestType.ValueType  # 60
 REQUEST_TYPE_READ_SHARD_LOG: RequestType.ValueType  # 61
 REQUEST_TYPE_READ_SHARD_IMAGE: RequestType.ValueType  # 62
 REQUEST_TYPE_DISCARD_EMITS: RequestType.ValueType  # 63
-"""It needs feature level 9."""
 REQUEST_TYPE_LIST_STATES: RequestType.ValueType  # 65
-"""It needs feature level 9."""
 REQUEST_TYPE_DELETE_GROUP: RequestType.ValueType  # 66
-"""It needs feature level 9."""
 REQUEST_TYPE_DISCARD_DAMAGED_GROUPS: RequestType.ValueType  # 67
-"""It needs feature level 9."""
 REQUEST_TYPE_CALL: RequestType.ValueType  # 68
-"""It needs feature level 9."""
 REQUEST_TYPE_AWAIT_REPLIES: RequestType.ValueType  # 69
-"""It needs feature level 9."""
 REQUEST_TYPE_AWAIT_REPLIES_STREAM: RequestType.ValueType  # 70
-"""It needs feature level 9."""
 REQUEST_TYPE_LIST_STEPS: RequestType.ValueType  # 71
-"""It needs feature level 9."""
 REQUEST_TYPE_GET_TIMER_MESSAGES: RequestType.ValueType  # 72
-"""It needs feature level 9."""
 REQUEST_TYPE_DECLARE_TOPIC: RequestType.ValueType  # 73
 REQUEST_TYPE_DECLARE_SUBSCRIPTION: RequestType.ValueType  # 74
 global___RequestType = RequestType
@@ -257,7 +231,7 @@ class _CancelResult:
 class _CancelResultEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_CancelResult.ValueType], builtins.type):
     DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
     CANCEL_RESULT_UNKNOWN: _CancelResult.ValueType  # 0
-    """The change is no such cancel, this request has not stored it, or the feature level is below 9."""
+    """The change is no such cancel, or this request has not stored it."""
     CANCEL_RESULT_CANCELLED: _CancelResult.ValueType  # 1
     """It has removed a pending timer."""
     CANCEL_RESULT_NOT_PENDING: _CancelResult.ValueType  # 2
@@ -267,7 +241,7 @@ class CancelResult(_CancelResult, metaclass=_CancelResultEnumTypeWrapper):
     """What a cancel with `timers_only` has found."""
 
 CANCEL_RESULT_UNKNOWN: CancelResult.ValueType  # 0
-"""The change is no such cancel, this request has not stored it, or the feature level is below 9."""
+"""The change is no such cancel, or this request has not stored it."""
 CANCEL_RESULT_CANCELLED: CancelResult.ValueType  # 1
 """It has removed a pending timer."""
 CANCEL_RESULT_NOT_PENDING: CancelResult.ValueType  # 2
@@ -287,9 +261,7 @@ class _FetchFromEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     FETCH_FROM_LATEST: _FetchFrom.ValueType  # 2
     """After the last record that is readable when the call begins."""
     FETCH_FROM_TIME: _FetchFrom.ValueType  # 3
-    """At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
-    Earlier releases refuse this value and the next two with INVALID_REQUEST.
-    """
+    """At the first stored record whose time stamp is at least `time_ms`; without one, at the end."""
     FETCH_FROM_AFTER_SEQUENCE: _FetchFrom.ValueType  # 4
     """Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
     group has ended and begun again since that epoch, at its first message. Without an epoch, a
@@ -308,9 +280,7 @@ FETCH_FROM_EARLIEST: FetchFrom.ValueType  # 1
 FETCH_FROM_LATEST: FetchFrom.ValueType  # 2
 """After the last record that is readable when the call begins."""
 FETCH_FROM_TIME: FetchFrom.ValueType  # 3
-"""At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
-Earlier releases refuse this value and the next two with INVALID_REQUEST.
-"""
+"""At the first stored record whose time stamp is at least `time_ms`; without one, at the end."""
 FETCH_FROM_AFTER_SEQUENCE: FetchFrom.ValueType  # 4
 """Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
 group has ended and begun again since that epoch, at its first message. Without an epoch, a
@@ -345,7 +315,7 @@ class GetCapabilitiesResponse(google.protobuf.message.Message):
     version: builtins.str
     """The server's version, for people."""
     feature_level: builtins.int
-    """The cluster's feature level, from 1. It rises only when all nodes support the new level."""
+    """The cluster's feature level. It rises only when all nodes support the new level."""
     message_bytes_max: builtins.int
     """Maximum bytes of one encoded Message. Default 1,048,576."""
     request_bytes_max: builtins.int
@@ -384,8 +354,7 @@ class DescribeClusterRequest(google.protobuf.message.Message):
     @property
     def leaders_of(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """With `nodes_only`: gives the partitions of these topics all the same, and skips unknown names.
-        Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a release
-        before feature level 9 refuses this field.
+        Nobody asks their leaders, so they are `silent` and their watermarks are 0.
         """
 
     def __init__(
@@ -411,7 +380,7 @@ class DescribeClusterResponse(google.protobuf.message.Message):
     """Given when the cluster was formed; never changes."""
     meta_index: builtins.int
     """How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
-    with the higher index is newer. Older nodes give 0.
+    with the higher index is newer.
     """
     @property
     def nodes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___NodeInfo]:
@@ -456,9 +425,7 @@ class NodeInfo(google.protobuf.message.Message):
     pid: builtins.int
     """Process id, as the node registered it at its last start."""
     version: builtins.str
-    """Version of the node's program at its last start. Empty if it is unknown, and always if the
-    answering node has a release before 0.2.0.
-    """
+    """Version of the node's program at its last start. Empty if it is unknown."""
     commit: builtins.str
     """The commit that this program was built from. Empty if it is unknown."""
     def __init__(
@@ -525,8 +492,7 @@ class PartitionInfo(google.protobuf.message.Message):
     """Groups that are awake, and whose route points here."""
     silent: builtins.bool
     """True: no leader answered. The watermarks are then those of the answering node's replica, which
-    can be behind. They are 0 if that node has no replica. Always false if that node has a release
-    before feature level 8.
+    can be behind. They are 0 if that node has no replica.
     """
     sleeping_groups: builtins.int
     """Groups that sleep in this partition; unknown if `silent`. The number may include up to 1,024
@@ -828,7 +794,7 @@ class TopicInfo(google.protobuf.message.Message):
     hold_timers: builtins.int
     """1: timers do not fire."""
     id_window_ms: builtins.int
-    """Milliseconds for which the topic remembers ids and replies. 0: below feature level 9."""
+    """Milliseconds for which the topic remembers ids and replies."""
     compress: builtins.int
     """1: the nodes compress new batches where that saves space."""
     def __init__(
@@ -1001,8 +967,6 @@ global___DeleteTopicRequest = DeleteTopicRequest
 
 @typing.final
 class DeleteTopicResponse(google.protobuf.message.Message):
-    """Below feature level 9, a deletion drops unsent emits, and both fields are 0."""
-
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
     UNSENT_EMITS_FIELD_NUMBER: builtins.int
@@ -1114,7 +1078,7 @@ class InitProducerResponse(google.protobuf.message.Message):
     epoch: builtins.int
     """Always 1."""
     feature_level: builtins.int
-    """The cluster's feature level. 0: the node has a release before feature level 9."""
+    """The cluster's feature level."""
     def __init__(
         self,
         *,
@@ -1292,19 +1256,17 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     wait_ms: builtins.int
     """The node may hold a large request back for this many milliseconds, to give way to a quiet
     topic. With 0 the request starts at once, and so do the producer's earlier ones to this topic.
-    Send it only if the producer's `feature_level` is at least 10.
     """
     stop_waiting: builtins.bool
     """Withdraws the `wait_ms` of the producer's requests to this topic, on all nodes, and also of
     those that are still on their way. Such a request has a `producer_id` and its epoch, and no
-    messages. Its response is empty. Send it only if the producer's `feature_level` is at least 10.
+    messages. Its response is empty.
     """
     guard_producer_id: builtins.int
     """The id of a named producer, which need not be the sender; 0: none. A run gets PRODUCER_FENCED
     if its partition has fenced `guard_epoch`, or if the node knows a higher epoch. The node always
     knows an epoch that is older than the partition. An id that belongs to no name gets that error
-    too. An earlier attempt of a refused run may be stored. Send this field only if the producer's
-    `feature_level` is at least 10.
+    too. An earlier attempt of a refused run may be stored.
     """
     guard_epoch: builtins.int
     """The epoch that OpenWriter gave with `guard_producer_id`."""
@@ -1334,8 +1296,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     @property
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.TimerChange]:
         """Up to `request_messages_max` changes. A group's changes apply in this order, in one commit with
-        all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
-        request is refused with UNSUPPORTED.
+        all its messages in this request. A retry repeats them unchanged.
         """
 
     @property
@@ -1344,8 +1305,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         of one group for the topic's `id_window_ms`, and for as long as a step for it is outstanding. A
         repeat from any process gets MESSAGE_STATUS_REPEAT and the first receipt. Other values under
         that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
-        `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
-        request is refused with UNSUPPORTED.
+        `producer_id`: give `run_lengths` without `run_sequences` then.
 
         To compare two runs, the broker looks at the values of the messages, and at the names, values
         and `cancel` of the timer changes. It ignores keys, headers, time stamps and due times, and
@@ -1357,15 +1317,14 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         """Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
         since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
         age. If the group may have stored the run and ended since, the node stores nothing, and refuses
-        the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
+        the run with WRITER_UNKNOWN.
         """
 
     @property
     def run_parts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Left out, or one value per run: the number of its parts, up to 1,024; 0: it has none. A part is
         one send, so sends with ids can share a run. A run with parts needs a `producer_id`, and has no
-        value in `run_ids` and no timer changes. Send it only if the producer's `feature_level` is at
-        least 10.
+        value in `run_ids` and no timer changes.
 
         The broker stores all parts of a run or none. It stores none if a part gets
         MESSAGE_STATUS_REPEAT, ID_REUSED or TOO_MANY_IDS. The response then names every such part, and
@@ -1594,8 +1553,8 @@ class CancelTimerRequest(google.protobuf.message.Message):
     name: builtins.str
     due_ms: builtins.int
     """Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
-    It needs feature level 9. 0: all pending timers of this name, whoever has set them.
-    INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
+    0: all pending timers of this name, whoever has set them. INVALID_REQUEST if several timers
+    fit: those of deleted subscriptions look like a producer's.
     """
     subscription: builtins.str
     """Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's."""
@@ -1681,7 +1640,7 @@ class OrderedProduceResponse(google.protobuf.message.Message):
     @property
     def route_epochs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """One for each message: the route epoch that its sequence belongs to; 0 where not stored, or not
-        known. Empty below feature level 9.
+        known.
         """
 
     def __init__(
@@ -1784,7 +1743,7 @@ class CallError(google.protobuf.message.Message):
     """With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`."""
     retry_after_ms: builtins.int
     retryable: builtins.bool
-    """`seriatim-retry`. Nodes of earlier releases leave it false."""
+    """`seriatim-retry`."""
     @property
     def refused_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """`seriatim-run`, if the refusal has it: one value."""
@@ -1815,7 +1774,7 @@ global___CallError = CallError
 class FirstReceipt(google.protobuf.message.Message):
     """Comes with ID_REUSED, and says where the last message of the first send with that id is stored.
     AwaitReplies takes it together with the group. It is missing if that send had only timers, or if
-    a node of an earlier release has refused the run, or if a status refuses more than 64 runs.
+    a status refuses more than 64 runs.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -1900,7 +1859,7 @@ class PartitionError(google.protobuf.message.Message):
     current_sequence: builtins.int
     """With SEQUENCE_CONFLICT: the group's last sequence. Else 0."""
     retryable: builtins.bool
-    """As the trailer `seriatim-retry`. Nodes of earlier releases leave it false."""
+    """As the trailer `seriatim-retry`."""
     @property
     def message_indexes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Indexes of the request's messages that have this error, from 0, ascending."""
@@ -2028,14 +1987,13 @@ class FetchRequest(google.protobuf.message.Message):
     after_sequence: builtins.int
     """For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
     count removed messages where a broken one stopped. Send the sequence of your last message, or a
-    later `passed_sequence` that is not 0. After INVALID_REQUEST, repeat the request without it.
+    later `passed_sequence` that is not 0.
     """
     last_messages: builtins.int
     """Only with FETCH_FROM_LAST_MESSAGES."""
     notices: builtins.bool
     """Report positions, and a reset if the reader's position does not continue the stored history.
     Each response then has either messages or a `position`, and the first one has a `position`.
-    Earlier releases refuse this field with INVALID_REQUEST.
     """
     position: builtins.str
     """Only with `notices`: continue after this position, whatever `from` says. A stream with
@@ -2265,9 +2223,7 @@ class Route(google.protobuf.message.Message):
     pinned: builtins.bool
     """See PinGroup."""
     silent: builtins.bool
-    """True: no leader answered, so `last_sequence` and `last_access_ms` are unknown. Always false if
-    the answering node has a release before feature level 8.
-    """
+    """True: no leader answered, so `last_sequence` and `last_access_ms` are unknown."""
     asleep: builtins.bool
     """True: the group sleeps, so its route is not in memory. Its next message wakes it."""
     def __init__(

@@ -21,7 +21,7 @@ class BrokerStub(object):
     - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
     `partition:offset:sequence:route_epoch`.
 
-    Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+    errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -187,7 +187,7 @@ class BrokerServicer(object):
     - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
     `partition:offset:sequence:route_epoch`.
 
-    Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+    errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -257,9 +257,9 @@ class BrokerServicer(object):
     def AlterTopic(self, request, context):
         """Changes settings of a topic, and adds partitions. It answers when new groups go to the new
         partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-        INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-        node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-        with outcome unknown, the new partitions will come.
+        INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+        with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+        come.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -269,8 +269,7 @@ class BrokerServicer(object):
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
         INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-        From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-        it.
+        The topic's unsent emits are still sent. Unsent emits to it go with it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -278,8 +277,7 @@ class BrokerServicer(object):
 
     def DiscardEmits(self, request, context):
         """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
-        UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -373,9 +371,9 @@ class BrokerServicer(object):
         """Moves groups to another partition of their topic, and answers when they are there. Producers
         and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
         UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-        UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-        outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-        DEADLINE with outcome unknown; the move goes on.
+        UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+        (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+        on.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -412,7 +410,6 @@ class BrokerServicer(object):
         """The pending timers of a topic or of one group, the earliest first. A group that does not exist
         has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -420,7 +417,7 @@ class BrokerServicer(object):
 
     def GetTimerMessages(self, request, context):
         """The pending timers of one group with their messages, the earliest first. It wakes no group.
-        It needs feature level 9. Errors as ListTimers.
+        Errors as ListTimers.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -440,8 +437,8 @@ class BrokerServicer(object):
         all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
         bytes stay on disk until retention removes them. After an error with outcome unknown, the group
         may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-        NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-        feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+        NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+        NOT_READY.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -453,8 +450,7 @@ class BrokerServicer(object):
         retention has removed their entry. Then they begin again at sequence 1 without a state.
         It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
         such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
-        NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
-        feature level 9.
+        NOT_READY (a replica that may have the entry is silent).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -616,7 +612,7 @@ class Broker(object):
     - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
     `partition:offset:sequence:route_epoch`.
 
-    Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+    errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),

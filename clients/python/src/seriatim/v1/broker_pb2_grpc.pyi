@@ -33,7 +33,7 @@ class BrokerStub:
     - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
       `partition:offset:sequence:route_epoch`.
 
-    Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+    errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -105,9 +105,9 @@ class BrokerStub:
     ]
     """Changes settings of a topic, and adds partitions. It answers when new groups go to the new
     partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-    INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-    node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-    with outcome unknown, the new partitions will come.
+    INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+    with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+    come.
     """
 
     DeleteTopic: grpc.UnaryUnaryMultiCallable[
@@ -117,8 +117,7 @@ class BrokerStub:
     """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
     INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-    From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-    it.
+    The topic's unsent emits are still sent. Unsent emits to it go with it.
     """
 
     DiscardEmits: grpc.UnaryUnaryMultiCallable[
@@ -126,8 +125,7 @@ class BrokerStub:
         seriatim.v1.broker_pb2.DiscardEmitsResponse,
     ]
     """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-    that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
-    UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+    that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
     """
 
     InitProducer: grpc.UnaryUnaryMultiCallable[
@@ -221,9 +219,9 @@ class BrokerStub:
     """Moves groups to another partition of their topic, and answers when they are there. Producers
     and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
     UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-    UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-    outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-    DEADLINE with outcome unknown; the move goes on.
+    UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+    (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+    on.
     """
 
     PinGroup: grpc.UnaryUnaryMultiCallable[
@@ -260,7 +258,6 @@ class BrokerStub:
     """The pending timers of a topic or of one group, the earliest first. A group that does not exist
     has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
     """
 
     GetTimerMessages: grpc.UnaryUnaryMultiCallable[
@@ -268,7 +265,7 @@ class BrokerStub:
         seriatim.v1.broker_pb2.GetTimerMessagesResponse,
     ]
     """The pending timers of one group with their messages, the earliest first. It wakes no group.
-    It needs feature level 9. Errors as ListTimers.
+    Errors as ListTimers.
     """
 
     CancelTimer: grpc.UnaryUnaryMultiCallable[
@@ -288,8 +285,8 @@ class BrokerStub:
     all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
     bytes stay on disk until retention removes them. After an error with outcome unknown, the group
     may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-    NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-    feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+    NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+    NOT_READY.
     """
 
     DiscardDamagedGroups: grpc.UnaryUnaryMultiCallable[
@@ -301,8 +298,7 @@ class BrokerStub:
     retention has removed their entry. Then they begin again at sequence 1 without a state.
     It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
     such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
-    NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
-    feature level 9.
+    NOT_READY (a replica that may have the entry is silent).
     """
 
 class BrokerAsyncStub:
@@ -321,7 +317,7 @@ class BrokerAsyncStub:
     - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
       `partition:offset:sequence:route_epoch`.
 
-    Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+    errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -392,9 +388,9 @@ class BrokerAsyncStub:
     ]
     """Changes settings of a topic, and adds partitions. It answers when new groups go to the new
     partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-    INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-    node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-    with outcome unknown, the new partitions will come.
+    INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+    with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+    come.
     """
 
     DeleteTopic: grpc.aio.UnaryUnaryMultiCallable[
@@ -404,8 +400,7 @@ class BrokerAsyncStub:
     """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
     INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-    From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-    it.
+    The topic's unsent emits are still sent. Unsent emits to it go with it.
     """
 
     DiscardEmits: grpc.aio.UnaryUnaryMultiCallable[
@@ -413,8 +408,7 @@ class BrokerAsyncStub:
         seriatim.v1.broker_pb2.DiscardEmitsResponse,
     ]
     """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-    that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
-    UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+    that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
     """
 
     InitProducer: grpc.aio.UnaryUnaryMultiCallable[
@@ -508,9 +502,9 @@ class BrokerAsyncStub:
     """Moves groups to another partition of their topic, and answers when they are there. Producers
     and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
     UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-    UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-    outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-    DEADLINE with outcome unknown; the move goes on.
+    UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+    (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+    on.
     """
 
     PinGroup: grpc.aio.UnaryUnaryMultiCallable[
@@ -547,7 +541,6 @@ class BrokerAsyncStub:
     """The pending timers of a topic or of one group, the earliest first. A group that does not exist
     has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
     """
 
     GetTimerMessages: grpc.aio.UnaryUnaryMultiCallable[
@@ -555,7 +548,7 @@ class BrokerAsyncStub:
         seriatim.v1.broker_pb2.GetTimerMessagesResponse,
     ]
     """The pending timers of one group with their messages, the earliest first. It wakes no group.
-    It needs feature level 9. Errors as ListTimers.
+    Errors as ListTimers.
     """
 
     CancelTimer: grpc.aio.UnaryUnaryMultiCallable[
@@ -575,8 +568,8 @@ class BrokerAsyncStub:
     all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
     bytes stay on disk until retention removes them. After an error with outcome unknown, the group
     may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-    NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-    feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+    NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+    NOT_READY.
     """
 
     DiscardDamagedGroups: grpc.aio.UnaryUnaryMultiCallable[
@@ -588,8 +581,7 @@ class BrokerAsyncStub:
     retention has removed their entry. Then they begin again at sequence 1 without a state.
     It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
     such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
-    NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
-    feature level 9.
+    NOT_READY (a replica that may have the entry is silent).
     """
 
 class BrokerServicer(metaclass=abc.ABCMeta):
@@ -608,7 +600,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
     - `seriatim-first-receipt`: with ID_REUSED, the FirstReceipt of that run or of the only one, as
       `partition:offset:sequence:route_epoch`.
 
-    Nodes of earlier releases send none of the last three. errors.proto lists the codes.
+    errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -693,9 +685,9 @@ class BrokerServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.broker_pb2.AlterTopicResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.AlterTopicResponse]]:
         """Changes settings of a topic, and adds partitions. It answers when new groups go to the new
         partitions. Repeat the call after outcome unknown. INVALID_ARGUMENT: INVALID_REQUEST,
-        INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER, NOT_READY (a
-        node has an earlier version); NOT_COMMITTED with outcome unknown. DEADLINE_EXCEEDED: DEADLINE
-        with outcome unknown, the new partitions will come.
+        INVALID_PARTITION_COUNT. NOT_FOUND: UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED
+        with outcome unknown. DEADLINE_EXCEEDED: DEADLINE with outcome unknown, the new partitions will
+        come.
         """
 
     @abc.abstractmethod
@@ -707,8 +699,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
         INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
-        From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-        it.
+        The topic's unsent emits are still sent. Unsent emits to it go with it.
         """
 
     @abc.abstractmethod
@@ -718,8 +709,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.broker_pb2.DiscardEmitsResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.DiscardEmitsResponse]]:
         """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
-        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
-        UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
         """
 
     @abc.abstractmethod
@@ -831,9 +821,9 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """Moves groups to another partition of their topic, and answers when they are there. Producers
         and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
         UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-        UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-        outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-        DEADLINE with outcome unknown; the move goes on.
+        UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+        (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+        on.
         """
 
     @abc.abstractmethod
@@ -878,7 +868,6 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """The pending timers of a topic or of one group, the earliest first. A group that does not exist
         has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
         """
 
     @abc.abstractmethod
@@ -888,7 +877,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.broker_pb2.GetTimerMessagesResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.GetTimerMessagesResponse]]:
         """The pending timers of one group with their messages, the earliest first. It wakes no group.
-        It needs feature level 9. Errors as ListTimers.
+        Errors as ListTimers.
         """
 
     @abc.abstractmethod
@@ -912,8 +901,8 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
         bytes stay on disk until retention removes them. After an error with outcome unknown, the group
         may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-        NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-        feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+        NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+        NOT_READY.
         """
 
     @abc.abstractmethod
@@ -927,8 +916,7 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         retention has removed their entry. Then they begin again at sequence 1 without a state.
         It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
         such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
-        NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
-        feature level 9.
+        NOT_READY (a replica that may have the entry is silent).
         """
 
 def add_BrokerServicer_to_server(servicer: BrokerServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -293,8 +293,7 @@ class SubscriptionSummary(google.protobuf.message.Message):
     settled_per_second: builtins.int
     rates_unknown: builtins.bool
     """True: the two rates leave out partitions that have not measured them yet. This happens if the
-    previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
-    before feature level 8 report such a rate as 0, and do not set this field.
+    previous overview was more than a minute ago, and after a change of leaders.
     """
     groups_blocked: builtins.int
     """As in PartitionLag."""
@@ -482,7 +481,7 @@ class StartRepairRequest(google.protobuf.message.Message):
     """Who asks and why, each up to 256 bytes. The broker stores them with each group's action."""
     why: builtins.str
     retrying: builtins.bool
-    """Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10."""
+    """Repairs the retrying groups of the cause, in place of the parked ones."""
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
         """Only with REPLACE: the message that all groups get. It has no group, and at most 64 KiB."""

@@ -105,7 +105,7 @@ class DeskServicer(object):
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
         has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
         INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-        NOT_COMMITTED, NOT_READY (a node has an earlier version).
+        NOT_COMMITTED.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -137,7 +137,6 @@ class DeskServicer(object):
     def PreviewRetention(self, request, context):
         """Counts the messages that retention would remove at once after a change. It changes nothing.
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -146,7 +145,7 @@ class DeskServicer(object):
     def ListSteps(self, request, context):
         """Searches the log for what steps and operators did with some messages of a group. Call it with
         each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-        It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+        Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

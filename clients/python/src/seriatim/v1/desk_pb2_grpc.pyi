@@ -58,7 +58,7 @@ class DeskStub:
     NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
     has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
     INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-    NOT_COMMITTED, NOT_READY (a node has an earlier version).
+    NOT_COMMITTED.
     """
 
     ControlRepair: grpc.UnaryUnaryMultiCallable[
@@ -89,7 +89,6 @@ class DeskStub:
     ]
     """Counts the messages that retention would remove at once after a change. It changes nothing.
     NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
     """
 
     ListSteps: grpc.UnaryUnaryMultiCallable[
@@ -98,7 +97,7 @@ class DeskStub:
     ]
     """Searches the log for what steps and operators did with some messages of a group. Call it with
     each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-    It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+    Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
     """
 
 class DeskAsyncStub:
@@ -141,7 +140,7 @@ class DeskAsyncStub:
     NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
     has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
     INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-    NOT_COMMITTED, NOT_READY (a node has an earlier version).
+    NOT_COMMITTED.
     """
 
     ControlRepair: grpc.aio.UnaryUnaryMultiCallable[
@@ -172,7 +171,6 @@ class DeskAsyncStub:
     ]
     """Counts the messages that retention would remove at once after a change. It changes nothing.
     NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
     """
 
     ListSteps: grpc.aio.UnaryUnaryMultiCallable[
@@ -181,7 +179,7 @@ class DeskAsyncStub:
     ]
     """Searches the log for what steps and operators did with some messages of a group. Call it with
     each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-    It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+    Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
     """
 
 class DeskServicer(metaclass=abc.ABCMeta):
@@ -232,7 +230,7 @@ class DeskServicer(metaclass=abc.ABCMeta):
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
         has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
         INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-        NOT_COMMITTED, NOT_READY (a node has an earlier version).
+        NOT_COMMITTED.
         """
 
     @abc.abstractmethod
@@ -271,7 +269,6 @@ class DeskServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.desk_pb2.PreviewRetentionResponse, collections.abc.Awaitable[seriatim.v1.desk_pb2.PreviewRetentionResponse]]:
         """Counts the messages that retention would remove at once after a change. It changes nothing.
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
         """
 
     @abc.abstractmethod
@@ -282,7 +279,7 @@ class DeskServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.desk_pb2.ListStepsResponse, collections.abc.Awaitable[seriatim.v1.desk_pb2.ListStepsResponse]]:
         """Searches the log for what steps and operators did with some messages of a group. Call it with
         each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
-        It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+        Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
         """
 
 def add_DeskServicer_to_server(servicer: DeskServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -105,8 +105,8 @@ class PendingTimer(google.protobuf.message.Message):
     message_bytes: builtins.int
     """The size of its encoded Message."""
     subscription: builtins.str
-    """The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
-    was set below feature level 9.
+    """The subscription whose handler has set it. Empty for a producer's timer, and for some timers
+    that earlier releases have stored.
     """
     def __init__(
         self,
@@ -167,8 +167,8 @@ class TimerChange(google.protobuf.message.Message):
     """
     shared: builtins.bool
     """For a timer that a step sets: the other subscriptions with steps also get its message, and
-    their changes of this name remove it while it is pending. Send it only if the delivery or the
-    task has `can_share_timers`. A cancel ignores it, and a producer must leave it out.
+    their changes of this name remove it while it is pending. A cancel ignores it, and a producer
+    must leave it out.
     """
     @property
     def message(self) -> global___Message:
@@ -221,15 +221,12 @@ class Effects(google.protobuf.message.Message):
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerChange]:
         """Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
         has its own names, but a change also removes a producer's or a `shared` timer of that name. A
-        message has up to 2 KiB. The timers count for the limits of their group; below feature level 9,
-        for 32.
+        message has up to 2 KiB. The timers count for the limits of their group.
         """
 
     @property
     def replies(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Reply]:
-        """The answers for callers, at most one for each message of the step. They count for the 2 MiB.
-        Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
-        """
+        """The answers for callers, at most one for each message of the step. They count for the 2 MiB."""
 
     def __init__(
         self,

@@ -82,7 +82,7 @@ class NodeDetails(google.protobuf.message.Message):
     role: builtins.str
     """Its role in the meta shard: "leader", "voter" or "learner"."""
     version: builtins.str
-    """Version of its program. Empty below feature level 7."""
+    """Version of its program."""
     feature_level: builtins.int
     """The highest level that its program knows."""
     machine: builtins.str

@@ -49,23 +49,17 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     """
     SETTLEMENT_KIND_POSTPONE: _SettlementKind.ValueType  # 6
     """As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect.
-    With `steps`, the next `task_messages` messages then come one by one. Send it only after an
-    ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
-    UNSUPPORTED, and the lease continues.
+    With `steps`, the next `task_messages` messages then come one by one.
     """
     SETTLEMENT_KIND_PARK: _SettlementKind.ValueType  # 7
     """The head is not to blame, but the group can't go on, for example because its state can't be
-    decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-    only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
-    the valid message into a dead letter.
+    decoded. The group is parked whatever the poison policy is, and no failure is counted.
     """
     SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: _SettlementKind.ValueType  # 8
-    """As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
-    with `keeps_failures`; otherwise send POSTPONE.
-    """
+    """As POSTPONE, but the head's failures stay as they are."""
     SETTLEMENT_KIND_POSTPONE_WHOLE: _SettlementKind.ValueType  # 9
     """As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
-    one by one. Send it only after an ATTACHED event with `postpones_whole`.
+    one by one.
     """
     SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES: _SettlementKind.ValueType  # 10
     """As POSTPONE_WHOLE, but the head's failures stay as they are."""
@@ -94,23 +88,17 @@ consumers get the unsettled messages at once.
 """
 SETTLEMENT_KIND_POSTPONE: SettlementKind.ValueType  # 6
 """As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect.
-With `steps`, the next `task_messages` messages then come one by one. Send it only after an
-ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
-UNSUPPORTED, and the lease continues.
+With `steps`, the next `task_messages` messages then come one by one.
 """
 SETTLEMENT_KIND_PARK: SettlementKind.ValueType  # 7
 """The head is not to blame, but the group can't go on, for example because its state can't be
-decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-only after an ATTACHED event with `parks`; otherwise send POSTPONE, because REJECT can turn
-the valid message into a dead letter.
+decoded. The group is parked whatever the poison policy is, and no failure is counted.
 """
 SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: SettlementKind.ValueType  # 8
-"""As POSTPONE, but the head's failures stay as they are. Send it only after an ATTACHED event
-with `keeps_failures`; otherwise send POSTPONE.
-"""
+"""As POSTPONE, but the head's failures stay as they are."""
 SETTLEMENT_KIND_POSTPONE_WHOLE: SettlementKind.ValueType  # 9
 """As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
-one by one. Send it only after an ATTACHED event with `postpones_whole`.
+one by one.
 """
 SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES: SettlementKind.ValueType  # 10
 """As POSTPONE_WHOLE, but the head's failures stay as they are."""
@@ -123,7 +111,7 @@ class _TimerKeeping:
 class _TimerKeepingEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_TimerKeeping.ValueType], builtins.type):
     DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
     TIMER_KEEPING_CONSUMER: _TimerKeeping.ValueType  # 0
-    """Below feature level 9: the consumer lists its timers, see StoredState."""
+    """The default value. No response with runs of a stream with `steps` has it."""
     TIMER_KEEPING_BROKER: _TimerKeeping.ValueType  # 1
     """The broker delivers no stale timer. The message of a handler's timer has a lease of its own."""
     TIMER_KEEPING_IN_ORDER: _TimerKeeping.ValueType  # 2
@@ -134,7 +122,7 @@ class _TimerKeepingEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._E
 class TimerKeeping(_TimerKeeping, metaclass=_TimerKeepingEnumTypeWrapper): ...
 
 TIMER_KEEPING_CONSUMER: TimerKeeping.ValueType  # 0
-"""Below feature level 9: the consumer lists its timers, see StoredState."""
+"""The default value. No response with runs of a stream with `steps` has it."""
 TIMER_KEEPING_BROKER: TimerKeeping.ValueType  # 1
 """The broker delivers no stale timer. The message of a handler's timer has a lease of its own."""
 TIMER_KEEPING_IN_ORDER: TimerKeeping.ValueType  # 2
@@ -443,8 +431,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     may be on their way.
     """
     group_messages: builtins.int
-    """The fields from here on keep busy groups from delaying others. Send them only after an ATTACHED
-    event with `takes_turns`. Each request states them anew.
+    """The fields from here on keep busy groups from delaying others. Each request states them anew.
 
     Maximum number of unsettled messages of a group that no row has set a limit for. 0: none, and
     the limits of rows do not count either.
@@ -460,12 +447,11 @@ class ConsumeRequest(google.protobuf.message.Message):
     task_messages: builtins.int
     """The consumer handles up to this many messages of a group together, at most 1,024. The node
     rounds what a group gets up to a multiple of it, even if the credit of messages becomes
-    negative. From a suspect on, this many messages of its group come one by one. Send it only
-    after an ATTACHED event with `fills_tasks`. 0: 1.
+    negative. From a suspect on, this many messages of its group come one by one. 0: 1.
     """
     ping: builtins.bool
     """Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
-    stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+    stream open after its node has failed.
     """
     recalls_obeyed: builtins.int
     """How many RECALLED events the consumer has obeyed since its last request."""
@@ -473,8 +459,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     """Keeps retries that hang from taking all handlers. A retry is a run with an attempt above 1 that
     is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
     retry would get this number or a higher one. 0: no limit. Each request states it anew. It
-    counts only for a subscription with `retry_for_ms`. Send it only after an ATTACHED event with
-    `limits_retries`.
+    counts only for a subscription with `retry_for_ms`.
     """
     @property
     def open(self) -> global___ConsumeOpen: ...
@@ -606,9 +591,8 @@ class ConsumeOpen(google.protobuf.message.Message):
     """
     node: builtins.int
     """Id of the node that must serve this stream; 0: the node that receives it. If the ids differ,
-    the receiving node relays the stream, so a consumer needs only one address. Set it only if
-    GetCapabilities lists REQUEST_TYPE_RELAY. The stream ends with UNAVAILABLE: PEER_UNREACHABLE if
-    the relay can't reach the node, or loses it.
+    the receiving node relays the stream, so a consumer needs only one address. The stream ends
+    with UNAVAILABLE: PEER_UNREACHABLE if the relay can't reach the node, or loses it.
     """
     steps: builtins.bool
     """The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
@@ -616,8 +600,8 @@ class ConsumeOpen(google.protobuf.message.Message):
     """
     stream_number: builtins.int
     """Rises with each stream that the session opens. If the node has seen a higher one of this
-    session, this stream is late, and ends with SESSION_REPLACED. Set it only from feature level
-    10. Once a session has set it, each of its streams needs it.
+    session, this stream is late, and ends with SESSION_REPLACED. Once a session has set it, each
+    of its streams needs it.
     """
     @property
     def resume_groups(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
@@ -654,7 +638,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     def unlisted_partitions(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Partitions in which the consumer may have leases that `resume_*` does not name, because it
         expects their leaders on other nodes. If this node leads one, it keeps waiting for those
-        leases. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
+        leases.
         """
 
     def __init__(
@@ -738,15 +722,11 @@ class ConsumeResponse(google.protobuf.message.Message):
     had no lease since they were last empty.
     """
     timer_keeping: global___TimerKeeping.ValueType
-    """On a stream with `steps`: who knows which timers are stale. It holds for the response's runs."""
+    """On a stream with `steps`: how timers are ordered among the response's runs."""
     can_reply: builtins.bool
-    """On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
-    it, leave the replies out: nobody can wait for one, and an older node would end the stream.
-    """
+    """True for runs with `steps`. Only clients of 0.2.0 read it."""
     can_share_timers: builtins.bool
-    """On a stream with `steps`: the steps of the response's runs may have `TimerChange.shared`. It is
-    false at feature level 9, which can't share a timer. Below that level, every timer is shared.
-    """
+    """True for runs with `steps`. Only clients of 0.2.0 read it."""
     can_refuse: builtins.bool
     """On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
     feature level 11 on.
@@ -793,7 +773,7 @@ class ConsumeResponse(google.protobuf.message.Message):
         (a row with a reason is not of the head, or a sequence did not come with this lease),
         NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
         has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
-        UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
+        INVALID_REQUEST.
         """
 
     @property
@@ -914,11 +894,11 @@ class ConsumeEvent(google.protobuf.message.Message):
     for the consumer to name its leases. Open the stream again, even if there is nothing to name.
     """
     takes_turns: builtins.bool
-    """ATTACHED: the node knows the fields of ConsumeRequest from `group_messages` to `seeks_quiet`."""
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     leader_node: builtins.int
     """Id of the node at `leader_address`; 0: not known. Several nodes might advertise one address."""
     fills_tasks: builtins.bool
-    """ATTACHED: the node knows `task_messages` and SETTLEMENT_KIND_POSTPONE."""
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     step_problem: builtins.str
     """LEASE_LOST: set if the node has refused the effects of a step, and says why. That counts as a
     failure of the step's first message, which `first_sequence` names.
@@ -929,17 +909,15 @@ class ConsumeEvent(google.protobuf.message.Message):
     because it also waits for the stream's other partitions. 0: no news.
     """
     parks: builtins.bool
-    """ATTACHED: the node knows SETTLEMENT_KIND_PARK."""
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     keeps_failures: builtins.bool
-    """With ATTACHED: the node knows SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES."""
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     knows_shared_timers: builtins.bool
-    """With ATTACHED: the node knows `TimerChange.shared`. Otherwise leave that field out of a step
-    that you send again after a change of the leader.
-    """
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     postpones_whole: builtins.bool
-    """With ATTACHED: the node knows the two kinds of SETTLEMENT_KIND_POSTPONE_WHOLE."""
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     limits_retries: builtins.bool
-    """With ATTACHED: the node knows `retries_below`."""
+    """True with ATTACHED. Only clients of 0.2.0 read it."""
     def __init__(
         self,
         *,
@@ -1016,19 +994,18 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     """Longest back-off, milliseconds, at least `backoff_ms`, up to 86,400,000; 0: 30,000."""
     steps: builtins.bool
     """Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
-    Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
+    Effects. It implies `retain_unread`, and can't be changed.
     """
     timers_in_order: builtins.bool
     """Only with `steps`: a handler gets its timer before each message of the group that was stored at
     or after the due time, also in a backlog. So the timer's message can come ahead of its place,
     with a higher sequence than the next message has. Its time stamp is its due time. Without the
-    setting, that happens only while a group has about 768 fired and pending timers. Needs feature
-    level 9.
+    setting, that happens only while a group has about 768 fired and pending timers.
     """
     retry_for_ms: builtins.int
     """The policy applies when a message has failed for this many milliseconds, and no longer after
     `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-    spread at random. 0: off; 2^53 - 1: for ever. Needs feature level 10.
+    spread at random. 0: off; 2^53 - 1: for ever.
     """
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
@@ -1312,7 +1289,7 @@ class DescribeSubscriptionRequest(google.protobuf.message.Message):
     """How many of the groups that lag most to return, 0 to 1,000."""
     quick: builtins.bool
     """Look for these groups among the next 4,096 undelivered messages of each partition, instead of
-    the next 262,144. This is faster with a large backlog. It needs feature level 6.
+    the next 262,144. This is faster with a large backlog.
     """
     def __init__(
         self,
@@ -1784,16 +1761,14 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     paused, postponed or blocked.
     """
     head_replaced: builtins.bool
-    """An operator has replaced the head, so `head_value` is the value of the replacement. Always
-    false if the answering node or the partition's leader has a release before feature level 8.
-    """
+    """An operator has replaced the head, so `head_value` is the value of the replacement."""
     postponed: builtins.bool
     """Only for DELAYED: a consumer postponed the group, and `why` is its reason."""
     timers_unknown: builtins.bool
     """The partition that has the group's timers did not answer, so `timers` is empty."""
     head_sequence: builtins.int
     """The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
-    has come ahead of it. 0 if the answering node has a release before feature level 9.
+    has come ahead of it.
     """
     failing_since_ms: builtins.int
     """With `retry_for_ms`: when the head first failed, milliseconds since 1970-01-01 UTC; otherwise
@@ -1809,9 +1784,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
 
     @property
     def memory(self) -> global___GroupMemory:
-        """Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
-        answering node or the partition's leader has a release before feature level 9.
-        """
+        """Whether the group may leave the memory of `partition`."""
 
     def __init__(
         self,
@@ -1916,9 +1889,7 @@ class ListParkedGroupsResponse(google.protobuf.message.Message):
     GROUPS_FIELD_NUMBER: builtins.int
     FILTERED_FIELD_NUMBER: builtins.int
     filtered: builtins.bool
-    """The node has applied `cause`, `prefix`, `after` and `limit`. A node of a release before feature
-    level 8 ignores these fields, and leaves this one false.
-    """
+    """Always true. Only clients of 0.2.0 read it."""
     @property
     def groups(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___ParkedGroup]: ...
     def __init__(
@@ -1996,13 +1967,9 @@ class ListWaitingGroupsRequest(google.protobuf.message.Message):
     limit: builtins.int
     """As in ListParkedGroupsRequest, but 0 means 1,000."""
     with_retrying: builtins.bool
-    """Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to. Below
-    feature level 10, some or all of them can be missing.
-    """
+    """Without a `kind`: also list the retrying groups. Set it, unless your caller asks not to."""
     cause: builtins.str
-    """Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
-    level 10.
-    """
+    """Only parked or retrying groups with this cause, as in ListParkedGroupsRequest."""
     def __init__(
         self,
         *,
@@ -2162,14 +2129,12 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     """Who asks and why, each up to 256 bytes. The broker stores them with the action."""
     why: builtins.str
     any_waiting: builtins.bool
-    """The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-    below feature level 9. For the empty group, parked ones with that head come first, so a repeat
-    of the call can hit another partition.
+    """The group may also be paused, postponed or blocked. Otherwise it must be parked. For the empty
+    group, parked ones with that head come first, so a repeat of the call can hit another
+    partition.
     """
     with_retrying: builtins.bool
-    """The group may also be retrying. All but RETRY then need `head_sequence`. Below feature level 10
-    it has no effect.
-    """
+    """The group may also be retrying. All but RETRY then need `head_sequence`."""
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
         """Only with REPLACE. It has the same group, or no group; the broker then sets it."""
@@ -2310,7 +2275,7 @@ class Step(google.protobuf.message.Message):
     checksum: builtins.int
     """CRC-32 (as in gzip) of the encoded StoredState that the step began with."""
     lists_no_timers: builtins.bool
-    """The step has not listed its timers, because `timer_keeping` was not CONSUMER."""
+    """Clients of 0.2.0 set it. It has no effect."""
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
         """Here `state` is an encoded StoredState, and `clears_state` stands for an empty one."""
@@ -2330,18 +2295,7 @@ global___Step = Step
 
 @typing.final
 class StoredState(google.protobuf.message.Message):
-    """What the broker keeps for one group in a subscription with `steps`.
-
-    Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
-    message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
-    lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
-    if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
-    a step removes a timer from the list when it handles, cancels or replaces that timer.
-
-    Put the header last, and trust it only if just the broker's two timer headers follow it. Remove
-    it from the headers that a handler gives an emit or a timer. A producer must remove it from a
-    copy of a timer's message, or consumers skip the copy.
-    """
+    """What the broker keeps for one group in a subscription with `steps`."""
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
@@ -2351,9 +2305,11 @@ class StoredState(google.protobuf.message.Message):
     """The application's state; empty: none."""
     @property
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___StoredTimer]:
-        """At most 256. A timer stays here if its message never completes a step, for example after a
-        skip. So only timers that are not overdue count for the limit of 32, and a full list drops the
-        timer that has been due for longest.
+        """Timers that steps of earlier releases have listed, at most 256. Add none, and carry the list
+        into each new state. Remove a timer when a step handles, cancels or replaces it.
+
+        The message of such a timer has the header `seriatim-step`. Remove that header from a copy of
+        the message.
         """
 
     def __init__(
@@ -2580,7 +2536,7 @@ class CallAnswer(google.protobuf.message.Message):
     """
     step_outcome: builtins.str
     """With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
-    certainly none was, or `unknown`. Nodes of earlier releases leave it empty.
+    certainly none was, or `unknown`.
     """
     refused: builtins.bool
     """The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED."""
@@ -2614,8 +2570,8 @@ class AwaitRepliesRequest(google.protobuf.message.Message):
     @property
     def receipts(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___CallReceipt]:
         """Up to 1,024. A request with none checks what a call needs before its message is sent: the right
-        `read`, the feature level, and a subscription with steps whose start is stored (else
-        SUBSCRIPTION_NOT_READY). Its stream has no response.
+        `read`, and a subscription with steps whose start is stored (else SUBSCRIPTION_NOT_READY). Its
+        stream has no response.
         """
 
     def __init__(

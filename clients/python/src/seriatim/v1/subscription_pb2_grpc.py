@@ -199,7 +199,7 @@ class SubscriptionsServicer(object):
 
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
         SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-        UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+        UNAVAILABLE: NOT_READY.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -215,8 +215,7 @@ class SubscriptionsServicer(object):
 
     def AlterSubscription(self, request, context):
         """Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-        setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-        does not support this yet).
+        setting), INVALID_REQUEST (a name in `changed`).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -257,9 +256,9 @@ class SubscriptionsServicer(object):
 
     def PauseSubscription(self, request, context):
         """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-        that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-        begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-        changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+        that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+        seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+        again. NOT_FOUND: UNKNOWN_GROUP.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -302,7 +301,7 @@ class SubscriptionsServicer(object):
 
     def ListWaitingGroups(self, request, context):
         """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-        name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+        name. Errors as ListParkedGroups.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -321,8 +320,7 @@ class SubscriptionsServicer(object):
 
     def DiscardSends(self, request, context):
         """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-        UNSUPPORTED (the feature level is below 9).
+        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -350,8 +348,8 @@ class SubscriptionsServicer(object):
         it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
         has no order and is no snapshot. A group that has a state all the time comes exactly once. If
         groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-        later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-        Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+        later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+        INVALID_REQUEST for a wrong cursor or limit.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -359,8 +357,8 @@ class SubscriptionsServicer(object):
 
     def SetState(self, request, context):
         """Corrects the state of a group, and records that as an action. A step that began with the old
-        state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-        group must be parked. Errors as GetState and ResolveGroup.
+        state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+        ResolveGroup.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -371,7 +369,6 @@ class SubscriptionsServicer(object):
         the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
         its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
         NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

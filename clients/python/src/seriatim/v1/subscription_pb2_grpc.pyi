@@ -69,7 +69,7 @@ class SubscriptionsStub:
 
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
     SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-    UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+    UNAVAILABLE: NOT_READY.
     """
 
     CreateSubscription: grpc.UnaryUnaryMultiCallable[
@@ -85,8 +85,7 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.AlterSubscriptionResponse,
     ]
     """Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-    setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-    does not support this yet).
+    setting), INVALID_REQUEST (a name in `changed`).
     """
 
     ListSubscriptions: grpc.UnaryUnaryMultiCallable[
@@ -126,9 +125,9 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.PauseSubscriptionResponse,
     ]
     """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-    that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-    begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-    changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+    that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+    seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+    again. NOT_FOUND: UNKNOWN_GROUP.
     """
 
     ResumeSubscription: grpc.UnaryUnaryMultiCallable[
@@ -171,7 +170,7 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.ListWaitingGroupsResponse,
     ]
     """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-    name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+    name. Errors as ListParkedGroups.
     """
 
     ResolveGroup: grpc.UnaryUnaryMultiCallable[
@@ -190,8 +189,7 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.DiscardSendsResponse,
     ]
     """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-    UNSUPPORTED (the feature level is below 9).
+    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
     """
 
     ListSubscriptionActions: grpc.UnaryUnaryMultiCallable[
@@ -219,8 +217,8 @@ class SubscriptionsStub:
     it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
     has no order and is no snapshot. A group that has a state all the time comes exactly once. If
     groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-    later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-    Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+    later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+    INVALID_REQUEST for a wrong cursor or limit.
     """
 
     SetState: grpc.UnaryUnaryMultiCallable[
@@ -228,8 +226,8 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.SetStateResponse,
     ]
     """Corrects the state of a group, and records that as an action. A step that began with the old
-    state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-    group must be parked. Errors as GetState and ResolveGroup.
+    state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+    ResolveGroup.
     """
 
     Call: grpc.UnaryUnaryMultiCallable[
@@ -240,7 +238,6 @@ class SubscriptionsStub:
     the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
     its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
     NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
     """
 
     AwaitReplies: grpc.UnaryStreamMultiCallable[
@@ -313,7 +310,7 @@ class SubscriptionsAsyncStub:
 
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
     SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-    UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+    UNAVAILABLE: NOT_READY.
     """
 
     CreateSubscription: grpc.aio.UnaryUnaryMultiCallable[
@@ -329,8 +326,7 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.AlterSubscriptionResponse,
     ]
     """Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-    setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-    does not support this yet).
+    setting), INVALID_REQUEST (a name in `changed`).
     """
 
     ListSubscriptions: grpc.aio.UnaryUnaryMultiCallable[
@@ -370,9 +366,9 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.PauseSubscriptionResponse,
     ]
     """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-    that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-    begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-    changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+    that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+    seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+    again. NOT_FOUND: UNKNOWN_GROUP.
     """
 
     ResumeSubscription: grpc.aio.UnaryUnaryMultiCallable[
@@ -415,7 +411,7 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.ListWaitingGroupsResponse,
     ]
     """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-    name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+    name. Errors as ListParkedGroups.
     """
 
     ResolveGroup: grpc.aio.UnaryUnaryMultiCallable[
@@ -434,8 +430,7 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.DiscardSendsResponse,
     ]
     """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-    UNSUPPORTED (the feature level is below 9).
+    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
     """
 
     ListSubscriptionActions: grpc.aio.UnaryUnaryMultiCallable[
@@ -463,8 +458,8 @@ class SubscriptionsAsyncStub:
     it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
     has no order and is no snapshot. A group that has a state all the time comes exactly once. If
     groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-    later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-    Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+    later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+    INVALID_REQUEST for a wrong cursor or limit.
     """
 
     SetState: grpc.aio.UnaryUnaryMultiCallable[
@@ -472,8 +467,8 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.SetStateResponse,
     ]
     """Corrects the state of a group, and records that as an action. A step that began with the old
-    state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-    group must be parked. Errors as GetState and ResolveGroup.
+    state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+    ResolveGroup.
     """
 
     Call: grpc.aio.UnaryUnaryMultiCallable[
@@ -484,7 +479,6 @@ class SubscriptionsAsyncStub:
     the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
     its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
     NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
     """
 
     AwaitReplies: grpc.aio.UnaryStreamMultiCallable[
@@ -561,7 +555,7 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
 
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
         SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-        UNIMPLEMENTED: UNSUPPORTED (a setting needs a higher feature level). UNAVAILABLE: NOT_READY.
+        UNAVAILABLE: NOT_READY.
         """
 
     @abc.abstractmethod
@@ -581,8 +575,7 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.AlterSubscriptionResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.AlterSubscriptionResponse]]:
         """Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
-        setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
-        does not support this yet).
+        setting), INVALID_REQUEST (a name in `changed`).
         """
 
     @abc.abstractmethod
@@ -632,9 +625,9 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.PauseSubscriptionResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.PauseSubscriptionResponse]]:
         """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-        that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-        begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-        changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+        that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+        seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+        again. NOT_FOUND: UNKNOWN_GROUP.
         """
 
     @abc.abstractmethod
@@ -687,7 +680,7 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.ListWaitingGroupsResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.ListWaitingGroupsResponse]]:
         """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-        name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+        name. Errors as ListParkedGroups.
         """
 
     @abc.abstractmethod
@@ -710,8 +703,7 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.DiscardSendsResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.DiscardSendsResponse]]:
         """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-        UNSUPPORTED (the feature level is below 9).
+        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
         """
 
     @abc.abstractmethod
@@ -745,8 +737,8 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
         has no order and is no snapshot. A group that has a state all the time comes exactly once. If
         groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE, and a
-        later one with READ_RESET. Then drop what you have, and begin again. It needs feature level 9.
-        Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+        later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState, and
+        INVALID_REQUEST for a wrong cursor or limit.
         """
 
     @abc.abstractmethod
@@ -756,8 +748,8 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.SetStateResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.SetStateResponse]]:
         """Corrects the state of a group, and records that as an action. A step that began with the old
-        state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-        group must be parked. Errors as GetState and ResolveGroup.
+        state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+        ResolveGroup.
         """
 
     @abc.abstractmethod
@@ -770,7 +762,6 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
         its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
         NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
-        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
         """
 
     @abc.abstractmethod

@@ -38,13 +38,12 @@ class _TaskOutcomeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """The message can never be handled. The subscription's poison policy applies at once."""
     TASK_OUTCOME_POSTPONED: _TaskOutcome.ValueType  # 4
     """The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
-    of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+    of its group wait.
     """
     TASK_OUTCOME_PARKED: _TaskOutcome.ValueType  # 5
     """The message is not to blame, but the group can't go on, for example because its state can't be
     decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-    only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
-    earlier release, the group is postponed for 10 s instead.
+    only for a task with `can_park`; otherwise send REJECTED.
     """
     TASK_OUTCOME_NOT_STARTED: _TaskOutcome.ValueType  # 6
     """After a status. No handler has seen the message after `done_messages`. The node gives the group
@@ -67,13 +66,12 @@ TASK_OUTCOME_REJECTED: TaskOutcome.ValueType  # 3
 """The message can never be handled. The subscription's poison policy applies at once."""
 TASK_OUTCOME_POSTPONED: TaskOutcome.ValueType  # 4
 """The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
-of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+of its group wait.
 """
 TASK_OUTCOME_PARKED: TaskOutcome.ValueType  # 5
 """The message is not to blame, but the group can't go on, for example because its state can't be
 decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
-only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
-earlier release, the group is postponed for 10 s instead.
+only for a task with `can_park`; otherwise send REJECTED.
 """
 TASK_OUTCOME_NOT_STARTED: TaskOutcome.ValueType  # 6
 """After a status. No handler has seen the message after `done_messages`. The node gives the group
@@ -288,7 +286,7 @@ class WorkStatus(google.protobuf.message.Message):
     MISSING_PARTITIONS_FIELD_NUMBER: builtins.int
     GIVES_STEPS_AHEAD_FIELD_NUMBER: builtins.int
     gives_steps_ahead: builtins.bool
-    """The subscription has `steps`, and the node knows `WorkRequest.takes_steps_ahead`."""
+    """The subscription has `steps`, so the worker may send `WorkRequest.takes_steps_ahead`."""
     @property
     def missing_partitions(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """The partitions from which no task can come at the moment, ascending."""
@@ -335,20 +333,15 @@ class Task(google.protobuf.message.Message):
     state: builtins.bytes
     """Only for a subscription with `steps`: the group's state before these messages; empty: none."""
     can_park: builtins.bool
-    """Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED."""
+    """The subscription has `steps`, so the result may be TASK_OUTCOME_PARKED."""
     can_reply: builtins.bool
-    """Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
-    the replies out: nobody can wait for one, and an older node would end the stream.
-    """
+    """True with `steps`. Only clients of 0.2.0 read it."""
     can_keep_failures: builtins.bool
-    """The node and the partition's leader know `TaskResult.keeps_failures`."""
+    """Always true. Only clients of 0.2.0 read it."""
     can_postpone_whole: builtins.bool
-    """Only for a subscription with `steps`: the node knows `TaskResult.postpones_whole`."""
+    """True with `steps`. Only clients of 0.2.0 read it."""
     can_share_timers: builtins.bool
-    """Only for a subscription with `steps`: the result may have `TimerChange.shared`. Without it and
-    with `can_reply`, the cluster has feature level 9, and can't share a timer. Without both, it
-    shares every timer, so leave the field out.
-    """
+    """True with `steps`. Only clients of 0.2.0 read it."""
     timer_horizon_ms: builtins.int
     """Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
     handled before the task's next message.
@@ -452,13 +445,9 @@ class TaskResult(google.protobuf.message.Message):
     postpone_ms: builtins.int
     """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
     keeps_failures: builtins.bool
-    """POSTPONED: the message's failures stay as they are. Send it only for a task with
-    `can_keep_failures`.
-    """
+    """POSTPONED: the message's failures stay as they are."""
     postpones_whole: builtins.bool
-    """POSTPONED with `steps`: all messages of the task wait, and can come again in one task. Send it
-    only for a task with `can_postpone_whole`.
-    """
+    """POSTPONED with `steps`: all messages of the task wait, and can come again in one task."""
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
         """Only for a subscription with `steps`. They take effect only with DONE. A result is for one step,

@@ -23,7 +23,7 @@ public abstract class AdminCalls {
   /**
    * Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
    * INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-   * NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   * NO_META_LEADER, NOT_COMMITTED.
    */
   public void createIdentity(String name) {
     var options = new CreateIdentityOptions();
@@ -33,7 +33,7 @@ public abstract class AdminCalls {
   /**
    * Creates an identity. Repeat the call after outcome unknown. ALREADY_EXISTS: IDENTITY_EXISTS.
    * INVALID_ARGUMENT: INVALID_REQUEST (also if the cluster has 10,000 identities). UNAVAILABLE:
-   * NO_META_LEADER, NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   * NO_META_LEADER, NOT_COMMITTED.
    */
   public void createIdentity(String name, CreateIdentityOptions options) {
     var request = options.toWire();
@@ -134,8 +134,7 @@ public abstract class AdminCalls {
    * Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
    * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in {@code emitsTo}).
-   * From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-   * it.
+   * The topic's unsent emits are still sent. Unsent emits to it go with it.
    */
   public DeleteTopicResult deleteTopic(String name) {
     var options = new DeleteTopicOptions();
@@ -146,8 +145,7 @@ public abstract class AdminCalls {
    * Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
    * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in {@code emitsTo}).
-   * From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
-   * it.
+   * The topic's unsent emits are still sent. Unsent emits to it go with it.
    */
   public DeleteTopicResult deleteTopic(String name, DeleteTopicOptions options) {
     var request = options.toWire();
@@ -158,8 +156,7 @@ public abstract class AdminCalls {
 
   /**
    * Gives up the unsent emits of the deleted topics of a name. It does not touch a topic that
-   * exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED: UNSUPPORTED below
-   * feature level 9. UNAVAILABLE: as for DeleteTopic.
+   * exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNAVAILABLE: as for DeleteTopic.
    */
   public void discardEmits(String name) {
     var request = seriatim.proto.v1.DiscardEmitsRequest.newBuilder();
@@ -208,9 +205,9 @@ public abstract class AdminCalls {
    * Moves groups to another partition of their topic, and answers when they are there. Producers
    * and consumers go on, and each group keeps its order and its sequences. NOT_FOUND:
    * UNKNOWN_TOPIC, UNKNOWN_PARTITION, UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_REQUEST.
-   * UNAVAILABLE: NO_META_LEADER, NOT_READY (a node has an earlier version), NOT_COMMITTED with
-   * outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED (16 moves of the topic run). DEADLINE_EXCEEDED:
-   * DEADLINE with outcome unknown; the move goes on.
+   * UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED with outcome unknown. RESOURCE_EXHAUSTED: OVERLOADED
+   * (16 moves of the topic run). DEADLINE_EXCEEDED: DEADLINE with outcome unknown; the move goes
+   * on.
    */
   public MoveGroupsResult moveGroups(String topic, int toPartition, List<String> groups) {
     var request = seriatim.proto.v1.MoveGroupsRequest.newBuilder();
@@ -283,7 +280,6 @@ public abstract class AdminCalls {
    * The pending timers of a topic or of one group, the earliest first. A group that does not exist
    * has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   public ListTimersResult listTimers(String topic) {
     var options = new ListTimersOptions();
@@ -294,7 +290,6 @@ public abstract class AdminCalls {
    * The pending timers of a topic or of one group, the earliest first. A group that does not exist
    * has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   public ListTimersResult listTimers(String topic, ListTimersOptions options) {
     var request = options.toWire();
@@ -304,8 +299,8 @@ public abstract class AdminCalls {
   }
 
   /**
-   * The pending timers of one group with their messages, the earliest first. It wakes no group. It
-   * needs feature level 9. Errors as ListTimers.
+   * The pending timers of one group with their messages, the earliest first. It wakes no group.
+   * Errors as ListTimers.
    */
   public GetTimerMessagesResult getTimerMessages(String topic, String group) {
     var request = seriatim.proto.v1.GetTimerMessagesRequest.newBuilder();
@@ -346,8 +341,8 @@ public abstract class AdminCalls {
    * all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
    * bytes stay on disk until retention removes them. After an error with outcome unknown, the group
    * may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-   * feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+   * NOT_READY.
    */
   public DeleteGroupResult deleteGroup(String topic, String group) {
     var options = new DeleteGroupOptions();
@@ -359,8 +354,8 @@ public abstract class AdminCalls {
    * all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
    * bytes stay on disk until retention removes them. After an error with outcome unknown, the group
    * may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
-   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
-   * feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
+   * NOT_READY.
    */
   public DeleteGroupResult deleteGroup(String topic, String group, DeleteGroupOptions options) {
     var request = options.toWire();
@@ -376,7 +371,7 @@ public abstract class AdminCalls {
    * removed their entry. Then they begin again at sequence 1 without a state. It is safe to repeat.
    * INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no such groups). NOT_FOUND:
    * UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER, NOT_READY (a replica that may have
-   * the entry is silent). UNIMPLEMENTED: UNSUPPORTED below feature level 9.
+   * the entry is silent).
    */
   public DiscardDamagedGroupsResult discardDamagedGroups(String topic, int partition, long entry) {
     var request = seriatim.proto.v1.DiscardDamagedGroupsRequest.newBuilder();
@@ -423,7 +418,7 @@ public abstract class AdminCalls {
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
    * has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
    * INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-   * NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   * NOT_COMMITTED.
    */
   public StartRepairResult startRepair(
       String topic, String subscription, String cause, GroupResolution resolution) {
@@ -437,7 +432,7 @@ public abstract class AdminCalls {
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. FAILED_PRECONDITION: GROUP_NOT_PARKED (no group
    * has this cause), REPAIR_CONFLICT (a repair of this cause is open, or too many are).
    * INVALID_ARGUMENT: INVALID_REQUEST, MESSAGE_TOO_LARGE. UNAVAILABLE: NO_LEADER, NO_META_LEADER,
-   * NOT_COMMITTED, NOT_READY (a node has an earlier version).
+   * NOT_COMMITTED.
    */
   public StartRepairResult startRepair(
       String topic,
@@ -502,7 +497,6 @@ public abstract class AdminCalls {
   /**
    * Counts the messages that retention would remove at once after a change. It changes nothing.
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   public PreviewRetentionResult previewRetention(String topic) {
     var options = new PreviewRetentionOptions();
@@ -512,7 +506,6 @@ public abstract class AdminCalls {
   /**
    * Counts the messages that retention would remove at once after a change. It changes nothing.
    * NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
-   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   public PreviewRetentionResult previewRetention(String topic, PreviewRetentionOptions options) {
     var request = options.toWire();
@@ -602,9 +595,9 @@ public abstract class AdminCalls {
 
   /**
    * Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-   * that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-   * begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-   * changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+   * that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+   * seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+   * again. NOT_FOUND: UNKNOWN_GROUP.
    */
   public PauseSubscriptionResult pauseSubscription(String topic, String subscription) {
     var options = new PauseSubscriptionOptions();
@@ -613,9 +606,9 @@ public abstract class AdminCalls {
 
   /**
    * Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-   * that they hold. From feature level 9 on, it also recalls the messages whose handling has not
-   * begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
-   * changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
+   * that they hold. It also recalls the messages whose handling has not begun, and waits up to 2.5
+   * seconds until the consumers have confirmed that. A repeated call changes nothing, but waits
+   * again. NOT_FOUND: UNKNOWN_GROUP.
    */
   public PauseSubscriptionResult pauseSubscription(
       String topic, String subscription, PauseSubscriptionOptions options) {
@@ -717,7 +710,7 @@ public abstract class AdminCalls {
 
   /**
    * Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-   * name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+   * name. Errors as ListParkedGroups.
    */
   public ListWaitingGroupsResult listWaitingGroups(String topic, String subscription) {
     var options = new ListWaitingGroupsOptions();
@@ -726,7 +719,7 @@ public abstract class AdminCalls {
 
   /**
    * Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
-   * name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+   * name. Errors as ListParkedGroups.
    */
   public ListWaitingGroupsResult listWaitingGroups(
       String topic, String subscription, ListWaitingGroupsOptions options) {
@@ -775,8 +768,7 @@ public abstract class AdminCalls {
 
   /**
    * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-   * UNSUPPORTED (the feature level is below 9).
+   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
    */
   public DiscardSendsResult discardSends(String topic, String subscription, String group) {
     var options = new DiscardSendsOptions();
@@ -785,8 +777,7 @@ public abstract class AdminCalls {
 
   /**
    * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
-   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
-   * UNSUPPORTED (the feature level is below 9).
+   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
    */
   public DiscardSendsResult discardSends(
       String topic, String subscription, String group, DiscardSendsOptions options) {
@@ -839,8 +830,8 @@ public abstract class AdminCalls {
    * Call it with each {@code nextCursor}, at any node, until that is empty. Any page can be empty.
    * The list has no order and is no snapshot. A group that has a state all the time comes exactly
    * once. If groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE,
-   * and a later one with READ_RESET. Then drop what you have, and begin again. It needs feature
-   * level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+   * and a later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState,
+   * and INVALID_REQUEST for a wrong cursor or limit.
    */
   public ListStatesResult listStates(String topic, String subscription) {
     var options = new ListStatesOptions();
@@ -852,8 +843,8 @@ public abstract class AdminCalls {
    * Call it with each {@code nextCursor}, at any node, until that is empty. Any page can be empty.
    * The list has no order and is no snapshot. A group that has a state all the time comes exactly
    * once. If groups of the topic move meanwhile, the call fails: the first page with STALE_ROUTE,
-   * and a later one with READ_RESET. Then drop what you have, and begin again. It needs feature
-   * level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or limit.
+   * and a later one with READ_RESET. Then drop what you have, and begin again. Errors as GetState,
+   * and INVALID_REQUEST for a wrong cursor or limit.
    */
   public ListStatesResult listStates(String topic, String subscription, ListStatesOptions options) {
     var request = options.toWire();
@@ -865,8 +856,8 @@ public abstract class AdminCalls {
 
   /**
    * Corrects the state of a group, and records that as an action. A step that began with the old
-   * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-   * group must be parked. Errors as GetState and ResolveGroup.
+   * state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+   * ResolveGroup.
    */
   public void setState(String topic, String subscription, String group, byte[] state) {
     var options = new SetStateOptions();
@@ -875,8 +866,8 @@ public abstract class AdminCalls {
 
   /**
    * Corrects the state of a group, and records that as an action. A step that began with the old
-   * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
-   * group must be parked. Errors as GetState and ResolveGroup.
+   * state has no effect, and runs again. A parked group stays parked. Errors as GetState and
+   * ResolveGroup.
    */
   public void setState(
       String topic, String subscription, String group, byte[] state, SetStateOptions options) {

@@ -14,8 +14,8 @@ public final class CancelTimerOptions {
 
   /**
    * Cancels only the timer that has this due time and this {@code subscription}, as ListTimers gave
-   * them. It needs feature level 9. empty: all pending timers of this name, whoever has set them.
-   * INVALID_REQUEST if several timers fit: those of deleted subscriptions look like a producer's.
+   * them. empty: all pending timers of this name, whoever has set them. INVALID_REQUEST if several
+   * timers fit: those of deleted subscriptions look like a producer's.
    */
   public CancelTimerOptions due(Instant value) {
     wire.setDueMs(WireValues.millis(value));

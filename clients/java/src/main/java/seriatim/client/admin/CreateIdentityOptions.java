@@ -13,9 +13,9 @@ public final class CreateIdentityOptions {
   }
 
   /**
-   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
-   * resolve or admin. TOPIC is a name, or a prefix with {@code *} at its end. The grant {@code
-   * backup:*} allows only backups.
+   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read, consume, resolve or admin.
+   * TOPIC is a name, or a prefix with {@code *} at its end. The grant {@code backup:*} allows only
+   * backups.
    */
   public CreateIdentityOptions grants(List<String> value) {
     wire.clearGrants();

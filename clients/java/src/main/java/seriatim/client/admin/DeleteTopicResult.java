@@ -1,7 +1,7 @@
 // Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
 package seriatim.client.admin;
 
-/** Below feature level 9, a deletion drops unsent emits, and both fields are 0. */
+/** The result of {@link Admin#deleteTopic}. */
 public final class DeleteTopicResult {
   private final seriatim.proto.v1.DeleteTopicResponse wire;
 

@@ -22,8 +22,7 @@ public final class DescribeClusterOptions {
 
   /**
    * With {@code nodesOnly}: gives the partitions of these topics all the same, and skips unknown
-   * names. Nobody asks their leaders, so they are {@code silent} and their watermarks are 0. A node
-   * of a release before feature level 9 refuses this field.
+   * names. Nobody asks their leaders, so they are {@code silent} and their watermarks are 0.
    */
   public DescribeClusterOptions leadersOf(List<String> value) {
     wire.clearLeadersOf();

@@ -33,7 +33,7 @@ public final class DescribeClusterResult {
 
   /**
    * How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
-   * with the higher index is newer. Older nodes give 0.
+   * with the higher index is newer.
    */
   public long metaIndex() {
     return wire.getMetaIndex();

@@ -18,7 +18,7 @@ public final class DescribeSubscriptionOptions {
 
   /**
    * Look for these groups among the next 4,096 undelivered messages of each partition, instead of
-   * the next 262,144. This is faster with a large backlog. It needs feature level 6.
+   * the next 262,144. This is faster with a large backlog.
    */
   public DescribeSubscriptionOptions quick(boolean value) {
     wire.setQuick(value);

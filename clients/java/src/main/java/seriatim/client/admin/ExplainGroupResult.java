@@ -99,10 +99,7 @@ public final class ExplainGroupResult {
     return wire.getHeadValue().toByteArray();
   }
 
-  /**
-   * An operator has replaced the head, so {@code headValue} is the value of the replacement. Always
-   * false if the answering node or the partition's leader has a release before feature level 8.
-   */
+  /** An operator has replaced the head, so {@code headValue} is the value of the replacement. */
   public boolean headReplaced() {
     return wire.getHeadReplaced();
   }
@@ -129,16 +126,13 @@ public final class ExplainGroupResult {
 
   /**
    * The head, for ResolveGroup and SetState: the message after {@code settledSequence}, or a timer
-   * that has come ahead of it. 0 if the answering node has a release before feature level 9.
+   * that has come ahead of it.
    */
   public long headSequence() {
     return wire.getHeadSequence();
   }
 
-  /**
-   * Whether the group may leave the memory of {@code partition}. Not set if that is unknown,
-   * because the answering node or the partition's leader has a release before feature level 9.
-   */
+  /** Whether the group may leave the memory of {@code partition}. */
   public Optional<GroupMemory> memory() {
     return WireValues.optional(wire.hasMemory(), wire.getMemory(), GroupMemory::new);
   }

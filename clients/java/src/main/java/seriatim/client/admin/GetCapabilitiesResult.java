@@ -21,7 +21,7 @@ public final class GetCapabilitiesResult {
     return wire.getVersion();
   }
 
-  /** The cluster's feature level, from 1. It rises only when all nodes support the new level. */
+  /** The cluster's feature level. It rises only when all nodes support the new level. */
   public int featureLevel() {
     return wire.getFeatureLevel();
   }

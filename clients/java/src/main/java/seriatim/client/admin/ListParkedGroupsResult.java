@@ -16,10 +16,7 @@ public final class ListParkedGroupsResult {
     return WireValues.list(wire.getGroupsList(), ParkedGroup::new);
   }
 
-  /**
-   * The node has applied {@code cause}, {@code prefix}, {@code after} and {@code limit}. A node of
-   * a release before feature level 8 ignores these fields, and leaves this one false.
-   */
+  /** Always true. Only clients of 0.2.0 read it. */
   public boolean filtered() {
     return wire.getFiltered();
   }

@@ -35,10 +35,7 @@ public final class ListWaitingGroupsOptions {
     return this;
   }
 
-  /**
-   * Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. Needs feature
-   * level 10.
-   */
+  /** Only parked or retrying groups with this cause, as in ListParkedGroupsRequest. */
   public ListWaitingGroupsOptions cause(String value) {
     wire.setCause(WireValues.name(value));
     return this;

@@ -41,7 +41,7 @@ public final class NodeDetails {
     return wire.getRole();
   }
 
-  /** Version of its program. Empty below feature level 7. */
+  /** Version of its program. */
   public String version() {
     return wire.getVersion();
   }

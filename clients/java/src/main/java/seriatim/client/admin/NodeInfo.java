@@ -29,10 +29,7 @@ public final class NodeInfo {
     return wire.getPid();
   }
 
-  /**
-   * Version of the node's program at its last start. Empty if it is unknown, and always if the
-   * answering node has a release before 0.2.0.
-   */
+  /** Version of the node's program at its last start. Empty if it is unknown. */
   public String version() {
     return wire.getVersion();
   }

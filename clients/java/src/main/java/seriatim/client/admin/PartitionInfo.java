@@ -60,8 +60,7 @@ public final class PartitionInfo {
 
   /**
    * True: no leader answered. The watermarks are then those of the answering node's replica, which
-   * can be behind. They are 0 if that node has no replica. Always false if that node has a release
-   * before feature level 8.
+   * can be behind. They are 0 if that node has no replica.
    */
   public boolean silent() {
     return wire.getSilent();

@@ -33,8 +33,8 @@ public final class PendingTimer {
   }
 
   /**
-   * The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
-   * was set below feature level 9.
+   * The subscription whose handler has set it. Empty for a producer's timer, and for some timers
+   * that earlier releases have stored.
    */
   public String subscription() {
     return wire.getSubscription();

@@ -37,9 +37,9 @@ public final class ResolveGroupOptions {
   }
 
   /**
-   * The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-   * below feature level 9. For the empty group, parked ones with that head come first, so a repeat
-   * of the call can hit another partition.
+   * The group may also be paused, postponed or blocked. Otherwise it must be parked. For the empty
+   * group, parked ones with that head come first, so a repeat of the call can hit another
+   * partition.
    */
   public ResolveGroupOptions anyWaiting(boolean value) {
     wire.setAnyWaiting(value);

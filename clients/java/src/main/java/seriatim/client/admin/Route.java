@@ -54,10 +54,7 @@ public final class Route {
     return wire.getPinned();
   }
 
-  /**
-   * True: no leader answered, so {@code lastSequence} and {@code lastAccess} are unknown. Always
-   * false if the answering node has a release before feature level 8.
-   */
+  /** True: no leader answered, so {@code lastSequence} and {@code lastAccess} are unknown. */
   public boolean silent() {
     return wire.getSilent();
   }

@@ -42,9 +42,7 @@ public final class StartRepairOptions {
     return this;
   }
 
-  /**
-   * Repairs the retrying groups of the cause, in place of the parked ones. Needs feature level 10.
-   */
+  /** Repairs the retrying groups of the cause, in place of the parked ones. */
   public StartRepairOptions retrying(boolean value) {
     wire.setRetrying(value);
     return this;

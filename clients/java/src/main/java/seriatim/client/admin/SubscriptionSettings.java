@@ -95,7 +95,7 @@ public final class SubscriptionSettings {
 
   /**
    * Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
-   * Effects. It implies {@code retainUnread}, and can't be changed. Needs feature level 8.
+   * Effects. It implies {@code retainUnread}, and can't be changed.
    */
   public SubscriptionSettings steps(boolean value) {
     wire.setSteps(value);
@@ -120,7 +120,6 @@ public final class SubscriptionSettings {
    * stored at or after the due time, also in a backlog. So the timer's message can come ahead of
    * its place, with a higher sequence than the next message has. Its time stamp is its due time.
    * Without the setting, that happens only while a group has about 768 fired and pending timers.
-   * Needs feature level 9.
    */
   public SubscriptionSettings timersInOrder(boolean value) {
     wire.setTimersInOrder(value);
@@ -131,7 +130,7 @@ public final class SubscriptionSettings {
   /**
    * The policy applies when a message has failed for this long, and no longer after {@code
    * maxDeliveries} failures. Only crashes of consumers still count for that limit. The pauses are
-   * spread at random. 0: off; {@link Admin#FOREVER}: for ever. Needs feature level 10.
+   * spread at random. 0: off; {@link Admin#FOREVER}: for ever.
    */
   public SubscriptionSettings retryFor(Duration value) {
     wire.setRetryForMs(WireValues.millisOrForever(value));

@@ -73,8 +73,7 @@ public final class SubscriptionSummary {
 
   /**
    * True: the two rates leave out partitions that have not measured them yet. This happens if the
-   * previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
-   * before feature level 8 report such a rate as 0, and do not set this field.
+   * previous overview was more than a minute ago, and after a change of leaders.
    */
   public boolean ratesUnknown() {
     return wire.getRatesUnknown();

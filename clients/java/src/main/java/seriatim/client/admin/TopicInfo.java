@@ -66,7 +66,7 @@ public final class TopicInfo {
     return wire.getHoldTimers() != 0;
   }
 
-  /** The time for which the topic remembers ids and replies. 0: below feature level 9. */
+  /** The time for which the topic remembers ids and replies. */
   public Duration idWindow() {
     return Duration.ofMillis(wire.getIdWindowMs());
   }
