@@ -12,7 +12,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { STUCK_SENDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { POSTPONED_TIME_LEVEL } from '../meta/model.ts';
 import {
   awaitedRoute,
   type CompressionConfig,
@@ -33,7 +33,6 @@ import { StateCache } from '../runtime/state-cache.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
 import { releaseEntries } from './disk/release-entries.ts';
-import { levelSwitches } from './level-switches.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
@@ -195,11 +194,10 @@ export class NodePartitions implements LocalPartitions {
       partition,
       clock,
       clockTrusted,
-      holdsTimers: () =>
-        state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
+      holdsTimers: () => Boolean(state.shardOwner(shard)?.topic.holdTimers),
       isNamedProducer: (producerId) => state.isNamedProducer(producerId),
       isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
-      ...levelSwitches(() => state.featureLevel),
+      keepsPostponedTime: () => state.featureLevel >= POSTPONED_TIME_LEVEL,
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
       stateCache: this.stateCache,
@@ -308,9 +306,7 @@ export class NodePartitions implements LocalPartitions {
     if (state.shardOwner(source) === undefined) await catchUp(deadline);
     // The shards of a deleted topic have an owner for as long as they can send.
     if (state.shardOwner(source) === undefined) return { position: POSITION_MAX, exceptions: [] };
-    if (state.featureLevel >= STUCK_SENDS_LEVEL)
-      return movesAt(source).forwardedPosition(subscription, topic, deadline);
-    return { position: await movesAt(source).forwardedTo(subscription, deadline), exceptions: [] };
+    return movesAt(source).forwardedPosition(subscription, topic, deadline);
   }
 
   #movesOf({ movesAt }: ReplicaServices, topic: TopicId, partition: number): PartitionMoves & PartitionSteps {

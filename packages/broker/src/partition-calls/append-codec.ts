@@ -25,7 +25,7 @@
  * - runs that cancel timers (since version 3): v run, and a list with a flag for each change
  * - verdicts of parts (since version 5), see {@link partVerdicts}
  *
- * A node uses the lowest version that has the needed fields, so older nodes understand the rest.
+ * A node uses the lowest version that has the needed fields.
  */
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
@@ -48,7 +48,6 @@ import {
 import { RUN_ID_WORDS } from '../contracts/ids.ts';
 import { type Field, flag, list, nullable, readVersion, record, text, varint } from '../peer/codec.ts';
 import { RUN_TIMERS } from '../peer/timer-codec.ts';
-import { withSafeAdvice } from './legacy.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
@@ -290,11 +289,7 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const errors: RunError[] = [];
   const count = reader.count();
   for (let at = 0; at < count; at++) {
-    const error = {
-      run: reader.varint(),
-      code: errorCode.read(reader),
-      message: withSafeAdvice(reader.string()),
-    };
+    const error = { run: reader.varint(), code: errorCode.read(reader), message: reader.string() };
     const current = isLong ? reader.varint() : 0;
     errors.push(current === 0 ? error : { ...error, currentSequence: current - 1 });
   }

@@ -1,13 +1,12 @@
 /**
  * The two calls by which a node waits for replies at another node. Both return at once, so a
- * waiting caller holds no call. Since feature level 9.
+ * waiting caller holds no call.
  */
 import type { ShardId } from '@seriatim/multiraft';
 import type { CallAnswer } from '@seriatim/protocol';
 import type { MessagePlace, ReplyQuestion } from '../contracts/replies.ts';
 import { CALL_KINDS, type PeerCall } from '../peer/call.ts';
 import { binary, bytes, empty, type Field, list, record, text, varint } from '../peer/codec.ts';
-import { fromEarlierLeader } from './legacy.ts';
 
 /** A question to another node. The asker numbers its questions. */
 export interface RemoteQuestion extends ReplyQuestion {
@@ -53,8 +52,8 @@ const answer = record<RemoteAnswer>({
 const plainAnswers = record<RemoteAnswers>({ asker: text, answers: list(answer), lost: list(varint) });
 
 /**
- * Each answer with a code has two further texts. They come last, where a node of an earlier release
- * neither writes nor reads them. Since feature level 11, the index of each refusal follows.
+ * Two further texts for each answer with a code follow the lists. Since feature level 11, the index
+ * of each refusal comes last.
  */
 const answers: Field<RemoteAnswers> = {
   write(writer, value) {
@@ -65,9 +64,11 @@ const answers: Field<RemoteAnswers> = {
   },
   read(reader) {
     const plain = plainAnswers.read(reader);
-    const complete = reader.done
-      ? fromEarlierLeader
-      : (one: CallAnswer): CallAnswer => ({ ...one, reason: reader.string(), stepOutcome: reader.string() });
+    const complete = (one: CallAnswer): CallAnswer => ({
+      ...one,
+      reason: reader.string(),
+      stepOutcome: reader.string(),
+    });
     const completed = plain.answers.map((one) =>
       one.answer.code === '' ? one : { ...one, answer: complete(one.answer) },
     );

@@ -5,7 +5,6 @@ import { type MetaView, type PartitionView, routeOf, type TopicId } from '../con
 import type { NodeContext } from '../contracts/context.ts';
 import type { GroupStay } from '../contracts/partition.ts';
 import type { FoundGroup, FoundGroups, GroupPage, PlacedGroup } from '../contracts/sleep.ts';
-import { SCREENING_LEVEL } from '../meta/model.ts';
 import { CALL_KINDS, callPeer } from '../peer/call.ts';
 import { binary, type Field, list, nullable, record, text, varint } from '../peer/codec.ts';
 import { before, pause } from '../runtime/deadline.ts';
@@ -126,8 +125,7 @@ export async function findSleeping(
     const positions = partitions.get(shard)?.screenGroups(names, applied) ?? null;
     if (positions?.length === 0) continue;
     const target = { partition, shard, applied };
-    const asksOther = positions === null && state.featureLevel >= SCREENING_LEVEL;
-    const other = asksOther ? replicaNodes(ports, target, null)[0] : undefined;
+    const other = positions === null ? replicaNodes(ports, target, null)[0] : undefined;
     if (other === undefined) steps.push(search.lookUp(target, positions, node));
     else byNode.set(other, [...(byNode.get(other) ?? []), target]);
   }

@@ -3,16 +3,14 @@ import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../src/contracts/cluster.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 import { servePartitionCalls } from '../../src/partition-calls/service.ts';
 import { findSleeping, placeOfGroup } from '../../src/partition-calls/sleeping-groups.ts';
-import { CALL_KINDS } from '../../src/peer/call.ts';
 import { FakeNetwork } from '../meta/fakes.ts';
 
 const PARTITIONS = 16;
 
 /** Node 1 searches. The group `gN` sleeps in partition N. Nodes 2 and 3 lead in turn. */
-function cluster(nodes: readonly number[], featureLevel = FEATURE_LEVEL) {
+function cluster(nodes: readonly number[]) {
   const clock = new ManualClock(REAL_TURNS);
   const network = new FakeNetwork();
   const behind = new Set<number>();
@@ -20,7 +18,6 @@ function cluster(nodes: readonly number[], featureLevel = FEATURE_LEVEL) {
   const replicas = nodes.map((node) => ({ node }));
   const partitions = Array.from({ length: PARTITIONS }, (_, at) => ({ partition: at, shard: at, replicas }));
   const state = {
-    featureLevel,
     topicById: () => ({ partitions }),
     sleepProgress: () => ({ indexes: partitions.map(() => 5) }),
     shardOwner: (shard: number) => ({ partition: partitions[shard] }),
@@ -77,12 +74,6 @@ describe('a search for sleeping groups', () => {
     behind.add(1);
     expect([await find('new', 'newer'), network.calls]).toEqual([[], 2]);
     expect(await find('new', 'g4', 'g7')).toEqual(['g4 in 4', 'g7 in 7']);
-  });
-
-  it('uses only the old call below feature level 9', async () => {
-    const { find, network } = cluster([2, 3], 8);
-    expect(await find('new', 'g4')).toEqual(['g4 in 4']);
-    expect([...network.callers.keys()]).toEqual([CALL_KINDS.findGroups]);
   });
 
   it.each(['frozen', 'cut', 'behind'] as const)('asks other replicas if a node is %s', async (trouble) => {

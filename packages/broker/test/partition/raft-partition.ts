@@ -18,8 +18,6 @@ import { Random } from '../../../testkit/src/simulation/random.ts';
 import { Scheduler } from '../../../testkit/src/simulation/scheduler.ts';
 import { SimulatedProcess } from '../../../testkit/src/simulation/simulated-process.ts';
 import { type AppendAnswer, RUN_REFUSED, RUN_UNKNOWN } from '../../src/contracts/cluster.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
-import { levelSwitches } from '../../src/node/level-switches.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { AppendHeader } from '../../src/partition/state/append-header.ts';
 import { COMMAND_APPEND, commandKind } from '../../src/partition/state/command.ts';
@@ -110,7 +108,6 @@ export class RaftPartition {
       deadLetters: { write: () => Promise.resolve({ type: 'retry' }) },
       diskHasRoom: () => true,
       majorityHasRoom: () => true,
-      ...levelSwitches(() => FEATURE_LEVEL),
       catchUp: async () => {},
       config: { ...defaultPartitionConfig, entriesInFlightMax: 4, entryBytesMax: 200 },
       openShard: (machine) =>

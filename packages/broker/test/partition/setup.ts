@@ -3,8 +3,6 @@ import { MemoryIndexStore } from '@seriatim/storage';
 import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
-import { levelSwitches } from '../../src/node/level-switches.ts';
 import { NameFilters, type PartitionOptions } from '../../src/partition/index.ts';
 import {
   defaultSubscriptionLimits,
@@ -75,6 +73,7 @@ export const ALONE = {
   },
   onCleanup: () => {},
   holdsTimers: () => false,
+  keepsPostponedTime: (): boolean => true,
   quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },
   timerPace: { sliceTimers: 128, fired: () => 0 },
   diskTakesBacklog: () => true,
@@ -83,16 +82,14 @@ export const ALONE = {
   sendsDeadLetters: () => false,
 } satisfies Partial<PartitionOptions>;
 
-type Surroundings = Partial<
-  Pick<PartitionOptions, keyof typeof ALONE | 'memory'> & { featureLevel: () => number }
->;
+type Surroundings = Partial<Pick<PartitionOptions, keyof typeof ALONE | 'memory'>>;
 
 /** A partition on a shard that a test drives by hand. */
 export async function setUp(
   config: Partial<PartitionConfig> = {},
   limits: Partial<SubscriptionLimits> = {},
   settings: Partial<TopicSettings> = {},
-  { featureLevel = () => FEATURE_LEVEL, ...others }: Surroundings = {},
+  others: Surroundings = {},
 ): Promise<Setup> {
   const clock = new ManualClock(MANUAL_TURNS);
   const source = new FakeSource();
@@ -124,7 +121,6 @@ export async function setUp(
       holder.removedRoutes.push(...routes);
     },
     clockTrusted: () => holder.clockTrusted,
-    ...levelSwitches(featureLevel),
     diskHasRoom: () => holder.diskHasRoom,
     majorityHasRoom: () => holder.diskHasRoom,
     catchUp: async () => {

@@ -16,13 +16,6 @@ const mutants: readonly OperationMutant[] = [
     ),
   },
   {
-    name: 'groups sleep before their feature level',
-    rule: 'level',
-    actions: 'look',
-    seed: 1,
-    edits: edit('broker/src/node/level-switches.ts', 'featureLevel() >= SLEEP_LEVEL', 'true'),
-  },
-  {
     name: 'a leader gives a state without confirming its term',
     rule: 'stale state',
     actions: 'readState,handOver',

@@ -173,9 +173,9 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,deadLetters',
     seed: 1,
     edits: edit(
-      'broker/src/partition/leader/leader.ts',
-      'unusedRoutes });',
-      'unusedRoutes, hasSafeguards: () => false });',
+      'broker/src/partition/leader/expiry/group-expiry.ts',
+      "leaderKeepReasons(this.#options, 'end')",
+      "leaderKeepReasons(this.#options, 'forget')",
     ),
   },
   {

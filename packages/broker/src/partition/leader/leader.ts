@@ -83,10 +83,9 @@ export class Leader {
 
   constructor(options: LeaderOptions) {
     const { remover, term } = options;
-    const keepsHandlerTimers = withLevelOfLog(options);
     const ports = boundPorts(options);
     this.#entries = new StepEntries({ readAllowance: options.readAllowance, source: ports.source, term });
-    const base = { ...options, ...ports, keepsHandlerTimers, entries: this.#entries };
+    const base = { ...options, ...ports, entries: this.#entries };
     const isHandling = (id: number): boolean => {
       const dispatcher = this.subscriptions.dispatchers.get(id as SubscriptionId);
       return dispatcher !== undefined && runsFirstAttempt(dispatcher);
@@ -227,16 +226,4 @@ export class Leader {
     const first = interval - ((clock.now() - acrossTerms.openedAt) % interval);
     this.term.every(interval, () => this.term.spawn(() => this.keepUp()), first);
   }
-}
-
-/**
- * An earlier leader may have used feature level 9 before this node hears of it. At level 8, a
- * consumer would drop the timers of that leader as stale, and would give its callers no reply.
- */
-function withLevelOfLog({ keepsHandlerTimers, state }: LeaderContext): () => boolean {
-  let isKnown = false;
-  return () => {
-    isKnown ||= keepsHandlerTimers() || state.ids.size > 0 || state.timers.hasSeenOrigin;
-    return isKnown;
-  };
 }

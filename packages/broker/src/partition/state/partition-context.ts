@@ -37,8 +37,6 @@ export interface NodeServices {
     topic: TopicId,
     deadline: number,
   ) => Promise<ForwardedPosition>;
-  /** True when all nodes know the command that copies or discards the sends of an outbox. */
-  readonly canCarrySends: () => boolean;
   /** The routes that lead to this partition. */
   readonly routes: PartitionRoutes;
   /** Groups of the topic that have a route. */
@@ -55,12 +53,6 @@ export interface NodeServices {
    * if none of the groups exists. Otherwise, replicas that have applied this index find them.
    */
   readonly removeRoutes: (routes: readonly OldRoute[], sleepIndex: number) => Promise<void>;
-  /** True when all nodes know compressed entries. */
-  readonly canCompress: () => boolean;
-  /** True when all nodes know sleeping groups. */
-  readonly canSleep: () => boolean;
-  /** True when all nodes know the sleep of groups with states, timers or earlier stays. */
-  readonly canSleepLasting: () => boolean;
   readonly indexStore: IndexStore;
   /** Missing on a node without a budget. */
   readonly memory?: TopicMemory | undefined;
@@ -68,8 +60,6 @@ export interface NodeServices {
   readonly askOtherReplicas: (names: readonly Uint8Array[], applied: number) => Promise<FoundGroups>;
   /** The leader of any partition of the topic, for groups that move. */
   readonly movesOf: (partition: number) => PartitionMoves & PartitionSteps;
-  /** True when all nodes know COMMAND_END and the calls about a group's later stays. */
-  readonly hasSafeguards: () => boolean;
   /** Called after each search for unused groups with its duration in milliseconds. */
   readonly onCleanup: (milliseconds: number) => void;
   /** Called when a hand-over has ended the leadership before all settlements had their answers. */
@@ -83,22 +73,10 @@ export interface NodeServices {
   readonly sessionSilence?: ((session: string) => number) | undefined;
   /** False while no majority of the nodes agrees on the time. Nothing ends by age then. */
   readonly clockTrusted: () => boolean;
-  /** True while no timer may fire: an operator holds them, or the feature level is too low. */
+  /** True while an operator holds the timers, so that none may fire. */
   readonly holdsTimers: () => boolean;
-  /** True when all nodes know the origins of timers. */
-  readonly keepsHandlerTimers: () => boolean;
-  /** True when all nodes know the streaks of failures in rows, and FLAG_WHOLE. */
-  readonly keepsStreaks: () => boolean;
   /** True when all nodes know the postponed time of a streak. */
   readonly keepsPostponedTime: () => boolean;
-  /** False while a replica might be short of memory without saying so. */
-  readonly allReportMemory: () => boolean;
-  /** True when all nodes know ids, and the route epochs in the answer to an append. */
-  readonly knowsIds: () => boolean;
-  /** True when all nodes move ids in pieces, so that a group may have more than `groupIdsMax`. */
-  readonly canExceedGroupIds: () => boolean;
-  /** True when all nodes know the fence KEEP_NAMED. */
-  readonly canKeepNamed: () => boolean;
   /** True if this node knows a name for the producer. */
   readonly isNamedProducer: (producerId: number) => boolean;
   /** See WriterRecord. False if this node does not know the name. */

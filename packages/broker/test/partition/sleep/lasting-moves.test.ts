@@ -89,7 +89,6 @@ describe('a group that has moved', () => {
     const later = new LaterStays({
       clock: first.clock,
       state,
-      hasSafeguards: () => true,
       movesOf: () => second.partition.administration,
       partitionOf: async () => {
         if (++lookUps === 2) await passBoth(IDLE);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
-import { COMMAND_LASTING_SLEEP, COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
+import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
 import { definition } from '../fake-definitions.ts';
 import { commit, set } from '../leader/append/timing.ts';
 import { nextLeader, pin, progress, turn } from '../leader/dispatch/subscribed.ts';
@@ -119,22 +119,12 @@ describe('a group with states', () => {
   });
 });
 
-it('groups with states or timers stay awake until feature level 9', async () => {
-  let level = 8;
-  const { setup, call, step } = await withStates('a', { featureLevel: () => level });
+it('groups with states or timers sleep, and the image gets the version for that', async () => {
+  const { setup, step } = await withStates('a');
   await step('b', '');
   await step('c', '');
   await commit(setup, [{ group: 'b', changes: [set('t', HOUR)] }]);
-  await pass(setup, UPKEEP);
-  expect(awake(setup, 'abc')).toBe('ab');
-  expect((await call('explain', 1, 'a')).memory.keptBy).toBe('state');
-  expect((await call('explain', 1, 'b')).memory.keptBy).toBe('timers');
-  expect([COMMAND_LASTING_SLEEP, COMMAND_LASTING_WAKE].flatMap((kind) => commandsOf(setup, kind))).toEqual(
-    [],
-  );
   const imageVersion = (): number | undefined => Buffer.concat([...setup.partition.state.image()])[0];
-  expect(imageVersion()).toBe(9);
-  level = 9;
   await pass(setup, IDLE);
   expect([awake(setup, 'abc'), imageVersion()]).toEqual(['', 11]);
 });

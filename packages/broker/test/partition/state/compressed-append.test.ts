@@ -86,11 +86,10 @@ it('tries less often after entries that do not shrink, but never gives up', () =
 });
 
 it.each([
-  [10, 1, true],
-  [10, 0, false],
-  [9, 1, false],
-])('at feature level %i with compress %i, a leader compresses: %s', async (level, compress, does) => {
-  const { clock, partition, shard } = await setUp({}, {}, { compress }, { featureLevel: () => level });
+  [1, true],
+  [0, false],
+])('with compress %i, a leader compresses: %s', async (compress, does) => {
+  const { clock, partition, shard } = await setUp({}, {}, { compress });
   shard.leadConfirmed();
   void partition.append(batch([{ group: 'a', values: ['x'.repeat(20_000)] }]), 1e6);
   clock.turn();

@@ -29,16 +29,11 @@ export interface AppenderOptions
   extends Pick<
     LeaderContext,
     | 'acrossTerms'
-    | 'canCompress'
-    | 'canExceedGroupIds'
-    | 'canKeepNamed'
     | 'clock'
     | 'config'
     | 'definitions'
     | 'diskHasRoom'
     | 'isNamedProducer'
-    | 'keepsHandlerTimers'
-    | 'knowsIds'
     | 'memory'
     | 'settings'
     | 'term'
@@ -166,11 +161,6 @@ export class Appender {
     if (this.#term.ended) return Promise.resolve(refusalWithoutLeader(answers));
     if (!canStamp(clock)) {
       const message = "the partition's leader does not know the time yet; try again";
-      return Promise.resolve(appendRefusal('NOT_READY', message));
-    }
-    // This leader would deliver the message to a handler that can't reply.
-    if ((batch.ids ?? batch.parts) !== undefined && !this.#options.knowsIds()) {
-      const message = "the partition's leader has not heard yet that the upgrade is finished; try again";
       return Promise.resolve(appendRefusal('NOT_READY', message));
     }
     if (!diskHasRoom()) {
@@ -329,8 +319,7 @@ export class Appender {
 
   /** An append command in the form that the log gets. */
   #stored(plain: Uint8Array): Uint8Array {
-    const { canCompress, settings } = this.#options;
-    return canCompress() && settings().compress ? this.#compressor.compress(plain) : plain;
+    return this.#options.settings().compress ? this.#compressor.compress(plain) : plain;
   }
 
   /**
@@ -339,8 +328,8 @@ export class Appender {
    * enough producers to displace one.
    */
   #proposeMissingFences({ isAlwaysFenced, producerId, producerEpoch }: AppendBatch): Refusal | null {
-    const { canKeepNamed, isNamedProducer } = this.#options;
-    const refusal = producerId > GROUP_WRITERS_MAX && canKeepNamed() ? this.#fenceOnce(KEEP_NAMED) : null;
+    const { isNamedProducer } = this.#options;
+    const refusal = producerId > GROUP_WRITERS_MAX ? this.#fenceOnce(KEEP_NAMED) : null;
     const isNamed = isAlwaysFenced ?? isNamedProducer(producerId);
     return refusal ?? (producerEpoch > 0 && isNamed ? this.#fenceOnce(producerId) : null);
   }

@@ -69,7 +69,6 @@ export class EntryPlanner {
   readonly #fences = new WriterFences();
   readonly #timers: PendingTimers;
   readonly #memory: LeaderContext['memory'];
-  readonly #knowsIds: LeaderContext['knowsIds'];
   readonly #checker: RunChecker;
   readonly #builder = new AppendBuilder();
   #nextOffset = 0;
@@ -87,15 +86,10 @@ export class EntryPlanner {
 
   readonly #forgotten: OldRoute[] = [];
 
-  constructor(
-    state: PartitionState,
-    timers: PendingTimers,
-    options: Omit<IdSharingOptions, 'state'> & Pick<LeaderContext, 'canExceedGroupIds' | 'knowsIds'>,
-  ) {
+  constructor(state: PartitionState, timers: PendingTimers, options: Omit<IdSharingOptions, 'state'>) {
     this.#timers = timers;
     this.#memory = options.memory;
     this.#state = state;
-    this.#knowsIds = options.knowsIds;
     this.#checker = new RunChecker(
       state,
       this.#pending,
@@ -340,8 +334,7 @@ export class EntryPlanner {
 
   #noteEarlierStay(pending: PendingBatch): void {
     const { earlierStay } = this.#checker;
-    if (earlierStay !== undefined)
-      pending.noteElsewhere(earlierStay.partition, this.#knowsIds() ? earlierStay.routeEpoch : null);
+    if (earlierStay !== undefined) pending.noteElsewhere(earlierStay.partition, earlierStay.routeEpoch);
   }
 
   #noteForgotten({ groupStart, groupEnd, routeEpoch, body }: AppendBatch, run: number): void {

@@ -2,12 +2,9 @@ import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { type HeldIds, type HeldIdsOptions, heldIds, withSteps } from '../../state/ids/held-ids.ts';
 import { firstUnsettled } from '../../state/subscription-progress.ts';
-import type { LeaderContext } from '../term/leader-context.ts';
 
 /** With the ids that no subscription holds any more, a count may reach this many times its limit. */
 const RELEASED_FACTOR = 2;
-
-type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>;
 
 /**
  * Decides whether a further id fits, and words the refusal.
@@ -21,13 +18,13 @@ type IdLimitsOptions = HeldIdsOptions & Pick<LeaderContext, 'canExceedGroupIds'>
  */
 export class IdLimits {
   readonly groupIdsMax: number;
-  readonly #options: IdLimitsOptions;
+  readonly #options: HeldIdsOptions;
   /** A full partition asks for each run, so an estimate serves until the state changes. */
   #estimate: { readonly index: number; readonly steps: number; readonly held: HeldIds } | null = null;
   /** The groups that may be above `groupIdsMax`. Null until the first one asks in this term. */
   #largeGroups: Set<GroupNumber> | null = null;
 
-  constructor(options: IdLimitsOptions) {
+  constructor(options: HeldIdsOptions) {
     this.#options = options;
     this.groupIdsMax = options.config.groupIdsMax;
   }
@@ -35,21 +32,19 @@ export class IdLimits {
   /** The message for a partition that is full with `size` ids. Null: a further one fits. */
   partitionRefusal(size: number): string | null {
     const { config, state } = this.#options;
-    const { idsMax } = config;
+    const { idsMax, sharedIdsMax } = config;
     if (size < idsMax) return null;
-    const counted = size - this.#allowance();
+    const counted = size - sharedIdsMax;
     if (counted < idsMax) return null;
     const { count, holders } = this.#held();
     const released = state.ids.prolongedSize - count;
     if (counted - released < idsMax && counted < RELEASED_FACTOR * idsMax) return null;
-    return this.#message('partition', idsMax + this.#allowance(), 'add partitions', holders[0]?.subscription);
+    return this.#message('partition', idsMax + sharedIdsMax, 'add partitions', holders[0]?.subscription);
   }
 
   /** True if a group with at least `groupIdsMax` ids takes a further one. */
   mayExceed(group: GroupNumber, pending: number): boolean {
-    const { canExceedGroupIds, state } = this.#options;
-    // A leader of an earlier release would put all ids into its answer to a seal.
-    if (!canExceedGroupIds()) return false;
+    const { state } = this.#options;
     const count = state.ids.countOf(group) + pending - this.#allowanceOf(group);
     if (count < this.groupIdsMax) return true;
     if (count >= RELEASED_FACTOR * this.groupIdsMax) return false;
@@ -67,19 +62,15 @@ export class IdLimits {
     return this.#message('group', limit, 'use more groups', slowest?.id);
   }
 
-  /** No run is shared before the upgrade is finished. */
-  #allowance(): number {
-    return this.#options.canExceedGroupIds() ? this.#options.config.sharedIdsMax : 0;
-  }
-
   /**
    * What the other groups have left of the allowance. Their ids in flight don't count. Ids that
    * came with a move have used the allowance of another partition.
    */
   #allowanceOf(group: GroupNumber): number {
     const { ids } = this.#options.state;
+    const { sharedIdsMax } = this.#options.config;
     this.#largeGroups ??= ids.largeGroups(this.groupIdsMax);
-    let left = this.#allowance();
+    let left = sharedIdsMax;
     for (const other of this.#largeGroups.add(group)) {
       if (other === group) continue;
       const count = ids.queuedOf(other);
@@ -87,7 +78,7 @@ export class IdLimits {
       left -= Math.max(0, count - this.groupIdsMax);
     }
     const brought = ids.countOf(group) - ids.queuedOf(group);
-    return Math.min(this.#allowance(), Math.max(0, left) + brought);
+    return Math.min(sharedIdsMax, Math.max(0, left) + brought);
   }
 
   #held(): HeldIds {

@@ -109,9 +109,8 @@ export class PendingBatch {
   }
 
   /** Call it before the result of the same run, if another partition has the original. */
-  noteElsewhere(partition: number, routeEpoch: number | null): void {
-    const place = { run: this.#status.length, partition };
-    this.#elsewhere.push(routeEpoch === null ? place : { ...place, routeEpoch });
+  noteElsewhere(partition: number, routeEpoch: number): void {
+    this.#elsewhere.push({ run: this.#status.length, partition, routeEpoch });
   }
 
   /** `status` is RUN_DUPLICATE or RUN_REPEAT. */

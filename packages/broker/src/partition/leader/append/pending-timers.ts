@@ -18,16 +18,13 @@ const NO_TIME = {
   message: "no timer can start while the nodes' clocks disagree",
 } as const;
 
-type PendingTimersOptions = Pick<
-  LeaderContext,
-  'clock' | 'config' | 'definitions' | 'keepsHandlerTimers' | 'state'
->;
+type PendingTimersOptions = Pick<LeaderContext, 'clock' | 'config' | 'definitions' | 'state'>;
 
 /** The timer changes of a run that the leader has accepted. */
 interface AddedTimers {
   /** As the log stores them. */
   readonly changes: readonly Timer[];
-  /** See {@link cancelsIn}. Null below feature level 9, where an answer can't carry it. */
+  /** See {@link cancelsIn}. */
   readonly cancelled: readonly boolean[] | null;
 }
 
@@ -92,8 +89,7 @@ export class PendingTimers {
     const charge = this.#budget.take(group, wanted.byLeader ? 0 : this.#options.state.timers.weightOf(group));
     if (charge === null) return TOO_HEAVY;
     const before = this.of(group);
-    const { definitions, keepsHandlerTimers } = this.#options;
-    const hasOrigins = keepsHandlerTimers();
+    const { definitions } = this.#options;
     const wasDeleted = (id: number): boolean => definitions.wasDeleted(id as SubscriptionId);
     // V8 would make new hidden classes for each object that spreads `place` and adds fields.
     const changes = storedChanges(before, wanted, {
@@ -101,7 +97,6 @@ export class PendingTimers {
       offset: place.offset,
       timestamp: place.timestamp,
       start: this.#start ?? 0,
-      hasOrigins,
       wasDeleted,
     });
     const timers = withChanges(before, changes);
@@ -130,7 +125,7 @@ export class PendingTimers {
     this.#newest.set(group, flight);
     this.#addedCount += flight.addedCount;
     this.#addedBytes += addedBytes;
-    return { changes, cancelled: hasOrigins ? cancelsIn(before, wanted) : null };
+    return { changes, cancelled: cancelsIn(before, wanted) };
   }
 
   /** Removes the runs before `runId`, because their entry is applied. */

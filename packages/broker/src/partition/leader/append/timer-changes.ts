@@ -21,8 +21,6 @@ export interface RunPlace {
 interface Run extends RunPlace {
   /** The time from which `after` counts. */
   readonly start: number;
-  /** False below feature level 9. */
-  readonly hasOrigins: boolean;
   readonly wasDeleted: (subscription: number) => boolean;
 }
 
@@ -104,7 +102,7 @@ const setAt = ({ origin }: Timer): number => (origin === undefined ? 0 : origin.
 function ownChange(change: WantedChange, run: Run): Timer {
   const { name, cancel, atMs, afterMs, message, place = 0 } = change;
   const due = cancel ? 0 : atMs || run.start + afterMs;
-  const origin = change.origin ?? (run.hasOrigins ? producerOrigin(run.sequence + place) : undefined);
+  const origin = change.origin ?? producerOrigin(run.sequence + place);
   return { name, due, message: message ?? NO_MESSAGE, origin };
 }
 

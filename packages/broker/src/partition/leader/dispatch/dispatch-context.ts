@@ -17,16 +17,10 @@ export interface SubscriptionsContext
       LeaderContext,
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
-    Pick<LeaderContext, 'acrossTerms' | 'hasSafeguards' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
+    Pick<LeaderContext, 'acrossTerms' | 'partitionOf' | 'readAllowance' | 'sessionSilence'>,
     Pick<
       LeaderContext,
-      | 'askHandlerTimers'
-      | 'holdsTimers'
-      | 'keepsHandlerTimers'
-      | 'keepsPostponedTime'
-      | 'keepsStreaks'
-      | 'quietTopics'
-      | 'stateCache'
+      'askHandlerTimers' | 'holdsTimers' | 'keepsPostponedTime' | 'quietTopics' | 'stateCache'
     > {
   readonly shardId: number;
   readonly log: LogReader;

@@ -57,8 +57,6 @@ export class GroupQueues {
    * Their messages must still come one by one.
    */
   readonly split: Map<GroupKey, number> = new Map();
-  /** Stands in for FLAG_WHOLE below feature level 10. A new leader does not know these groups. */
-  readonly whole: Set<GroupKey> = new Set();
   /** Leases by the counter of their token. */
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
@@ -423,7 +421,7 @@ export class GroupQueues {
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       if (progress.rows.failures(row) === 0) progress.rows.details.delete(key);
-      const isWhole = this.whole.delete(key) || (flags & FLAG_WHOLE) !== 0;
+      const isWhole = (flags & FLAG_WHOLE) !== 0;
       lease.aloneSince = this.split.get(key) ?? null;
       // A step can't end early, so the same task could be postponed at the same place for ever.
       const splits = this.split.delete(key) || (this.#options.settings().steps && !isWhole);

@@ -31,7 +31,6 @@ export interface LeaseRecoveryOptions
     | 'term'
     | 'tokenEpoch'
     | 'window'
-    | 'keepsHandlerTimers'
     | 'settings'
   > {
   readonly groups: GroupQueues;
@@ -226,8 +225,7 @@ export class LeaseRecovery {
   }
 
   #wasAhead({ tokenCounter }: ResumedLease): boolean {
-    const { keepsHandlerTimers, settings } = this.#options;
-    return settings().steps === true && keepsHandlerTimers() && isAheadCounter(tokenCounter);
+    return this.#options.settings().steps === true && isAheadCounter(tokenCounter);
   }
 
   #finish(): void {

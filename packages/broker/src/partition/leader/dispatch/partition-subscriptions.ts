@@ -13,7 +13,7 @@ import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
-    Pick<LeaderContext, 'allReportMemory' | 'definitions' | 'memory' | 'onLateHandOver' | 'settings'> {
+    Pick<LeaderContext, 'definitions' | 'memory' | 'onLateHandOver' | 'settings'> {
   readonly outboxes: Outboxes;
 }
 
@@ -224,8 +224,8 @@ export class PartitionSubscriptions {
 
   /** A group that the scan wakes has no route, so the check of `groupsMax` does not count it. */
   #behindMax(): number {
-    const { allReportMemory, limits, memory, partitionCount, settings } = this.#options;
-    if (memory === undefined || memory.isTight() || !allReportMemory()) return limits.behindToWakeMax;
+    const { limits, memory, partitionCount, settings } = this.#options;
+    if (memory === undefined || memory.isTight()) return limits.behindToWakeMax;
     return Math.max(limits.behindToWakeMax, settings().groupsMax / Math.max(1, partitionCount()));
   }
 

@@ -76,7 +76,6 @@ export interface SettlementsOptions
     | 'applied'
     | 'clock'
     | 'keepsPostponedTime'
-    | 'keepsStreaks'
     | 'limits'
     | 'outboxes'
     | 'partition'
@@ -140,8 +139,7 @@ export class Settlements {
    * or its head goes to the dead-letter topic. For an exception, see {@link Lease.precedesRetry}.
    */
   #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, isCrash = false): void {
-    const { groups, progress, positions, clock, keepsStreaks, limits, settings, onDeadLetter } =
-      this.#options;
+    const { groups, progress, positions, clock, limits, settings, onDeadLetter } = this.#options;
     const { poisonPolicy } = settings();
     const { rows } = progress;
     const { key, lease } = group;
@@ -158,7 +156,7 @@ export class Settlements {
     rows.setFlags(row, before.flags);
     const failures = Math.min(before.failures + 1, FAILURES_MAX);
     const streak = extendStreak(clock, before.streak, isCrash);
-    if (keepsStreaks()) rows.streaks.set(key, streak);
+    rows.streaks.set(key, streak);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
     if (atOnce || isLastFailure(clock, settings(), { failures, streak, isCrash })) {
@@ -364,11 +362,8 @@ export class Settlements {
     const cleared = mayStayAlone ? 0 : FLAG_SUSPECT | FLAGS_OF_EXCUSES;
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
-    groups.whole.delete(key);
-    if (postponesWhole(kind) && this.#options.settings().steps) {
-      if (this.#options.keepsStreaks()) rows.setFlags(row, rows.flags(row) | FLAG_WHOLE);
-      else groups.whole.add(key);
-    }
+    if (postponesWhole(kind) && this.#options.settings().steps)
+      rows.setFlags(row, rows.flags(row) | FLAG_WHOLE);
     rows.setFailures(row, keepsFailures ? rows.failures(row) : 0, milliseconds);
     const streak = rows.streaks.get(key);
     if (streak !== undefined && this.#options.keepsPostponedTime())

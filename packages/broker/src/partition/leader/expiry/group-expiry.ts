@@ -9,13 +9,7 @@ import type { OldRoute } from '../../../contracts/cluster.ts';
 import type { Remainder } from '../../../contracts/move.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
 import { Round } from '../../../runtime/tasks/round.ts';
-import {
-  COMMAND_DROP_TIMERS,
-  COMMAND_END,
-  COMMAND_FORGET,
-  encodeForget,
-  type GroupEnd,
-} from '../../state/command.ts';
+import { COMMAND_DROP_TIMERS, COMMAND_END, encodeForget, type GroupEnd } from '../../state/command.ts';
 import { type GroupNumber, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askEarlierStays } from '../moves/ask-partitions.ts';
@@ -34,15 +28,7 @@ const LOOK_MILLISECONDS_MAX = 10_000;
 /** A nearly full topic sorts its groups by their idle times into this many buckets. */
 const IDLE_BUCKETS = 64;
 
-type Shared =
-  | 'acrossTerms'
-  | 'clock'
-  | 'clockTrusted'
-  | 'hasSafeguards'
-  | 'onCleanup'
-  | 'settings'
-  | 'term'
-  | 'state';
+type Shared = 'acrossTerms' | 'clock' | 'clockTrusted' | 'onCleanup' | 'settings' | 'term' | 'state';
 type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
 
 /** What expiry needs of its partition. */
@@ -188,10 +174,10 @@ export class GroupExpiry {
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */
   #unused(idleMilliseconds: number): (group: GroupNumber) => boolean {
-    const { acrossTerms, clockTrusted, hasSafeguards, state } = this.#options;
+    const { acrossTerms, clockTrusted, state } = this.#options;
     if (!clockTrusted()) return () => false;
     const isIdle = acrossTerms.futureStamps.expiry.idleGroups(state, idleMilliseconds);
-    const whyKept = leaderKeepReasons(this.#options, hasSafeguards() ? 'end' : 'forget');
+    const whyKept = leaderKeepReasons(this.#options, 'end');
     return (group) =>
       state.names.has(group) &&
       state.records.lastOffset(group) < state.lowWatermark &&
@@ -233,7 +219,7 @@ export class GroupExpiry {
 
   /** Returns false if this replica may not lead any more. The routes go even after the term. */
   async #end(groups: readonly GroupNumber[], idleMilliseconds: number): Promise<boolean> {
-    const { hasSafeguards, appender, state } = this.#options;
+    const { appender, state } = this.#options;
     const { names, records } = state;
     const ends: GroupEnd[] = [];
     const routes: OldRoute[] = [];
@@ -244,7 +230,7 @@ export class GroupExpiry {
     }
     if (ends.length === 0) return true;
     const change = { closing: ends.map(({ group }) => group), closingNames: [], arriving: [] };
-    const command = encodeForget(ends, hasSafeguards() ? COMMAND_END : COMMAND_FORGET);
+    const command = encodeForget(ends, COMMAND_END);
     const isApplied = await succeeds(appender.commitChange(command, change));
     if (isApplied)
       void this.#options.remover.remove(routes.filter(({ name }) => names.find(name, 0, name.length) < 0));

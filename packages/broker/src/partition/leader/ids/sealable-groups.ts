@@ -4,7 +4,7 @@ import { groupAt, groupNumbers } from '../../state/former-groups.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
-type SealOptions = Pick<LeaderContext, 'canExceedGroupIds' | 'config' | 'memory' | 'state'>;
+type SealOptions = Pick<LeaderContext, 'config' | 'memory' | 'state'>;
 
 /**
  * The first groups of a move whose ids fit one seal. It leaves out the groups that must wait until
@@ -19,8 +19,8 @@ export function sealableGroups(
   appends: Appender['ids'],
   routes: readonly GroupRoute[],
 ): readonly GroupRoute[] {
-  const { canExceedGroupIds, config, state } = options;
-  const { formerIdsMax, groupIdsMax, sealIdsMax } = config;
+  const { config, state } = options;
+  const { formerIdsMax, sealIdsMax } = config;
   const isFull = state.ids.movedSize >= formerIdsMax && formerIds(options) >= formerIdsMax;
   const sealable: GroupRoute[] = [];
   let total = 0;
@@ -31,11 +31,6 @@ export function sealableGroups(
     const stays = isSealed ? [asked] : groupNumbers(state, group).filter((stay) => !state.former.has(stay));
     const pending = isSealed ? 0 : appends.pendingIdsOf(name);
     const count = stays.reduce((sum, stay) => sum + state.ids.countOf(stay), pending);
-    if (count > groupIdsMax && !canExceedGroupIds())
-      throw new RefusalError(
-        'NOT_READY',
-        'this node has not heard yet that the upgrade is finished; try again',
-      );
     if (!isSealed && isFull && count > 0) continue;
     total += count;
     if (sealable.length > 0 && total > sealIdsMax) break;

@@ -9,10 +9,7 @@ import { unlessRefused } from '../term/refusals.ts';
 import { ANSWER_MILLISECONDS, askPartitions } from './ask-partitions.ts';
 
 /** What a partition needs to reach the later stays of its former groups. */
-export type LaterStaysOptions = Pick<
-  LeaderContext,
-  'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state' | 'term'
->;
+export type LaterStaysOptions = Pick<LeaderContext, 'clock' | 'movesOf' | 'partitionOf' | 'state' | 'term'>;
 
 export interface StayEnd {
   readonly routeEpoch: number;
@@ -30,10 +27,9 @@ export class LaterStays {
     this.#options = options;
   }
 
-  /** True if the group with this key has moved away, and its later stays can be reached. */
+  /** True if the group with this key has moved away. */
   has(key: GroupKey): boolean {
-    const { hasSafeguards, state } = this.#options;
-    return state.former.has(groupOfKey(key)) && hasSafeguards();
+    return this.#options.state.former.has(groupOfKey(key));
   }
 
   /** Counts the later messages of each group. Leaves out a partition that can't be asked. */

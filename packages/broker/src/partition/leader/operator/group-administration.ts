@@ -118,7 +118,7 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
-    Pick<LeaderContext, 'acrossTerms' | 'canExceedGroupIds' | 'catchUp' | 'config' | 'memory' | 'settings'>,
+    Pick<LeaderContext, 'acrossTerms' | 'catchUp' | 'config' | 'memory' | 'settings'>,
     AwakeCountOptions,
     DamageDiscardOptions,
     StatePageOptions,
@@ -365,10 +365,10 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   async #seal(routes: readonly GroupRoute[]): Promise<SealedGroups> {
-    const { appender, canExceedGroupIds, partition, state } = this.#options;
+    const { appender, partition, state } = this.#options;
     const groups = sealableGroups(this.#options, appender.ids, routes);
     const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
-    const idsMax = canExceedGroupIds() ? SIZES.pieceIds : Number.POSITIVE_INFINITY;
+    const idsMax = SIZES.pieceIds;
     do {
       await committed((settle) =>
         appender.changeGroups(

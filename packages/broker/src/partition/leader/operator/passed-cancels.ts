@@ -17,7 +17,7 @@ export class PassedCancels {
   /** True if the action needs a {@link read} at this position of the group. */
   mustRead({ dispatcher, key, action: { type }, seen }: Operation, before: Row): boolean {
     const { earlier, state, timers } = dispatcher;
-    if (timers === null || !timers.order.isKept || key === UNGROUPED_KEY) return false;
+    if (timers === null || key === UNGROUPED_KEY) return false;
     const skipsMessage = type === 'skip' && (before.flags & FLAG_TIMER_AHEAD) === 0;
     if (!skipsMessage && type !== 'discard') return false;
     if (this.#found?.from === before.next || before.settled >= state.lastSequenceOf(key)) return false;

@@ -47,7 +47,7 @@ export function timersBefore(
   head: Head | null,
 ): readonly Timer[] {
   const { timers } = dispatcher;
-  if (head === null || key === UNGROUPED_KEY || !timers?.order.isKept) return [];
+  if (head === null || key === UNGROUPED_KEY || timers === null) return [];
   if (dispatcher.settings().timersInOrder !== true) return [];
   const open = timers.list.open(key, settled);
   if (open === undefined) throw timersUnknown();
@@ -69,7 +69,7 @@ export function timersEndedBy(
   before: Row,
 ): string[] {
   const { timers } = dispatcher;
-  if (timers === null || !timers.order.isKept) return [];
+  if (timers === null) return [];
   if (action.type === 'rewind' && action.clearsState) return [ALL_NAMES];
   if (action.type !== 'skip') return [];
   return timers.list.namesAt(key, headSequenceOf(dispatcher, key, before));

@@ -2,8 +2,9 @@ import type { AwakeCount } from '../../../contracts/awake-count.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { Walk } from '../term/walk.ts';
-import { type GroupMemoryOptions, groupMemory } from './group-memory.ts';
+import { groupMemory } from './group-memory.ts';
 import { protectedAge } from './idle-groups.ts';
+import type { SleepReasonsOptions } from './sleep-reasons.ts';
 
 /** The rows that the partitions of a topic look at together, and that each looks at at least. */
 const TOPIC_SAMPLES = 4_096;
@@ -13,7 +14,7 @@ const GOLDEN_RATIO: number = (Math.sqrt(5) - 1) / 2;
 
 type Shared = 'clock' | 'clockTrusted' | 'partitionCount' | 'routeEpochOf' | 'routes' | 'settings' | 'term';
 
-export interface AwakeCountOptions extends GroupMemoryOptions, Pick<LeaderContext, Shared> {}
+export interface AwakeCountOptions extends SleepReasonsOptions, Pick<LeaderContext, Shared> {}
 
 /** See PartitionAdministration.awakeGroups. A large partition counts a sample of its groups. */
 export async function countAwake(options: AwakeCountOptions): Promise<AwakeCount> {

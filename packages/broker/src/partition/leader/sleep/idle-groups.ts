@@ -33,7 +33,7 @@ const UNASKED_GROUPS_MAX = 500_000;
 /** Woken groups with unread messages can fill this part of a partition's share of `groupsMax`. */
 const WOKEN_PART_MAX = 0.25;
 
-type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
+type Shared = 'acrossTerms' | 'term' | 'clock' | 'clockTrusted' | 'settings' | 'state';
 type Routing = 'ledCount' | 'memory' | 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
 type GroupTest = (group: GroupNumber) => boolean;
 
@@ -59,7 +59,7 @@ export class IdleGroups {
 
   /** The slices for a clean-up. It never rests while groups wait for a place in memory. */
   get slices(): Walk {
-    return new Walk(this.#options, this.#isNearlyFull || this.#hasManyWoken ? 'lists' : 'background');
+    return new Walk(this.#options, this.#needsRoom ? 'lists' : 'background');
   }
 
   /** Call it when the term is confirmed. */
@@ -72,7 +72,6 @@ export class IdleGroups {
 
   /** Puts groups to sleep that are unused for `groupTtl`, and that all subscriptions have read. */
   async round(): Promise<void> {
-    if (!this.#options.canSleep()) return;
     const isIdle = this.#idleTest(this.#options.settings().groupTtlMs);
     const isRead = readTest(this.#options.state);
     await this.#putToSleep(await this.#all((group) => isIdle(group) && isRead(group)), isIdle);
@@ -86,7 +85,7 @@ export class IdleGroups {
 
   /** Background work waits here before it wakes groups, so that those before can sleep again. */
   async untilFewWoken(): Promise<void> {
-    while (this.#options.canSleep() && this.#hasManyWoken) {
+    while (this.#hasManyWoken) {
       this.check();
       await this.#options.term.pause(PAUSE_MILLISECONDS_MIN);
     }
@@ -117,7 +116,7 @@ export class IdleGroups {
   }
 
   get #needsRoom(): boolean {
-    return this.#options.canSleep() && (this.#isNearlyFull || this.#hasManyWoken);
+    return this.#isNearlyFull || this.#hasManyWoken;
   }
 
   async #makeRoom(): Promise<void> {

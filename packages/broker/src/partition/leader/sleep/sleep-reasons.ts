@@ -33,7 +33,7 @@ const ENDS_SOON: KeepReason = {
 
 export interface SleepReasonsOptions
   extends LeaderKeepReasonsOptions,
-    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {
+    Pick<LeaderContext, 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {
   /** See TimerClearings. */
   readonly clearings: { coversAnyOf(group: GroupNumber): boolean };
 }
@@ -42,7 +42,6 @@ type ReasonOf = (group: GroupNumber) => KeepReason | null;
 
 /** Returns a function that gives the first reason why a group in memory must not sleep, or null. */
 export function sleepReasons(options: SleepReasonsOptions): ReasonOf {
-  if (!options.canSleepLasting()) return leaderKeepReasons(options, 'sleep');
   const whyKept = leaderKeepReasons(options, 'lastingSleep');
   const byTimers = timerReasons(options);
   const byMoves = moveReasons(options);

@@ -141,13 +141,13 @@ export class Forwarder implements EmitSender {
   }
 
   refuseTimers(run: EmitRun, code: ErrorCode): void {
-    const { canCarrySends, term } = this.#options;
+    const { term } = this.#options;
     const queue = this.#answered(run, code);
     if (term.ended) return;
     const [head] = queue.sends;
     // An operator may have discarded the refused send meanwhile.
     const isHead = head !== undefined && head.position === run.sends[0]?.position;
-    const emits = isHead && canCarrySends() ? passingEmits(this.outbox, head) : null;
+    const emits = isHead ? passingEmits(this.outbox, head) : null;
     this.#fail(queue, code, isHead && emits !== null ? head.key : null);
     if (emits !== null && emits.length > 0) term.spawn(() => this.#pass(queue, emits));
   }
@@ -164,11 +164,10 @@ export class Forwarder implements EmitSender {
 
   /** True while the subscription must deliver nothing. */
   get isFull(): boolean {
-    const { canCarrySends, config, state, subscription } = this.#options;
+    const { config } = this.#options;
     const { next, queues, replicated, stuckTo, unloaded } = this.outbox;
     // A new leader first finds out which groups have stuck sends.
     if (next !== undefined && next.first <= stuckTo && this.readFailure === null) return true;
-    const keptBytes = canCarrySends() ? 0 : (state.steps.outboxes.get(subscription)?.bytes ?? 0);
     const sends = queues.open.sends - (this.#largestStuck === null ? 0 : queues.openOf(this.#largestStuck));
     return (
       this.#reachesLimit({
@@ -176,7 +175,7 @@ export class Forwarder implements EmitSender {
         bytes: queues.flowing.bytes + unloaded.bytes,
       }) ||
       Math.max(sends, replicated.length) >= SENDS_TIMES * config.outboxSendsMax ||
-      Math.max(queues.open.bytes, keptBytes) >= BYTES_TIMES * config.outboxBytesMax
+      queues.open.bytes >= BYTES_TIMES * config.outboxBytesMax
     );
   }
 
@@ -375,9 +374,9 @@ export class Forwarder implements EmitSender {
 
   /** Drops the confirmed sends of entries that a delayed send keeps in the outbox. */
   async #dropConfirmed(): Promise<void> {
-    const { canCarrySends, clock } = this.#options;
+    const { clock } = this.#options;
     const { at, loadedTo } = this.#lastLook;
-    if (clock.now() - at < SLOW_MILLISECONDS || !canCarrySends()) return;
+    if (clock.now() - at < SLOW_MILLISECONDS) return;
     this.#lastLook = { at: clock.now(), loadedTo: this.outbox.loadedTo };
     if ((this.outbox.entries[0]?.last ?? UNLIMITED) > loadedTo) return;
     await this.carrier.dropConfirmed(loadedTo);
@@ -410,8 +409,8 @@ export class Forwarder implements EmitSender {
 
   /** Tells later leaders how far the sends are stuck. */
   async #commitStuck(): Promise<void> {
-    const { canCarrySends, subscription, term } = this.#options;
-    if (this.#stuckTo <= this.outbox.stuckTo || !canCarrySends()) return;
+    const { subscription, term } = this.#options;
+    if (this.#stuckTo <= this.outbox.stuckTo) return;
     await succeeds(term.commit(encodeStuck(subscription, this.#stuckTo)));
   }
 

@@ -20,7 +20,7 @@ export const EXCEPTIONS_MAX = 8_192;
 const SEND_BYTES = 400;
 
 export interface LoadedOutboxOptions
-  extends Pick<LeaderContext, 'canCarrySends' | 'clock' | 'config' | 'readAllowance' | 'state' | 'term'> {
+  extends Pick<LeaderContext, 'clock' | 'config' | 'readAllowance' | 'state' | 'term'> {
   readonly subscription: number;
   readonly entries: StepEntries;
   readonly onNewQueue: (queue: TargetQueue) => void;
@@ -32,8 +32,8 @@ export interface LoadedOutboxOptions
 
 /** An entry of the replicated outbox, with what only the leader knows of it. */
 export interface LoadedEntry extends OutboxEntry {
-  /** Its sends, open or not. Below feature level 9 the list is emptied when none is open. */
-  list: readonly QueuedSend[];
+  /** Its sends, open or not. */
+  readonly list: readonly QueuedSend[];
   open: number;
 }
 
@@ -178,8 +178,7 @@ export class LoadedOutbox {
     const isDelayed = ({ isOpen, queue }: QueuedSend): boolean => isOpen && queue.pace !== 'flowing';
     // The entries after the last delayed send leave the outbox soon. They need no exceptions.
     const end = this.entries.findLastIndex(({ list }) => list.some(isDelayed)) + 1;
-    for (const { first, list, sends } of this.entries.slice(0, end)) {
-      if (list.length < sends) return upTo(first - 1);
+    for (const { list } of this.entries.slice(0, end)) {
       for (const { position, queue } of list) {
         if (queue.topic !== topic || exceptions.has(queue.group)) continue;
         if (exceptions.size === EXCEPTIONS_MAX) return upTo(position - 1);
@@ -196,8 +195,7 @@ export class LoadedOutbox {
    * taken for ever.
    */
   windowEnd(topic: TopicId): number {
-    if (this.queues.countTo(topic) <= EXCEPTIONS_MAX || !this.#options.canCarrySends())
-      return Number.POSITIVE_INFINITY;
+    if (this.queues.countTo(topic) <= EXCEPTIONS_MAX) return Number.POSITIVE_INFINITY;
     const end = this.#windowEnds.get(topic) ?? this.#findWindowEnd(topic);
     this.#windowEnds.set(topic, end);
     return end;
@@ -218,14 +216,7 @@ export class LoadedOutbox {
     this.#windowEnds.delete(queue.topic);
     const entry = this.#byIndex.get(index);
     // The entry of a discarded send has been replaced.
-    if (entry !== undefined && --entry.open === 0) {
-      this.#cache.remove(index);
-      // Without carries, confirmed entries pile up behind a stuck send.
-      if (!this.#options.canCarrySends()) {
-        this.#countListed(-entry.list.length);
-        entry.list = [];
-      }
-    }
+    if (entry !== undefined && --entry.open === 0) this.#cache.remove(index);
     if (isTimers) this.#options.onTimersConfirmed(key, source);
   }
 

@@ -1,4 +1,4 @@
-import { type ErrorCode, RefusalError } from '@seriatim/protocol';
+import type { ErrorCode } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type {
   CheckedStep,
@@ -25,16 +25,7 @@ const FULL_DISK_UNSENT_BYTES_MAX = 1024 * 1024;
 const LARGE_STEP_BYTES = 64 * 1024;
 
 type Disk = 'claimCopy' | 'diskHasReserve' | 'diskTakesBacklog';
-type Shared =
-  | Disk
-  | 'canCarrySends'
-  | 'clock'
-  | 'config'
-  | 'emits'
-  | 'readAllowance'
-  | 'state'
-  | 'term'
-  | 'topic';
+type Shared = Disk | 'clock' | 'config' | 'emits' | 'readAllowance' | 'state' | 'term' | 'topic';
 
 export interface OutboxesOptions extends Pick<LeaderContext, Shared>, DrainTurnsOptions {
   readonly entries: StepEntries;
@@ -124,16 +115,11 @@ export class Outboxes {
   /**
    * Drops a group's stuck sends for good, and resolves with their number when that is committed.
    * Its other sends stay, and so do those that only remove timers and can be read. A target may
-   * have a discarded send all the same, because an earlier attempt can have arrived. Rejects with
-   * UNSUPPORTED below feature level 9, and like Term.commitForCaller.
+   * have a discarded send all the same, because an earlier attempt can have arrived. Rejects like
+   * Term.commitForCaller.
    */
   async discard(subscription: number, key: GroupKey): Promise<number> {
-    if (this.#options.canCarrySends())
-      return (await this.#forwarders.get(subscription)?.carrier.discard(key)) ?? 0;
-    throw new RefusalError(
-      'UNSUPPORTED',
-      'discarding unsent messages needs feature level 9; upgrade all nodes, then run: seriatim cluster upgrade --finish',
-    );
+    return (await this.#forwarders.get(subscription)?.carrier.discard(key)) ?? 0;
   }
 
   /** True if a target might lack a send of the group. */
@@ -200,17 +186,14 @@ export class Outboxes {
 
   /** The lowest log index with sends that {@link carryBefore} can't copy now. Infinity: none. */
   get firstFixedIndex(): number {
-    const canCarry = this.#options.canCarrySends();
     let first = Number.POSITIVE_INFINITY;
     for (const { outbox } of this.#forwarders.values())
-      for (const { index } of outbox.replicated.slice(canCarry ? outbox.entries.length : 0))
-        first = Math.min(first, index);
+      for (const { index } of outbox.replicated.slice(outbox.entries.length)) first = Math.min(first, index);
     return first;
   }
 
   /** Copies the open sends that lie before a log index to the end of the log. */
   async carryBefore(end: number): Promise<void> {
-    if (!this.#options.canCarrySends()) return;
     await Promise.all([...this.#forwarders.values()].map(({ carrier }) => carrier.carryBefore(end)));
   }
 

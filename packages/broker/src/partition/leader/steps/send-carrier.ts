@@ -22,7 +22,7 @@ export interface SendCarrierOptions extends Pick<LeaderContext, 'claimCopy' | 't
 /**
  * Replaces entries of an outbox with a copy of their open sends, at the end of the log. A copy
  * keeps the source and the position of its send, because an earlier attempt may have arrived. Only
- * {@link letPass} changes a source. Use the carrier only from feature level 9 on.
+ * {@link letPass} changes a source.
  */
 export class SendCarrier {
   readonly #options: SendCarrierOptions;

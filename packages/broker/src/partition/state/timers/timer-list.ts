@@ -126,7 +126,6 @@ export class ListOutline {
   bytes = 0;
   /** Of the first pending timer. */
   firstDue: number = NEVER;
-  hasOrigin = false;
   /** The owner of the last timer, and where its name lies. */
   #owner = PRODUCER;
   #nameStart = 0;
@@ -138,7 +137,6 @@ export class ListOutline {
     this.pending = 0;
     this.bytes = 0;
     this.firstDue = NEVER;
-    this.hasOrigin = false;
     for (let left = this.timers; left > 0; left--) this.#readTimer(reader);
     return this;
   }
@@ -157,7 +155,6 @@ export class ListOutline {
     this.#owner = PRODUCER;
     this.#nameBytes = reader.varint();
     if (this.#nameBytes === 0) {
-      this.hasOrigin = true;
       this.#owner = reader.varint();
       skipVarints(reader, this.#owner === PRODUCER ? 1 : 3);
       hasFired = this.#owner !== PRODUCER && (reader.u8() & FLAG_FIRED) !== 0;

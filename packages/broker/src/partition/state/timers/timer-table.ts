@@ -36,8 +36,6 @@ export class TimerTable {
   /** The pending timers and their bytes, without those that have left. */
   count = 0;
   bytes = 0;
-  /** True once a timer had an origin, which needs feature level 9. Not part of an image. */
-  hasSeenOrigin = false;
   /** The groups with a timer that has fired, without those that have left. */
   readonly withFired: Set<GroupNumber> = new Set();
   readonly #names: GroupNames;
@@ -272,7 +270,6 @@ export class TimerTable {
     if (!this.#spilled.offer(row, this.#writer.bytes, this.#writer.length, list)) this.#keep(row);
     this.#stores++;
     this.#count(list, phase, 1);
-    this.hasSeenOrigin ||= list.hasOrigin;
     if (phase === PHASE_LEFT) return;
     this.#dues.set(row, list.firstDue);
     if (list.pending < list.timers) this.withFired.add(group);

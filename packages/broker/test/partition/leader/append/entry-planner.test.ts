@@ -14,7 +14,6 @@ function emptyPlanner(): EntryPlanner {
   return new EntryPlanner(state, timers, {
     clock: { now: () => 0 },
     config: defaultPartitionConfig,
-    knowsIds: () => true,
   });
 }
 

@@ -3,8 +3,8 @@ import { IdLimits } from '../../../../src/partition/leader/append/id-limits.ts';
 import { batchWithIds, idTopic, WINDOW } from '../ids/sending.ts';
 
 /** A partition with two ids of group `a`, whose steps don't run. */
-async function holding(config: { idsMax: number } | { groupIdsMax: number }, level = 10) {
-  const topic = await idTopic({ config: { ...config, sharedIdsMax: 0 }, featureLevel: () => level });
+async function holding(config: { idsMax: number } | { groupIdsMax: number }) {
+  const topic = await idTopic({ config: { ...config, sharedIdsMax: 0 } });
   const { clock, definitions, partition } = topic.at();
   definitions.change(1, { name: 'statistics' });
   for (const id of 'xy') await topic.send({ id });
@@ -54,16 +54,13 @@ it('a group above its limit takes sends, and moves at once', async () => {
   expect(await seal('a', 'b')).toEqual(['a', 'b']);
 });
 
-it.each([
-  [9, 'TOO_MANY_IDS'],
-  [10, 'stored 2/3'],
-])('at level %i, a full group answers %s when the last held step has run', async (level, answer) => {
-  const { handle, pass, send } = await holding({ groupIdsMax: 2 }, level);
+it('a full group takes an id when the last held step has run', async () => {
+  const { handle, pass, send } = await holding({ groupIdsMax: 2 });
   await pass(WINDOW + 2_000);
   await handle();
   expect(await send({ id: 'z' })).toBe('TOO_MANY_IDS');
   await handle();
-  expect(await send({ id: 'z' })).toBe(answer);
+  expect(await send({ id: 'z' })).toBe('stored 2/3');
 });
 
 it('full groups divide one allowance and leave space for others, also in a new term', async () => {
@@ -74,6 +71,6 @@ it('full groups divide one allowance and leave space for others, also in a new t
   expect(await send({ group: 'c', id: 'x' })).toBe('stored 10/1');
   const { definitions, partition } = at();
   const { state } = partition;
-  const limits = new IdLimits({ config, definitions, state, canExceedGroupIds: () => true });
+  const limits = new IdLimits({ config, definitions, state });
   expect(limits.mayExceed(state.names.find(Buffer.from('a'), 0, 1), 0)).toBe(false);
 });

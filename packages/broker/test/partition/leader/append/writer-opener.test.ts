@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { WriterOpening } from '../../../../src/contracts/cluster.ts';
+import { EntryPlanner } from '../../../../src/partition/leader/append/entry-planner.ts';
 import { applyInstall, installationOf, sealedRecords } from '../../../../src/partition/state/group-move.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { GROUP_NAMED_WRITERS_MAX, GROUP_WRITERS_MAX } from '../../../../src/partition/state/writer-rows.ts';
@@ -129,17 +130,18 @@ describe('a named producer in a partition', () => {
     await expect(open(setup, 4, [])).rejects.toMatchObject({ code: 'NOT_LEADER', outcome: 'not-applied' });
   });
 
-  it('says that it can not tell where later producers displaced it below level 10', async () => {
-    let level = 9;
-    const setup = await setUp({}, {}, {}, { featureLevel: () => level, isAlwaysFenced: () => true });
+  it('says that it can not tell if later producers displaced it in a log without KEEP_NAMED', async () => {
+    const setup = await setUp({}, {}, {}, { isAlwaysFenced: () => true });
     setup.shard.leadConfirmed();
     await open(setup, 1, ['a']);
     await store(setup, [{ group: 'a', sequence: 1, values: ['1'] }], OLD);
+    // Earlier releases wrote no such fence.
+    const fence = vi.spyOn(EntryPlanner.prototype, 'hasFence').mockReturnValue(true);
     for (let id = 100; id < 100 + GROUP_WRITERS_MAX; id++) {
       await store(setup, [{ group: 'a', sequence: 1, values: ['x'] }], { id, epoch: 1 });
     }
+    fence.mockRestore();
     expect(await open(setup, 2, ['a'])).toMatchObject([{ known: false, lastGroupSequence: 65 }]);
-    level = 10;
     await crowd(setup, 200, 2);
     expect(await open(setup, 2, ['a'])).toMatchObject([{ known: false }]);
   });

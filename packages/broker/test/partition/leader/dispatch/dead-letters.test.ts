@@ -226,7 +226,7 @@ describe('a head that goes to the dead-letter topic', () => {
   });
 
   it.each([2, 4, 6, 10])(
-    'is stored once if a leader of level 7 put it behind %i uncounted letters',
+    'is stored once if an earlier release put it behind %i uncounted letters',
     async (earlier) => {
       const setup = await subscribed(SKIP);
       const topic = new LetterTopic();

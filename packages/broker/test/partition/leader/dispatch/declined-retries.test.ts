@@ -6,7 +6,7 @@ import { consumer, pass, produce, subscribed, turn } from './subscribed.ts';
 
 /** The heads of a, b and c have failed, and are due in this order. The consumer takes no retries. */
 async function declining(limits: Partial<SubscriptionLimits> = {}, retryForMilliseconds = 60_000) {
-  const setup = await subscribed({ retryForMilliseconds }, limits, {}, { featureLevel: () => 10 });
+  const setup = await subscribed({ retryForMilliseconds }, limits);
   for (const word of ['a1', 'b1', 'c1']) await produce(setup, word);
   const one = await consumer(setup, 'one');
   one.creditRetries = 0;

@@ -134,10 +134,9 @@ it('keeps a group that is paused, however long nobody uses it', async () => {
   expect(first.contents()).toEqual(['a:1', 'b:1']);
 });
 
-it('ends a group with a dead letter only from feature level 8 on, and keeps its actions by name', async () => {
-  let level = 7;
+it('ends a group with a dead letter, and keeps its actions by name', async () => {
   const settings = { maxDeliveries: 1, poisonPolicy: 1, deadLetterTopic: 5 as TopicId };
-  const setup = await withExpiry(settings, {}, {}, { featureLevel: () => level });
+  const setup = await withExpiry(settings);
   const { state } = setup.partition;
   const first = await consumer(setup, 'first');
   await produce(setup, 'a1');
@@ -145,11 +144,7 @@ it('ends a group with a dead letter only from feature level 8 on, and keeps its 
   await passLong(setup, 500);
   await remove(setup, 1);
   await passLong(setup, 8_000);
-  const version = (): number | undefined => [...state.image()][0]?.[0];
-  expect([setup.partition.groupCount(), version()]).toEqual([1, 5]);
-  level = 8;
-  await passLong(setup, 2_000);
-  expect([setup.partition.groupCount(), version()]).toEqual([0, 6]);
+  expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 0]);
   // This group gets the number of a.
   await store(setup, [{ group: 'b', routeEpoch: 2, values: [':1'] }], NOBODY);
   const copy = new PartitionState({ tailBytesMax: 10 });

@@ -22,7 +22,7 @@ async function setUp(retryForMilliseconds: number, level = 10) {
     { maxDeliveries: 2, retryForMilliseconds },
     {},
     {},
-    { featureLevel: () => level },
+    { keepsPostponedTime: () => level >= 11 },
   );
   await produce(setup, 'a1 a2');
   const leader = () => setup.partition.administration;
@@ -151,13 +151,10 @@ it('counts the crashes between postponements that keep the failures, and only th
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
 });
 
-it.each([
-  [9, 5],
-  [10, STREAKS_SINCE],
-])('at feature level %i, a failure needs image version %i', async (level, version) => {
-  const { setup, attempt } = await setUp(0, level);
+it('stores the streak of a failure also without a time of retries', async () => {
+  const { setup, attempt } = await setUp(0);
   expect(await attempt()).toMatchObject({ failures: 1, failingSinceMs: 0 });
-  expect([...setup.partition.state.image()][0]?.[0]).toBe(version);
+  expect([...setup.partition.state.image()][0]?.[0]).toBe(STREAKS_SINCE);
 });
 
 it('spreads the pauses over their upper half, and only with a time of retries', () => {

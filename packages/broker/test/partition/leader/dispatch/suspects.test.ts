@@ -157,7 +157,7 @@ describe('a head whose consumer survives its failure', () => {
   /** Each attempt has a new consumer, and a leader that knows only what is stored. */
   async function attempts(ends: string, retryForMilliseconds = RETRY_FOREVER): Promise<string> {
     const settings = { maxDeliveries: 100, retryForMilliseconds };
-    const setup = await subscribed(settings, {}, {}, { featureLevel: () => 10 });
+    const setup = await subscribed(settings);
     await produce(setup, 'a1');
     const seen: string[] = [];
     for (const end of ends.split(' ')) {
@@ -288,7 +288,7 @@ describe('a group that was handed out to a consumer', () => {
 
 /** Makes five suspects that are tried alone, and `x`, which is tried for the first time. */
 async function lineUp(): Promise<Setup> {
-  const setup = await subscribed({}, {}, {}, { featureLevel: () => 10 });
+  const setup = await subscribed();
   await produce(setup, 'a1 b1 c1 d1 e1');
   await die(setup, await consumer(setup, 'first'));
   const second = await consumer(setup, 'second');

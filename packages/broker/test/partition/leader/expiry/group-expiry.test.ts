@@ -177,15 +177,6 @@ describe('a group with a stamp from the future', () => {
 });
 
 describe('a group stays', () => {
-  it('while one of its messages is stored', async () => {
-    // From level 8, it would sleep.
-    const setup = await withOldGroups({ featureLevel: () => 7 });
-    await send(setup, 'kept');
-    await pass(setup, TTL + 3_000);
-    expect(setup.partition.groupCount()).toBe(1);
-    expect(setup.partition.group('kept')).toMatchObject({ lastSequence: 1 });
-  });
-
   it('asleep while one of its messages is stored', async () => {
     const setup = await withOldGroups();
     await send(setup, 'kept');

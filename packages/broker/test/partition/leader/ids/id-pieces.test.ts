@@ -114,13 +114,16 @@ it('keeps later pieces out of an image, and continues from that image', async ()
   expect(await sendAll()).toEqual(REPEATS);
 });
 
-it('carries all ids in the seal during an upgrade', async () => {
-  const { counts, install } = await hotGroup({ config: {}, featureLevel: () => 9 });
-  expect([await install(), counts()]).toEqual([[], [6, 6]]);
+it('finishes a move that began with a seal of all ids, as earlier releases wrote it', async () => {
+  const { at, move, sendAll } = await hotGroup({ config: {} });
+  at().shard.push('command', encodeSeal([{ group: 'a', routeEpoch: 1 }]));
+  at().shard.commit();
+  await move('a', 1);
+  expect(await sendAll()).toEqual(REPEATS);
 });
 
-it('repeats a seal during an upgrade, although an earlier stay has a copy of the ids', async () => {
-  const { move, seal, sendAll } = await hotGroup({ config: { groupIdsMax: 6 }, featureLevel: () => 9 });
+it('repeats a seal, although an earlier stay has a copy of the ids', async () => {
+  const { move, seal, sendAll } = await hotGroup({ config: { groupIdsMax: 6 } });
   await move('a', 1);
   await move('a', 0);
   await seal('a');
@@ -128,11 +131,9 @@ it('repeats a seal during an upgrade, although an earlier stay has a copy of the
   expect(await sendAll()).toEqual(REPEATS);
 });
 
-it('loses no piece if a leader has not heard yet that the upgrade is finished', async () => {
-  let level = 10;
-  const { install, move, sendAll } = await hotGroup({ config: {}, featureLevel: () => level });
+it('loses no piece if a move begins again after its install', async () => {
+  const { install, move, sendAll } = await hotGroup({ config: {} });
   await install();
-  level = 9;
   await move('a', 1);
   expect(await sendAll()).toEqual(REPEATS);
 });

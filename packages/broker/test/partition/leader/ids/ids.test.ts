@@ -106,16 +106,6 @@ it('lets both stays of a moved group sleep when its moved ids are gone', async (
   expect(inMemory()).toEqual([0, 0]);
 });
 
-it('takes no ids until its own node has heard that the upgrade is finished', async () => {
-  let isFinished = false;
-  const { at, done, send } = await idTopic({ featureLevel: () => (isFinished ? 9 : 8) });
-  expect(await send(X)).toBe('NOT_READY');
-  const plain = { ...batchWithIds([{}]), ids: undefined };
-  expect(told(await done(at().partition.append(plain, at().clock.time + 1_000)))).toBe('stored 0/1');
-  isFinished = true;
-  expect(await send(X)).toBe('stored 1/2');
-});
-
 it('seals only the first groups whose ids fit, and at least one', async () => {
   const { seal, send } = await idTopic({ config: { sealIdsMax: 2 } });
   await send([...'abcd'].map((group) => ({ ...X, group })));

@@ -49,12 +49,11 @@ interface TopicOptions {
   readonly partitions?: number;
   readonly config?: Partial<PartitionConfig>;
   readonly settings?: Partial<TopicSettings>;
-  readonly featureLevel?: () => number;
 }
 
 /** All groups begin in partition 0. A consumer gets their messages, and waits for `handle`. */
 export async function idTopic(options: TopicOptions = {}) {
-  const { partitions = 1, config = {}, settings = {}, featureLevel } = options;
+  const { partitions = 1, config = {}, settings = {} } = options;
   const routes = new Map<string, { partition: number; epoch: number }>();
   const routeOf = (group: string) => routes.get(group) ?? { partition: 0, epoch: 1 };
   const parts: Awaited<ReturnType<typeof withSteps>>[] = [];
@@ -62,7 +61,6 @@ export async function idTopic(options: TopicOptions = {}) {
   for (let partition = 0; partition < partitions; partition++) {
     const services = {
       partition,
-      featureLevel,
       movesOf: (other: number) => at(other).partition.administration,
       partitionOf: async (group: string) => routeOf(group).partition,
       routeEpochOf: (name: Uint8Array) => routeOf(Buffer.from(name).toString()).epoch,

@@ -15,7 +15,6 @@ it('counts the other groups if one leaves memory during the count', async () => 
   ]);
   const later = new LaterStays({
     clock: { now: () => 0 },
-    hasSafeguards: () => true,
     state: {
       former,
       nameOf: (key: GroupKey) => former.get(groupOfKey(key)),

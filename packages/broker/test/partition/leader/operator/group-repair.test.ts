@@ -90,7 +90,7 @@ test('a message without a group is skipped although other groups lie before it',
 
 /** Group b has failed for "bad schema", a repair has planned it, and its second attempt runs. */
 async function retrying(type: 'retry' | 'skip', cause = 'all') {
-  const setup = await subscribed({ retryForMilliseconds: 3_600_000 }, {}, {}, { featureLevel: () => 10 });
+  const setup = await subscribed({ retryForMilliseconds: 3_600_000 });
   const { administration, state } = setup.partition;
   const deadline = setup.clock.time + 60_000;
   await produce(setup, 'b1 b2');

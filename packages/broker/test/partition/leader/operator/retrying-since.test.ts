@@ -4,7 +4,7 @@ import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import { consumer, pass, produce, progress, subscribed, turn } from '../dispatch/subscribed.ts';
 
 it('lists a retrying group with the time of its first failure', async () => {
-  const setup = await subscribed({ retryForMilliseconds: 3_600_000 }, {}, {}, { featureLevel: () => 10 });
+  const setup = await subscribed({ retryForMilliseconds: 3_600_000 });
   await produce(setup, 'a1');
   const times: number[] = [];
   for (const name of ['first', 'second']) {

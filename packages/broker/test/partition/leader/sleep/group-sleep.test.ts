@@ -177,11 +177,9 @@ describe.each([
     expect(awake(setup, 'ab')).toBe('');
   });
 
-  it('moves with its sequence, and then stays in the memory of its new partition', async () => {
-    // From level 9, a group that has moved sleeps too.
-    const featureLevel = () => 8;
-    const from = await withGroups('aa', { featureLevel });
-    const to = await withGroups('b', { partition: 1, featureLevel });
+  it('moves with its sequence, and its old partition refuses its route', async () => {
+    const from = await withGroups('aa');
+    const to = await withGroups('b', { partition: 1 });
     await fallAsleep(from);
     const sealed = await answered(
       from,
@@ -191,8 +189,7 @@ describe.each([
     expect((await send(to, { group: 'a', routeEpoch: 2 })).firstSequence).toEqual([3]);
     for (const setup of [from, to]) await pass(setup, IDLE);
     expect((await send(from, { group: 'a' })).errors).toMatchObject([{ code: 'STALE_ROUTE' }]);
-    expect(await answered(from, find(from, 'a'))).toBe('');
-    expect(awake(to, 'ab')).toBe('a');
+    expect(await answered(to, find(to, 'a'))).toBe('a3');
   });
 });
 
@@ -308,14 +305,13 @@ it('wakes no group for a subscription that has too many groups behind', async ()
   expect(reader.contents()).toEqual(['a:x', 'b:x']);
 });
 
-it.each([{ groupsMax: 100 }, { isTight: true }, { level: 9 }])(
+it.each([{ groupsMax: 100 }, { isTight: true }])(
   'wakes groups beyond that limit when this obstacle ends: %j',
   async (obstacle) => {
-    const free = { groupsMax: 200, isTight: false, level: 10 };
+    const free = { groupsMax: 200, isTight: false };
     let now = { ...free, ...obstacle };
     const settings = { groupTtlMs: TTL, cleanupIntervalMs: 1_000, groupsMax: now.groupsMax };
     const setup = await setUp({}, { behindToWakeMax: 1 }, settings, {
-      featureLevel: () => now.level,
       memory: { isTight: () => now.isTight, isHeavy: () => false, complaint: () => null },
       partitionCount: () => 100,
     });

@@ -33,29 +33,24 @@ describe('an idle group', () => {
     expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 1]);
   });
 
-  it.each(['feature level', 'clock'])('stays awake until the %s allows sleep', async (cause) => {
-    let hasLevel = cause !== 'feature level';
-    const setup = await withGroups('a', { featureLevel: () => (hasLevel ? 8 : 7) });
-    setup.clockTrusted = cause !== 'clock';
+  it('stays awake until the clock is trusted', async () => {
+    const setup = await withGroups('a');
+    setup.clockTrusted = false;
     const { proposed } = setup.shard;
     await pass(setup, IDLE);
     expect(setup.shard.proposed).toBe(proposed);
-    hasLevel = true;
     setup.clockTrusted = true;
     await sleep(setup);
   });
 
-  it('is explained as kept while the feature level allows no sleep, and while it is unread', async () => {
-    let hasLevel = false;
-    const setup = await withGroups('a', { featureLevel: () => (hasLevel ? 8 : 7) });
+  it('is explained as kept while it is unread', async () => {
+    const setup = await withGroups('a');
     await subscribe(setup);
     await pass(setup, IDLE);
     const keptBy = async (): Promise<string | undefined> => {
       const asked = setup.partition.administration.explain(1 as SubscriptionId, 'a', deadline(setup));
       return (await answered(setup, asked)).memory?.keptBy;
     };
-    expect(await keptBy()).toBe('feature-level');
-    hasLevel = true;
     expect(await keptBy()).toBe('unread');
     const reader = await consumer(setup, 'reader');
     for (const message of [...reader.open]) reader.ack(message);

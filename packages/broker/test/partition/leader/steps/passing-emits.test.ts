@@ -60,11 +60,8 @@ it('no emit passes timers that the target may have', async () => {
   expect(texts(runs)).toEqual(['T1', 'T1']);
 });
 
-it.each([
-  ['below feature level 9', { featureLevel: () => 8 }],
-  ['without space for its copy', { claimCopy: () => false }],
-])('an emit keeps its place %s', async (_name, others) => {
-  const { serve, step, target } = await withTarget(others);
+it('an emit keeps its place without space for its copy', async () => {
+  const { serve, step, target } = await withTarget({ claimCopy: () => false });
   await step('a1', 'T1');
   await step('b1', 'a-b1');
   await serve(4);

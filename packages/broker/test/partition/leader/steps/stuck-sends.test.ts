@@ -260,15 +260,8 @@ describe('an outbox with a stuck send', () => {
     expect(new Set(targets.refused.map(({ group }) => group)).size).toBe(groups.length);
   });
 
-  it.each([
-    [true, 0],
-    [false, 1],
-  ])('lets retention go on if it can copy sends: %s', async (canCarry, pinned) => {
-    const { setup, targets, wait, step } = await withTargets(
-      'x',
-      {},
-      { featureLevel: () => (canCarry ? 9 : 8) },
-    );
+  it('lets retention go on, because it copies the sends', async () => {
+    const { setup, targets, wait, step } = await withTargets('x');
     await step('a1', 'x1');
     const lastIndex = setup.shard.committed;
     const segment = { nextOffset: 1, lastTimestamp: 0, bytes: 1_000, endOfOlder: () => -1 };
@@ -278,7 +271,7 @@ describe('an outbox with a stuck send', () => {
     ];
     setup.settings = { ...setup.settings, retentionBytes: 1 };
     await wait(21_000);
-    expect(setup.partition.state.firstIndex).toBe(pinned ? 0 : lastIndex + 1);
+    expect(setup.partition.state.firstIndex).toBe(lastIndex + 1);
     targets.refusing = '';
     await wait(1_500);
     expect(targets.stored).toEqual(['x1']);
@@ -329,11 +322,6 @@ describe('discarding', () => {
     await wait(2_500);
     expect(outboxes().stuckSendOf(1, A)).toMatchObject({ code: 'RECORDS_DAMAGED' });
     expect(await done(outboxes().discard(1, A))).toBe(1);
-  });
-
-  it('needs feature level 9', async () => {
-    const { outboxes } = await withTargets('x', {}, { featureLevel: () => 8 });
-    await expect(outboxes().discard(1, A)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   });
 });
 

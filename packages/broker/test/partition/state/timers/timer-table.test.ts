@@ -106,14 +106,12 @@ describe('a TimerTable', () => {
         state.addGroup(0, Buffer.from('a'), 0, 1);
         const table = state.timers;
         let timers: Timer[] = [];
-        let hasSeenOrigin = false;
         for (const changes of lists) {
           table.change(0, encoded(changes));
           timers = withChanges(timers, changes);
-          hasSeenOrigin ||= timers.some(({ origin }) => origin !== undefined);
           const pending = timers.filter(isPending);
           expect(table.of(0)).toEqual(timers);
-          expect(table).toMatchObject({ count: pending.length, bytes: timerBytes(pending), hasSeenOrigin });
+          expect(table).toMatchObject({ count: pending.length, bytes: timerBytes(pending) });
           expect(table.firstDue).toBe(pending[0]?.due ?? Number.POSITIVE_INFINITY);
           expect(table.withFired.has(0)).toBe(pending.length < timers.length);
         }

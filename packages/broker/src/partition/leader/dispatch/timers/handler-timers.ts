@@ -192,14 +192,12 @@ export class HandlerTimers {
     const now = this.#options.clock.wallTime();
     this.changed(key);
     // `after` counts from when the list gets the timer, so this due time is a lower bound.
-    const changes = wanted
-      .filter(({ origin }) => origin !== undefined)
-      .map(({ name, cancel, atMs, afterMs, message, origin }) => ({
-        name,
-        due: cancel ? 0 : atMs || now + afterMs,
-        message: message ?? NO_MESSAGE,
-        origin,
-      }));
+    const changes = wanted.map(({ name, cancel, atMs, afterMs, message, origin }) => ({
+      name,
+      due: cancel ? 0 : atMs || now + afterMs,
+      message: message ?? NO_MESSAGE,
+      origin,
+    }));
     const unconfirmed: Unconfirmed = this.#unconfirmed.get(key) ?? { sends: [], newest: new Map() };
     this.#unconfirmed.set(key, unconfirmed);
     unconfirmed.sends.push(changes);
@@ -281,12 +279,11 @@ export class HandlerTimers {
 
 /**
  * Splits changes into two sends: first the removals, then the new timers. So the removals hold even
- * if a full list refuses the new timers, or an operator discards them. Below feature level 9, the
- * changes stay in one send.
+ * if a full list refuses the new timers, or an operator discards them.
  */
 function inSends(changes: readonly WantedChange[]): (readonly WantedChange[])[] {
   if (changes.length === 0) return [];
-  if (changes.length === 1 || changes[0]?.origin === undefined) return [changes];
+  if (changes.length === 1) return [changes];
   const last = new Map(changes.map((change) => [change.name, change]));
   const sets = changes.filter((change) => !change.cancel && last.get(change.name) === change);
   return [changes.filter(({ cancel }) => cancel), sets].filter((part) => part.length > 0);

@@ -1,4 +1,4 @@
-import { TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
+import { TIMER_KEEPING_BROKER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
 import { isFuture } from '../../../../contracts/node-time.ts';
 import type { CheckedStep } from '../../../../contracts/steps.ts';
 import {
@@ -19,8 +19,9 @@ import { NO_RUN } from '../collections/run-pool.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { Lease } from '../lease.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';
+import { isListed, settingSequence } from './earlier/listed-timers.ts';
 import type { HandlerTimers } from './handler-timers.ts';
-import { isListed, isLive, settingSequence } from './live-timers.ts';
+import { isLive } from './live-timers.ts';
 
 /**
  * In a backlog, fired timers wait behind the messages that set further ones. From this weight on,
@@ -31,7 +32,7 @@ const CROWDED_WEIGHT = 768;
 /** The steps of messages in flight are still accepted, up to this weight. */
 const FULL_WEIGHT = 2 * CROWDED_WEIGHT;
 /**
- * Stands for the StoredState when the head is in flight. If the head is a timer of feature level 8,
+ * Stands for the StoredState when the head is in flight. If the head is a timer without an origin,
  * the check that the state lists this timer was made before its delivery.
  */
 const DELIVERED = Symbol('delivered');
@@ -55,10 +56,7 @@ const SKIP: Next = { type: 'skip' };
 const WAIT: Next = { type: 'wait' };
 
 export interface TimerOrderOptions
-  extends Pick<
-    DispatchContext,
-    'applied' | 'clock' | 'holdsTimers' | 'keepsHandlerTimers' | 'pool' | 'settings'
-  > {
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'holdsTimers' | 'pool' | 'settings'> {
   readonly progress: UncommittedProgress;
   readonly timers: HandlerTimers;
 }
@@ -74,16 +72,9 @@ export class TimerOrder {
     this.#options = options;
   }
 
-  /** False below feature level 9, where the consumers list their timers. */
-  get isKept(): boolean {
-    return this.keeping !== TIMER_KEEPING_CONSUMER;
-  }
-
   /** The TimerKeeping of the API. */
   get keeping(): number {
-    const { keepsHandlerTimers, settings } = this.#options;
-    if (settings().timersInOrder) return TIMER_KEEPING_IN_ORDER;
-    return keepsHandlerTimers() ? TIMER_KEEPING_BROKER : TIMER_KEEPING_CONSUMER;
+    return this.#options.settings().timersInOrder ? TIMER_KEEPING_IN_ORDER : TIMER_KEEPING_BROKER;
   }
 
   /** For a group with messages read ahead, and none in flight. `stored` is its StoredState. */
@@ -111,8 +102,6 @@ export class TimerOrder {
    */
   changesOf(lease: Lease, step: CheckedStep, last: number): readonly WantedChange[] | 'again' | 'split' {
     const { group, ahead } = lease;
-    if (!this.isKept) return step.listsNoTimers ? 'again' : step.timers;
-    if (step.needsListedTimers) return 'again';
     if (ahead !== null)
       return this.#withOrigin(step, [ahead.name], this.#options.timers.originOf(0, group.settled));
     const next = this.#next(group, group.inFlight.first, DELIVERED, FULL_WEIGHT);
@@ -127,7 +116,7 @@ export class TimerOrder {
 
   /** False if the holder should not have got the first message in flight yet, or not at all. */
   mayFail({ group, ahead }: Lease): boolean {
-    if (ahead !== null || !this.isKept) return true;
+    if (ahead !== null) return true;
     const { type } = this.#next(group, group.inFlight.first, DELIVERED, FULL_WEIGHT);
     return type === 'messages' || type === 'timer';
   }
@@ -150,7 +139,7 @@ export class TimerOrder {
       if (sequence > last) break;
       if (type === 'changed') names.add(name);
     }
-    if (names.size === 0 || !this.isKept) return [];
+    if (names.size === 0) return [];
     const timers = this.#options.timers.of(group.key);
     return timers === undefined ? [...names] : timers.flatMap(({ name }) => (names.has(name) ? name : []));
   }
@@ -184,10 +173,11 @@ export class TimerOrder {
     const { name, origin } = event;
     if (origin?.subscription === applied.id) return this.#own(key, event, origin);
     if (origin !== undefined) return origin.isShared ? MESSAGES : SKIP;
+    // Earlier releases stored a handler's timer without an origin.
     const sequence = settingSequence(event, settings().name);
     if (sequence === null) return MESSAGES;
     if (stored === DELIVERED || isListed(stored, name, sequence)) return { type: 'timer', name };
-    return this.isKept ? this.#own(key, event, { first: sequence, last: sequence }) : SKIP;
+    return this.#own(key, event, { first: sequence, last: sequence });
   }
 
   #own(key: GroupKey, event: Fired, setBy: Pick<TimerOrigin, 'first' | 'last'>): Next {
@@ -208,7 +198,7 @@ export class TimerOrder {
     const { settings, timers } = this.#options;
     const { key, settled } = group;
     const inOrder = settings().timersInOrder === true;
-    if (key === UNGROUPED_KEY || !this.isKept) return MESSAGES;
+    if (key === UNGROUPED_KEY) return MESSAGES;
     if (!inOrder && timers.weightOf(key) < weightMax) return MESSAGES;
     const open = timers.open(key, settled);
     if (open === undefined) return inOrder || group.inFlightMessages === 0 ? WAIT : MESSAGES;

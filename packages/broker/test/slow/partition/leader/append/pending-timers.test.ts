@@ -95,11 +95,6 @@ describe('a run with timers', () => {
     expect(await stored(setup)).toEqual(['c:x', 'c!t']);
   });
 
-  test('gets an answer that older nodes can read below feature level 9', async () => {
-    const setup = await leading({}, {}, {}, { featureLevel: () => 8 });
-    expect(await commit(setup, [{ changes: [cancel('t')] }])).not.toHaveProperty('cancels');
-  });
-
   test('counts with its timers for the bytes that may wait', async () => {
     const setup = await leading({ unansweredBytesMax: 10_000 });
     const run = { changes: [sized('t', 10_000)] };
