@@ -89,7 +89,9 @@ it('ends the move after a restore, and keeps each group dense and in order', asy
   const restored = await messagesOf(cluster, TOPIC);
   const ends = new Map(restored.map(({ partition, offset }) => [partition, offset]));
   const prefix = original.filter(({ partition, offset }) => offset <= (ends.get(partition) ?? -1));
-  expect(JSON.stringify(restored) === JSON.stringify(prefix)).toBe(true);
+  const textOf = (messages: readonly StoredMessage[]): string =>
+    JSON.stringify(messages.map(({ position: _ofItsCluster, ...fields }) => fields));
+  expect(textOf(restored) === textOf(prefix)).toBe(true);
   const open = (await unsettled(endpoints[0] ?? '', TOPIC, 'all')) ?? Number.NaN;
   expect(open).toBeLessThan(restored.length);
 

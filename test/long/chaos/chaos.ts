@@ -75,8 +75,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
 /** Creates a topic with its subscription, and starts the consumers. */
 async function prepare(cluster: ProcessCluster, topic: ChaosTopic): Promise<ConsumerFleet> {
   const { endpoints } = cluster;
-  const { name, consumers } = topic;
-  await cluster.admin.topics.create({ ...topic, compress: 1 });
+  const { groups: _ofTheLoad, consumers, ...definition } = topic;
+  const { name } = topic;
+  await cluster.admin.topics.create({ ...definition, compress: 1 });
   // Whoever is killed or frozen counts a failure for what it held: none is to be parked.
   const settings = { maxDeliveries: 1_000, leaseMs: LEASE_MILLISECONDS, retainUnread: true };
   await subscribe(endpoints[0] ?? '', name, name, settings);

@@ -29,8 +29,10 @@ const outcome = (call: Promise<unknown>): Promise<string> =>
   );
 const status = async (path: string): Promise<number> => (await fetch(endpoint.url + path)).status;
 const start = (...args: string[]): Promise<EndpointProcess> =>
+  startWith(`--token=${security.admin.token}`, ...args);
+const startWith = (...args: string[]): Promise<EndpointProcess> =>
   EndpointProcess.start(nodes.endpoints, [
-    ...['--port', '0', `--token=${security.admin.token}`, '--tls-authority', security.tls.authorityFile],
+    ...['--port', '0', '--tls-authority', security.tls.authorityFile],
     ...args,
   ]);
 
@@ -42,7 +44,7 @@ beforeAll(async () => {
     keys[name] = { secret, token };
   }
   writeKeys(JSON.stringify(keys));
-  endpoint = await start('--access-keys', security.file('keys.json'), '--redrive', 'move');
+  endpoint = await start('--access-keys', security.file('keys.json'));
 });
 afterAll(async () => {
   await endpoint?.end('SIGKILL');
@@ -127,7 +129,7 @@ it('follows its own token while clients send and receive', async () => {
   const { identities } = nodes.admin;
   const file = security.file('sqs.token');
   writeFileSync(file, await identities.create({ name: 'sqs-1', allow: ['admin:*'] }));
-  const served = await start('--token-file', file);
+  const served = await startWith('--token-file', file);
   onTestFinished(async () => void (await served.end('SIGKILL')));
   const queue = await TestQueue.create(sqsClient(served.url, { maxAttempts: 1 }));
   let sent = 0;
@@ -168,7 +170,7 @@ it('gives metrics only for a secret, and counts unknown actions together', async
 it('keeps receipts in memory if its token has no rights on sqs-receipts', async () => {
   const allow = ['admin:own*', 'admin:sqs-attributes'];
   const token = await nodes.cluster.admin.identities.create({ name: 'narrow', allow });
-  const narrow = await start(`--token=${token}`);
+  const narrow = await startWith(`--token=${token}`);
   onTestFinished(async () => void (await narrow.end('SIGKILL')));
   const queue = new TestQueue(sqsClient(narrow.url), `${narrow.url}/0/own.fifo`);
   await queue.sqs.createQueue({ QueueName: queue.name, Attributes: { FifoQueue: 'true' } });

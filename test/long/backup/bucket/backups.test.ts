@@ -42,35 +42,40 @@ it('keeps each backup sound through kills and two runs at once, and restores the
 });
 
 it.each([
-  ['without', {}],
-  ['with', { keepMs: 1 }],
-])('takes no harm from a run that loses its lock at any request, %s a history', async (name, options) => {
-  const drill = await startDrill(name, 1);
-  const backUp = (location: Parameters<typeof createBackup>[1]) =>
-    createBackup(sourceOf(nodes.cluster), location, undefined, options);
-  Object.assign(process.env, awsVariables(drill.proxy.port));
-  const proxied = await openStore(drill.location);
-  Object.assign(process.env, server.env);
-  await backUp(drill.location);
+  ['default', {}, 3],
+  ['shortest', { keepMs: 1 }, Number.POSITIVE_INFINITY],
+])(
+  'takes no harm from a run that loses its lock at any request, with the %s history',
+  async (name, options, newest) => {
+    const drill = await startDrill(name, 1);
+    const backUp = (location: Parameters<typeof createBackup>[1]) =>
+      createBackup(sourceOf(nodes.cluster), location, undefined, options);
+    Object.assign(process.env, awsVariables(drill.proxy.port));
+    const proxied = await openStore(drill.location);
+    Object.assign(process.env, server.env);
+    await backUp(drill.location);
 
-  let request = 0;
-  for (; ; request++) {
-    await drill.send(1);
-    let left = request;
-    let successor: ReturnType<typeof backUp> | undefined;
-    drill.proxy.before = async () => {
-      if (left-- === 0) successor = drill.expireLock().then(() => backUp(drill.location));
-      await successor;
-      return undefined;
-    };
-    await backUp(proxied).catch((error) => expect(error).toMatchObject({ name: 'BackupError' }));
-    if (successor === undefined) break;
-    const { timeMs } = await successor;
+    let request = 0;
+    for (; ; request++) {
+      await drill.send(1);
+      let left = request;
+      let successor: ReturnType<typeof backUp> | undefined;
+      drill.proxy.before = async () => {
+        if (left-- === 0) successor = drill.expireLock().then(() => backUp(drill.location));
+        await successor;
+        return undefined;
+      };
+      await backUp(proxied).catch((error) => expect(error).toMatchObject({ name: 'BackupError' }));
+      if (successor === undefined) break;
+      const { timeMs } = await successor;
+      // The default history grows, so a check of all of it in each round would take minutes.
+      await drill.verifyAll(newest);
+      expect((await verifyBackup(drill.location)).timeMs).toBeGreaterThanOrEqual(timeMs);
+    }
     await drill.verifyAll();
-    expect((await verifyBackup(drill.location)).timeMs).toBeGreaterThanOrEqual(timeMs);
-  }
-  expect(request).toBeGreaterThan(10);
-});
+    expect(request).toBeGreaterThan(10);
+  },
+);
 
 it('reads no old segment among more than 1,000 objects', async () => {
   const drill = await startDrill('large', 64);

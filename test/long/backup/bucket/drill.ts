@@ -113,11 +113,14 @@ export class BucketDrill {
     await this.#server.client.deleteObject({ Bucket: BUCKET, Key: `${this.#name}/lock` });
   }
 
-  /** Checks that each reported backup is listed, and that each listed one is sound. Counts them. */
-  async verifyAll(): Promise<number> {
+  /**
+   * Checks that each reported backup is listed, and that each listed one is sound, or only so many of
+   * the newest. Counts the listed ones.
+   */
+  async verifyAll(newest: number = Number.POSITIVE_INFINITY): Promise<number> {
     const times = (await listBackups(this.location)).map(({ timeMs }) => timeMs);
     for (const timeMs of this.#reported.keys()) assert(times.includes(timeMs), `backup ${timeMs} is gone`);
-    for (const timeMs of times) await this.verify(timeMs);
+    for (const timeMs of times.slice(-newest)) await this.verify(timeMs);
     return times.length;
   }
 

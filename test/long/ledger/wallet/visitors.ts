@@ -1,6 +1,6 @@
-import { deepStrictEqual, ok, strictEqual } from 'node:assert';
+import { deepStrictEqual, ok, rejects, strictEqual } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OrderedProducer } from '@seriatim/client';
+import type { CallError, OrderedProducer } from '@seriatim/client';
 import { randomBelow } from '../../../support/random.mjs';
 import { PATIENCE_MILLISECONDS } from '../steps/step-cluster.ts';
 import type { Booking } from './audit.ts';
@@ -129,9 +129,14 @@ export class Visitors {
   }
 
   async #badEnvelope(name: string, code: string, value: string): Promise<void> {
-    const options = { independent: true, timeout: PATIENCE_MILLISECONDS };
-    const reply = await this.#producer.call(TOPIC, SUBSCRIPTION, { group: pick(ACCOUNTS), value }, options);
-    strictEqual(JSON.parse(`${reply}`).refusal?.code, code, `${value} gets ${reply}`);
+    const message = { group: pick(ACCOUNTS), value };
+    const call = this.#producer.call(TOPIC, SUBSCRIPTION, message, { timeout: PATIENCE_MILLISECONDS });
+    await rejects(call, (error: CallError) => {
+      strictEqual(error.code, 'REFUSED', `${value} gets ${error}`);
+      const reply = Buffer.from(error.details['reply'] as Uint8Array).toString();
+      strictEqual(JSON.parse(reply).refusal.code, code, `${value} gets ${reply}`);
+      return true;
+    });
     this.#count(`bad.${name}`);
   }
 }
