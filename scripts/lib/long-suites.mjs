@@ -28,7 +28,7 @@ export const NEAR = {
   damage: /^packages\/(storage|bytes)\/|\/disk\/|damage/,
   installers: /^package\.json|^pnpm-|^scripts\/(lib\/)?(pack|prepare|carried)/,
   packaging: /package\.json|\/src\/index\.ts|^scripts\/(lib\/)?(pack|bundle|carried)/,
-  upgrade: /codec|legacy|image\.ts|level|\/meta\/model|\/member\//,
+  membership: /\/meta\/model|\/member\//,
   rolling: /codec|\/peer\/|legacy/,
   failover: /^packages\/(multi)?raft\/|\/(peer|fitness|connection|producer|append)\//,
   chaos: /^packages\/(multi)?raft\/|\/(moves|routes|expiry|meta)\/|partition\/state\//,

@@ -14,14 +14,7 @@ export { RETRY_FOREVER } from './contracts/subscription.ts';
 export { type FormationAnswer, formationAnswer, ownIdentity } from './control/member/formation.ts';
 export { formCluster } from './control/member/forming.ts';
 export { hasMembers, wantedMembers } from './meta/membership.ts';
-export {
-  COMPRESSION_LEVEL,
-  DELETE_GROUP_LEVEL,
-  FEATURE_LEVEL,
-  FENCES_LEVEL,
-  SAFEGUARDS_LEVEL,
-  STEPS_LEVEL,
-} from './meta/model.ts';
+export { FEATURE_LEVEL } from './meta/model.ts';
 export { loadConfig } from './node/config/config.ts';
 export { NodeStorage } from './node/disk/open-storage.ts';
 export { NodeRemoved } from './node/known-members.ts';
@@ -42,7 +35,6 @@ export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts
 export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
 export type { Term, TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
-export { COMMANDS } from './partition/state/command-table.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
 export { FLAG_PARKED } from './partition/state/subscription-rows.ts';

@@ -130,7 +130,7 @@ describe('an image transfer', () => {
   });
 
   test.each([
-    ['an older node, which names no records', null],
+    ['a node that names no records', null],
     ['a node with records of another history', 99 as Term],
   ])('begins again for %s', async (_name, term) => {
     const cluster = await copying('image');

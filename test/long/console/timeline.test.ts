@@ -268,9 +268,9 @@ test('the history has the messages if the cluster can not list steps, or the sea
   await page.route('**/api/ListSteps', (route) => route.fulfill({ json }));
   await page.reload();
   await texts('.commits').toEqual(Array(25).fill('Its step is unknown'));
-  json = { error: { code: 'UNSUPPORTED', message: 'it needs feature level 9', outcome: 'not applied' } };
+  json = { error: { code: 'INTERNAL', message: 'the search has failed', outcome: 'not applied' } };
   await press('Search further');
-  await shows('The steps of these messages are unknown: it needs feature level 9.');
+  await shows('The steps of these messages are unknown: the search has failed.');
   await texts('.message .value').toEqual(Array(25).fill('{"add":1}'));
 });
 

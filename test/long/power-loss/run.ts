@@ -20,7 +20,7 @@ const { values: options } = parseArgs({
 });
 const cycles = Number(options.cycles);
 const withoutSync = options['without-sync'];
-/** The first cycles run at feature level 7, whose journal reuses no files. */
+/** In the first cycles, the nodes have stored no feature level, so their journals reuse no files. */
 const cyclesWithoutReuse = withoutSync ? 0 : Math.floor(cycles / 3);
 
 interface Cycle {

@@ -14,7 +14,7 @@ const startMilliseconds = 30_000;
 /** Three toy nodes and what was acknowledged by them over all their lives. */
 export class ToyCluster {
   readonly acknowledged = new Map<number, string>();
-  /** Whether the nodes of the next start have feature level 8, and so reuse journal files. */
+  /** Whether the nodes of the next start store a feature level, and so reuse journal files. */
   reusesFiles = false;
   /** Journal files that the nodes had reused before the power cuts. */
   reusedFiles = 0;

@@ -115,8 +115,7 @@ async function open(): Promise<ToyNode> {
   // A real node would start over as another replica; here nothing may ever be lost.
   if (opened.type === 'lost') return fail('its data is lost', opened.reason);
   const { store, recovered, identity } = opened;
-  // From this level on, the journal reuses its files.
-  if (settings.reusesFiles) await store.identity.update({ featureLevel: 8 });
+  if (settings.reusesFiles) await store.identity.update({ featureLevel: 10 });
   const links = new PeerLinks({
     node: self,
     bootNumber: () => identity.bootNumber,

@@ -11,12 +11,12 @@ import { followPage } from '../../always/manual/follow-page.ts';
 import { GO_PATH } from '../../conformance/drivers/go.ts';
 import { expectFirstSteps } from '../../support/first-steps.ts';
 import { JVM_FLAGS, OWN_REPOSITORY, REPOSITORY_DIRECTORY } from '../../support/java-library.ts';
+import { command } from '../../support/operator.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { developmentPython, emptyEnvironment } from '../../support/python-package.ts';
 import { repository } from '../../support/source-files.ts';
 import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../../support/user-project.ts';
-import { command } from '../upgrade/operator.ts';
 
 const SLOW = { timeout: INSTALL_MILLISECONDS_MAX };
 const packed = usePackedPackages();

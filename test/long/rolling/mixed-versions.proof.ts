@@ -3,10 +3,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { VERSION } from '../../../scripts/lib/version.mjs';
 import { CheckedLoad } from '../../support/checked-load.ts';
 import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
+import { restartWith } from '../../support/operator.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { repository } from '../../support/source-files.ts';
 import { run } from '../../support/user-project.ts';
-import { restartWith } from '../upgrade/operator.ts';
 import { PREVIOUS } from './previous-release.ts';
 
 test('status shows the known versions during an upgrade and a downgrade', async () => {

@@ -4,11 +4,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/model.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
+import { attempt, command, restartWith } from '../../support/operator.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { Program, WAIT_MILLISECONDS } from '../../support/program.ts';
 import { repository } from '../../support/source-files.ts';
 import { run } from '../../support/user-project.ts';
-import { attempt, command, restartWith } from '../upgrade/operator.ts';
 import { PREVIOUS } from './previous-release.ts';
 
 test("the previous release's clients go on while its nodes are upgraded one at a time", async () => {

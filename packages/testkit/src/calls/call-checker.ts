@@ -86,8 +86,7 @@ function checkReceipt({ attempts }: Story, copy: Copy, attempt: CallAttempt): st
   const others = attempts.filter(
     (other) => other !== attempt && other.receipt !== undefined && placeOf(other.receipt) === placeOf(copy),
   );
-  // A send without an id has one receipt, which has no epoch before feature level 9.
-  if (others.some((other) => receipt.routeEpoch === 0 || other.receipt?.routeEpoch !== receipt.routeEpoch))
+  if (receipt.routeEpoch === 0 || others.some((other) => other.receipt?.routeEpoch !== receipt.routeEpoch))
     return `first receipt: the receipts of ${placeOf(copy)} lack the route epoch, or differ in it`;
   if (duplicate === false && others.some((other) => other.duplicate === false || other.until < from))
     return `first receipt: a repeat of ${placeOf(copy)} is not marked as a duplicate`;

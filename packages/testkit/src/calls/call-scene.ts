@@ -37,13 +37,8 @@ export class CallScene {
   async open(): Promise<void> {
     const { scene } = this;
     const { topics, subscriptions } = scene.clients.admin;
-    await topics.create({ name: CALLS, partitions: 2, compress: scene.world.compress, ...QUICK_EXPIRY });
-    await topics.create({
-      name: CALL_EFFECTS,
-      partitions: 1,
-      compress: scene.world.compress,
-      ...QUICK_EXPIRY,
-    });
+    await topics.create({ name: CALLS, partitions: 2, compress: 1, ...QUICK_EXPIRY });
+    await topics.create({ name: CALL_EFFECTS, partitions: 1, compress: 1, ...QUICK_EXPIRY });
     for (const topic of [CALLS, CALL_EFFECTS]) await retain(scene, topic, 3_600_000);
     await subscriptions.create({
       topic: CALLS,
@@ -56,10 +51,10 @@ export class CallScene {
     });
     scene.programs.push((worker) => this.teller.work(worker));
     for (const worker of scene.consumers) this.teller.work(worker);
+    await this.#setWindow();
   }
 
-  /** Call it once the cluster knows ids. */
-  async setWindow(): Promise<void> {
+  async #setWindow(): Promise<void> {
     const { scene } = this;
     await scene.until('window', async () => {
       await scene.clients.admin.topics.alter(CALLS, { idWindow: `${this.windowMilliseconds}ms` });

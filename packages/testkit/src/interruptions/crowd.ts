@@ -1,4 +1,4 @@
-import { FEATURE_LEVEL, STEPS_LEVEL } from '@seriatim/broker/internal';
+import { FEATURE_LEVEL } from '@seriatim/broker/internal';
 import { QUICK_EXPIRY, retain } from '../operations/actions.ts';
 import { ORDERS } from '../operations/ledger.ts';
 import { checkRoute } from '../operations/look-ups.ts';
@@ -29,7 +29,7 @@ export async function runCrowd(
   const { clients, groups, random, world } = scene;
   const level = world.olderLevel ?? FEATURE_LEVEL;
   const counters = new Counters(scene);
-  const ofSteps = level >= STEPS_LEVEL ? Object.keys(counterActions(counters)) : [];
+  const ofSteps = Object.keys(counterActions(counters));
   const names = actions ?? drawActions(scene, ofSteps);
   world.note(`level ${level}, ${groups.length} groups, actions ${names}`);
   await form(scene, undefined);
@@ -41,7 +41,7 @@ export async function runCrowd(
   const goesOn = (): boolean => round < ROUNDS && world.faults.length === 0;
   const table = { ...CROWD_ACTIONS, ...CROWD_FAULTS, ...counterActions(counters) };
   const drawn = names.filter((name) => name !== REUSE_NAMES);
-  if (names.includes(REUSE_NAMES)) scene.begin(new ReusedNames(scene, level).run(goesOn));
+  if (names.includes(REUSE_NAMES)) scene.begin(new ReusedNames(scene).run(goesOn));
   for (; goesOn(); round++) {
     const name = round === 0 || drawn.length === 0 ? 'send' : random.pick(drawn);
     world.note(`> ${name}`);
@@ -68,7 +68,7 @@ function drawActions({ random }: Scene, ofSteps: readonly string[]): string[] {
     ...['send', 'look', 'look', 'handOver'],
     ...some(['poison', 'move', 'reset', 'lagMeta', 'subscribeBriefly'], 0.6),
     ...some(Object.keys(CROWD_ACTIONS), 0.25),
-    ...(ofSteps.length > 0 && random.chance(0.5) ? ['readState', ...some(ofSteps, 0.6)] : []),
+    ...(random.chance(0.5) ? ['readState', ...some(ofSteps, 0.6)] : []),
   ];
   return [...usual, ...usual, ...some(Object.keys(CROWD_FAULTS), 0.3), ...some([REUSE_NAMES], 0.4)];
 }

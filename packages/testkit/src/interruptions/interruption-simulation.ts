@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { FEATURE_LEVEL, shrinkSizes } from '@seriatim/broker/internal';
+import { PREVIOUS_LEVEL } from '../nodes/simulated-cluster.ts';
 import { type OperationResult, simulateOperations } from '../operations/operation-simulation.ts';
 import { Scene } from '../operations/scene.ts';
 import { Random } from '../simulation/random.ts';
@@ -9,11 +10,9 @@ import type { Places } from './places.ts';
 import { handOver } from './replica-faults.ts';
 import { type LateRead, watchState } from './state-watch.ts';
 
-/** Known seeds depend on the length of this list. */
-const OLD_LEVELS = [7, 8, 9];
 /**
- * Of so many seeds, one runs the simulation of operations, and one an old feature level. In every
- * second cycle, one runs the level of the previous release.
+ * Of so many seeds, one runs the simulation of operations. In every second cycle, one runs the
+ * feature level of the previous release.
  */
 const SEEDS_PER_CYCLE = 5;
 /** The simulation of operations is interrupted for this long. */
@@ -80,9 +79,7 @@ async function changeLeaders(scene: Scene): Promise<void> {
 function crowdScene(seed: number, random: Random): Scene {
   const groups = Array.from({ length: random.pick([6, 12, 24]) }, (_, at) => `g${at}`);
   const scene = new Scene(random, 3, groups);
-  if (seed % SEEDS_PER_CYCLE === 1)
-    scene.world.olderLevel = OLD_LEVELS[Math.floor(seed / SEEDS_PER_CYCLE) % OLD_LEVELS.length];
-  if (seed % (2 * SEEDS_PER_CYCLE) === 2) scene.world.olderLevel = FEATURE_LEVEL - 1;
+  if (seed % (2 * SEEDS_PER_CYCLE) === 2) scene.world.olderLevel = PREVIOUS_LEVEL;
   scene.count(`level${scene.world.olderLevel ?? FEATURE_LEVEL}`);
   for (const node of scene.founders) scene.world.disk(node).capacityBytes = DISK_BYTES;
   return scene;

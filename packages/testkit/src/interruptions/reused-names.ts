@@ -1,4 +1,3 @@
-import { DELETE_GROUP_LEVEL, FENCES_LEVEL } from '@seriatim/broker/internal';
 import type { SeriatimError } from '@seriatim/client';
 import { Attempts } from '@seriatim/protocol/attempts';
 import { type Cuts, NO_CUTS } from '../nodes/cut-transport.ts';
@@ -20,7 +19,6 @@ const CHANGE_CHANCE = 0.6;
 export class ReusedNames {
   readonly #scene: Scene;
   readonly #clients: Clients;
-  readonly #level: number;
   /** After a failed change the client can't know what exists, so it takes another topic name. */
   #failures = 0;
   #subscriptionId = 0;
@@ -28,9 +26,8 @@ export class ReusedNames {
   #sent = 0;
   #cuts = NO_CUTS;
 
-  constructor(scene: Scene, level: number) {
+  constructor(scene: Scene) {
     this.#scene = scene;
-    this.#level = level;
     this.#clients = new Clients(scene.world, scene.random.fork('names'), () => this.#cuts);
     this.#clients.transport.attempts = new Attempts('reused-names');
   }
@@ -59,9 +56,8 @@ export class ReusedNames {
       await scene.sleep(scene.random.exponential(PAUSE_MILLISECONDS));
       const effect = await this.#look().catch((error: SeriatimError) => this.#checkRefusal(error));
       if (effect === undefined) continue;
-      scene.count('lateEffects');
       scene.world.note(`late effect: ${effect}`);
-      if (this.#level >= FENCES_LEVEL) scene.world.faults.push(`late effect: ${effect}`);
+      scene.world.faults.push(`late effect: ${effect}`);
       return;
     }
   }
@@ -76,7 +72,7 @@ export class ReusedNames {
     } else if (kind === 'subscription') {
       await admin.subscriptions.delete(this.#topic, SUBSCRIPTION);
       await this.#subscribe();
-    } else if (kind === 'group' && this.#level >= DELETE_GROUP_LEVEL) {
+    } else if (kind === 'group') {
       await admin.groups.delete(this.#topic, GROUP);
       this.#values = [];
       await this.#send();
@@ -85,11 +81,7 @@ export class ReusedNames {
   }
 
   async #create(): Promise<void> {
-    await this.#clients.admin.topics.create({
-      name: this.#topic,
-      partitions: 1,
-      compress: this.#scene.world.compress,
-    });
+    await this.#clients.admin.topics.create({ name: this.#topic, partitions: 1, compress: 1 });
     this.#values = [];
     await this.#send();
     await this.#subscribe();

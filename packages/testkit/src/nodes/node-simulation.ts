@@ -125,7 +125,7 @@ export class NodeSimulation {
         partitions: 3,
         replicas: 3,
         hasHome: true,
-        compress: this.world.compress,
+        compress: 1,
       };
       await this.world.call(({ meta: { context } }, deadline) =>
         context.submit(
@@ -225,7 +225,7 @@ export class NodeSimulation {
 
   async #createTopic(name: string, partitions: number): Promise<void> {
     await this.world.call(({ meta }, deadline) =>
-      meta.admin.createTopic({ name, partitions, replicas: 3, compress: this.world.compress }, deadline),
+      meta.admin.createTopic({ name, partitions, replicas: 3, compress: 1 }, deadline),
     );
   }
 }

@@ -25,6 +25,9 @@ export interface Tuning {
   readonly storage?: Partial<StorageConfig>;
 }
 
+/** The feature level of the previous release. It is the lowest at which a cluster runs. */
+export const PREVIOUS_LEVEL = 10;
+
 /** Whole nodes with the production wiring, on simulated disks and a simulated network. */
 export class SimulatedCluster {
   readonly scheduler: Scheduler = new Scheduler();
@@ -33,15 +36,12 @@ export class SimulatedCluster {
   readonly nodes: Map<NodeId, ServingNode> = new Map();
   /** Errors that no node should have had. */
   readonly faults: string[] = [];
-  readonly terms: TermWatch = new TermWatch(
-    (fault) => this.faults.push(fault),
-    () => this.olderLevel ?? broker.FEATURE_LEVEL,
-  );
+  readonly terms: TermWatch = new TermWatch((fault) => this.faults.push(fault));
   readonly events: string[] = [];
-  /** Like nodes of earlier releases, these send no beacons and pass no frames on. */
+  /** These nodes send no beacons and pass no frames on, so their cut links have no detour. */
   readonly withoutDetours: Set<NodeId> = new Set();
   /** Nodes that start now register with this feature level. A new cluster begins at it. */
-  olderLevel: number | undefined;
+  olderLevel: typeof PREVIOUS_LEVEL | undefined;
   /** Further ports for the nodes that start now. */
   ports: Pick<Parameters<typeof broker.openNode>[2], 'onClock' | 'watchState'> = {};
   /** Gives a node that starts now a memory budget. */
@@ -60,11 +60,6 @@ export class SimulatedCluster {
     this.#tuning = tuning;
     this.#random = random;
     this.network = new SimulatedNetwork(this.scheduler, random.fork('network'), broker.FRAME_BEACON);
-  }
-
-  /** The setting for a simulation's topics: 1, unless the cluster's level is too old for it. */
-  get compress(): number {
-    return (this.olderLevel ?? broker.FEATURE_LEVEL) >= broker.COMPRESSION_LEVEL ? 1 : 0;
   }
 
   /** Starts a node unless it runs. `peers` and `flags` are its settings. */

@@ -1,4 +1,4 @@
-import { COMMANDS, type TermPorts } from '@seriatim/broker/internal';
+import type { TermPorts } from '@seriatim/broker/internal';
 
 type State = TermPorts['state'];
 
@@ -12,20 +12,17 @@ interface Traces {
 /**
  * Checks that a partition's leader leaves nothing behind when it steps down: no timer, no listener
  * on the state, and no further proposal. It counts at the ports, and learns of the step-down from
- * Raft, so it does not rely on the leader's own books. It also checks that the cluster's feature
- * level allows each proposal.
+ * Raft, so it does not rely on the leader's own books.
  */
 export class TermWatch {
   /** The step-downs that were checked. */
   stepDowns = 0;
   readonly #onFault: (fault: string) => void;
-  readonly #level: () => number;
   /** The newest term of each replica, and how to listen without being counted. */
   readonly #replicas = new WeakMap<State, { traces: Traces; readonly listen: State['listen'] }>();
 
-  constructor(onFault: (fault: string) => void, level: () => number) {
+  constructor(onFault: (fault: string) => void) {
     this.#onFault = onFault;
-    this.#level = level;
   }
 
   /** See PartitionOptions.watchTerm. */
@@ -60,7 +57,6 @@ export class TermWatch {
     };
     const propose: TermPorts['shard']['propose'] = (data, settle) => {
       if (traces.isOver) fault('proposes');
-      this.#checkLevel(data);
       return shard.propose(data, settle);
     };
     return {
@@ -69,12 +65,6 @@ export class TermWatch {
       clock: { after, soon: (run) => clock.soon(run) },
       shard: { propose, read: (done) => shard.read(done), leadsForSure: () => shard.leadsForSure() },
     };
-  }
-
-  #checkLevel(data: Uint8Array): void {
-    const command = COMMANDS.find(({ kind }) => kind === data[1]);
-    if (command === undefined || command.level > this.#level())
-      this.#onFault(`level: a leader proposes "${command?.name}" at level ${this.#level()}`);
   }
 
   /**

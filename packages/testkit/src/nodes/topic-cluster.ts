@@ -104,7 +104,7 @@ export class TopicCluster {
     const states = () => this.ids.map((node) => this.world.nodes.get(node)?.state);
     await this.until('the cluster forms', () => states().every((state) => (state?.featureLevel ?? 0) > 0));
     const cluster = new Cluster({ ...this.clientPorts(this.random.fork('operator')), quiet: true });
-    await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, compress: this.world.compress });
+    await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, compress: 1 });
     await cluster.admin.subscriptions.create({
       topic: TOPIC,
       name: SUBSCRIPTION,

@@ -1,6 +1,5 @@
 /** What applications and operators do. An action may be refused; the run then goes on. */
 
-import { SAFEGUARDS_LEVEL } from '@seriatim/broker/internal';
 import type { SubscriptionChanges } from '@seriatim/client';
 import { backUp } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
@@ -143,7 +142,8 @@ export function resume(scene: Scene, group: string | null): Promise<void> {
 export async function resolve(scene: Scene, group: string, type: Resolution): Promise<void> {
   const head = await parkedHead(scene, group);
   if (head === undefined) return;
-  const behind = discardedWith(scene, head);
+  const all = scene.ledger.of(head.group);
+  const behind = all.slice(all.indexOf(head));
   const asked = scene.now;
   await scene.command({ type, group, head }, () =>
     listed(scene, group, (why) =>
@@ -155,14 +155,6 @@ export async function resolve(scene: Scene, group: string, type: Resolution): Pr
   );
   const settled = { retry: [], replace: [], skip: [head], discard: behind };
   for (const message of settled[type]) scene.checker.settled(message, asked);
-}
-
-/** At early feature levels, a discard ends where the group has moved away. */
-function discardedWith({ ledger, world }: Scene, head: Stored): readonly Stored[] {
-  const all = ledger.of(head.group);
-  const messages = all.slice(all.indexOf(head));
-  if ((world.olderLevel ?? SAFEGUARDS_LEVEL) >= SAFEGUARDS_LEVEL) return messages;
-  return messages.filter(({ routeEpoch }) => routeEpoch === head.routeEpoch);
 }
 
 /** A group's list has each action, while the last message before that action is stored. */

@@ -1,9 +1,9 @@
 import type { OpenPartition } from '@seriatim/broker/internal';
 import { CALL_ACTIONS } from '../calls/call-actions.ts';
 import { CallScene } from '../calls/call-scene.ts';
-import { LEVEL_WITHOUT_IDS, UPGRADE, upgrade } from '../calls/upgrade.ts';
+import { UPGRADE, upgrade } from '../calls/upgrade.ts';
 import { isLower } from '../handled-history.ts';
-import type { ServingNode } from '../nodes/simulated-cluster.ts';
+import { PREVIOUS_LEVEL, type ServingNode } from '../nodes/simulated-cluster.ts';
 import { Random } from '../simulation/random.ts';
 import { Bank } from '../steps/bank.ts';
 import {
@@ -69,7 +69,7 @@ export async function simulateOperations(
   const bank = hasSteps ? new Bank(scene, ACCOUNTS, scene.groups) : undefined;
   const callNames = actions?.filter((name) => name in CALL_ACTIONS || name === UPGRADE) ?? drawCalls(seed);
   const run = async (): Promise<void> => {
-    if (callNames.includes(UPGRADE)) scene.world.olderLevel = LEVEL_WITHOUT_IDS;
+    if (callNames.includes(UPGRADE)) scene.world.olderLevel = PREVIOUS_LEVEL;
     await form(scene, bank);
     const calls = callNames.length > 0 ? await openCalls(scene, callNames) : undefined;
     const drawn = actions ?? [...drawActions(random, hasSteps), ...callNames];
@@ -139,7 +139,6 @@ async function openCalls(scene: Scene, names: readonly string[]): Promise<CallSc
   const calls = new CallScene(scene);
   await calls.open();
   if (names.includes(UPGRADE)) await upgrade(calls);
-  await calls.setWindow();
   return calls;
 }
 
@@ -184,7 +183,7 @@ export async function formCluster(scene: Scene): Promise<void> {
     await clients.admin.topics.create({
       name,
       partitions,
-      compress: scene.world.compress,
+      compress: 1,
       ...(random.chance(0.5) ? QUICK_EXPIRY : {}),
     });
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);

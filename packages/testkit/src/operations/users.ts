@@ -42,7 +42,7 @@ export class Users {
     await clients.admin.topics.create({
       name: USERS,
       partitions: 2,
-      compress: this.#scene.world.compress,
+      compress: 1,
       ...QUICK_EXPIRY,
     });
     await clients.admin.subscriptions.create({

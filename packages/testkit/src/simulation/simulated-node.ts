@@ -51,7 +51,7 @@ export interface SimulatedNodeOptions {
   readonly storage: NodeStorage;
   readonly random: Random;
   readonly config: HostConfig;
-  /** True: the node has feature level 8, so its journal reuses files. False: it has level 7. */
+  /** True: the node has stored its cluster's feature level, so its journal reuses files. */
   readonly reusesFiles: boolean;
   readonly observer: (shard: ShardId) => ShardObserver;
   readonly nodes: readonly SimulatedNode[];
@@ -270,7 +270,7 @@ export class SimulatedNode {
     const { process } = running;
     const opened = await storage.open(process, (error) => this.#ended(running, error));
     const memory = opened.nodeStore === null ? null : await this.#takePart(running, opened.nodeStore);
-    if (this.#options.reusesFiles) await memory?.opened.store.identity.update({ featureLevel: 8 });
+    if (this.#options.reusesFiles) await memory?.opened.store.identity.update({ featureLevel: 10 });
     const recovered = memory?.recovered ?? opened.recovered;
     const inner = memory?.opened.store ?? opened.store;
     const store = new ObservedStore(inner, observer, () => this.#options.scheduler.now);

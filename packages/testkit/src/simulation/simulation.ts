@@ -304,7 +304,7 @@ class Simulation {
       storage,
       random: random.fork('process'),
       config: this.#options.slowCatchUp === true ? SLOW_CATCH_UP : CONFIG,
-      // Every third seed covers the journal of feature level 7.
+      // Every third seed covers the journal of a node that has stored no feature level yet.
       reusesFiles: this.#options.seed % 3 !== 0,
       observer: (shard) => this.#observer(shard),
       nodes: this.#nodes,

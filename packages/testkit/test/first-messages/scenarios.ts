@@ -159,9 +159,7 @@ export async function sendThroughFaults(seed: number): Promise<number> {
 }
 
 /** How many syncs in a row the quickest of some new groups waits for. */
-export async function syncsOfNewGroup(
-  options: { olderLevel?: number; isUnreplicated?: boolean } = {},
-): Promise<number> {
+export async function syncsOfNewGroup(options: { isUnreplicated?: boolean } = {}): Promise<number> {
   const syncMilliseconds = 40;
   const scene = new Scene(new Random(1));
   const syncs: number[] = [];
@@ -179,7 +177,6 @@ export async function syncsOfNewGroup(
       syncs.push(Math.floor((scene.scheduler.now - start) / syncMilliseconds));
     }
   };
-  scene.world.olderLevel = options.olderLevel;
   await scene.form();
   await scene.finish(play(), SCENARIO_MILLISECONDS_MAX);
   return Math.min(...syncs);

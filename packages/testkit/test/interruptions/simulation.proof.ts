@@ -21,11 +21,11 @@ async function play(seed: number, count: number): Promise<Record<string, number>
   return JSON.parse(stdout);
 }
 
-test('interrupted walks break no rule, at the newest level and at an earlier one', {
+test('interrupted walks break no rule, at the newest level and at the previous one', {
   timeout: 4 * SEED_MILLISECONDS,
 }, async () => {
-  const counts = await play(3, 4);
-  expect(counts).toMatchObject({ seeds: 4, failed: 0, level8: 1 });
+  const counts = await play(2, 4);
+  expect(counts).toMatchObject({ seeds: 4, failed: 0, level10: 1 });
   for (const name of ['longRests', 'stepDowns', 'sleep', 'listParked', 'previewReset'])
     expect(counts[name], name).toBeGreaterThan(0);
 });
@@ -35,13 +35,6 @@ test('a moved group ends although merges wake it again and again', {
   timeout: SEED_MILLISECONDS,
 }, async () => {
   expect(await play(545_431_115, 1)).toMatchObject({ seeds: 1, failed: 0 });
-});
-
-// Level 9 has no fences. In this seed, a call meets a late deletion that is still running.
-test('a late deletion counts as a late effect before it has ended', {
-  timeout: SEED_MILLISECONDS,
-}, async () => {
-  expect(await play(830_324_981, 1)).toMatchObject({ seeds: 1, failed: 0, level9: 1, lateEffects: 1 });
 });
 
 for (const seed of seeds(0, 100).filter((_, at) => at % SEEDS_PER_PROCESS === 0)) {

@@ -47,7 +47,7 @@ test.each([
   ],
   [
     'upgrade,call,call,repeat,backup,kill,wipeNode',
-    'refusedBeforeUpgrade,repeatsAfterKill,repeatsAfterNewNode,repeatsAfterRestore,idsUndone',
+    'repeatsAfterUpgrade,repeatsAfterKill,repeatsAfterNewNode,repeatsAfterRestore,idsUndone',
   ],
 ])('with %s, no rule is broken, and these counts rise: %s', async (actions, names) => {
   let missing = names.split(',');

@@ -1,7 +1,6 @@
 /** Where the sender of the SQS endpoint learns a message's route epoch. */
-import { OrderedProducer } from '@seriatim/client';
 import { TestBroker } from '@seriatim/testing';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { QueueDefinition } from '../../../../packages/sqs/src/queue-catalog.ts';
 import { Sender } from '../../../../packages/sqs/src/sender.ts';
 
@@ -13,24 +12,7 @@ const outgoing = {
   checksums: {},
 };
 
-/** Makes receipts as a node below feature level 9 gives them. */
-function dropRouteEpochs(): void {
-  const { send } = OrderedProducer.prototype;
-  const spy = vi.spyOn(OrderedProducer.prototype, 'send').mockImplementation(async function (
-    this: OrderedProducer,
-    topic,
-    message,
-  ) {
-    const { routeEpoch: _, ...receipt } = await send.call(this, topic, message);
-    return receipt;
-  });
-  onTestFinished(() => spy.mockRestore());
-}
-
-it.each([
-  ['the receipt', 0],
-  ['a read, if the receipt has none', 1],
-])('takes the route epoch from %s', async (_name, reads) => {
+it('takes the route epoch from the receipt, without a read', async () => {
   await using broker = await TestBroker.start();
   const { cluster } = broker;
   const { name, id: topicId } = await cluster.admin.topics.create({ name: 'q.fifo', partitions: 1 });
@@ -38,10 +20,9 @@ it.each([
   const definition = { name, topicId, attributes: {}, tags: new Map(), version: 0, ...times };
   const sender = new Sender(cluster, definition as QueueDefinition, 10);
   await sender.opened;
-  if (reads > 0) dropRouteEpochs();
   const reader = vi.spyOn(cluster, 'reader');
   const [result] = await sender.send([outgoing]);
-  expect(reader).toHaveBeenCalledTimes(reads);
+  expect(reader).not.toHaveBeenCalled();
   sender.close();
   const [stored] = await broker.messages(name);
   expect(result).toEqual({

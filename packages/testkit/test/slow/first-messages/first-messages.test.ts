@@ -6,10 +6,6 @@ describe('the first message of a group', () => {
     expect(await syncsOfNewGroup()).toBe(1);
   });
 
-  it('waits for its route while a node of an earlier release may lead its partition', async () => {
-    expect(await syncsOfNewGroup({ olderLevel: 8 })).toBe(2);
-  });
-
   it('waits for its route if its partition has other voters than the meta shard', async () => {
     expect(await syncsOfNewGroup({ isUnreplicated: true })).toBe(2);
   });

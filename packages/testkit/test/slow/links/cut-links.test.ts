@@ -23,8 +23,8 @@ test('all work takes at most 3 s when a node loses one link, and then its detour
 
 test.each([
   ['has a detour', [], 'Their traffic goes through node 3.'],
-  ['ends at a node of an earlier release', [TWO], 'There is no detour, so calls between them fail.'],
-])('the overview names a cut link that %s, until it is healed', (_, earlier, consequence) =>
+  ['has no detour', [TWO], 'There is no detour, so calls between them fail.'],
+])('the overview names a cut link that %s, until it is healed', (_, withoutDetours, consequence) =>
   withWorkScene({}, async ({ simulation: { world }, node, sleep }) => {
     const findingsAt = async (id: number): Promise<string[]> => {
       const { answer, process } = node(id);
@@ -32,7 +32,7 @@ test.each([
       const findings = overview?.findings.filter(({ runbook }) => runbook === 1 || runbook === 21);
       return findings?.map(({ problem }) => problem) ?? ['no overview'];
     };
-    for (const id of earlier) world.withoutDetours.add(id);
+    for (const id of withoutDetours) world.withoutDetours.add(id);
     await sleep(2_000);
     world.network.cut(ONE, TWO);
     world.network.cut(TWO, ONE);

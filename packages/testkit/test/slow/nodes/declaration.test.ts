@@ -2,7 +2,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { type DeclarationReport, requestFromJson, type SmallCalls } from '@seriatim/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type ServingNode, SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
+import { PREVIOUS_LEVEL, type ServingNode, SimulatedCluster } from '../../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../../src/simulation/random.ts';
 
 const IDS = [1, 2, 3] as NodeId[];
@@ -29,7 +29,7 @@ describe.each([10, 11])('at feature level %d', (level) => {
   const names = (differences: DeclarationReport['kept'] = []) => differences.map(({ setting }) => setting);
 
   beforeAll(async () => {
-    world.olderLevel = level;
+    if (level === PREVIOUS_LEVEL) world.olderLevel = level;
     for (const id of IDS) world.start(id, IDS);
     await finish(world.scheduler.sleep(5_000));
     for (const name of ['t', 'a', 'b', 'dead']) await finish(topic({ name }));
@@ -216,28 +216,4 @@ describe.each([10, 11])('at feature level %d', (level) => {
     }
     expect(counts).toEqual([1, 1, 2, 2]);
   });
-});
-
-it('a declaration that needs a higher feature level fails at once, and changes nothing', async () => {
-  const world = new SimulatedCluster(new Random('declaration 9'));
-  world.olderLevel = 9;
-  for (const id of IDS) world.start(id, IDS);
-  const ask = (name: keyof SmallCalls, fields: object) =>
-    world.call(({ answer }, end) =>
-      answer(name, requestFromJson(name, JSON.stringify(fields)) as never, end),
-    );
-  const ensure = (fields: object) =>
-    ask('DeclareSubscription', { subscription: { topic: 't', name: 's', ...fields }, ensure: true });
-  const run = async (): Promise<void> => {
-    await world.scheduler.sleep(5_000);
-    await ask('DeclareTopic', { topic: { name: 't', partitions: 1 } });
-    for (const created of [true, false]) {
-      await expect(ensure({ retryForMs: HOUR, maxDeliveries: 9 })).rejects.toMatchObject({
-        code: 'UNSUPPORTED',
-        outcome: 'not-applied',
-      });
-      expect(await ensure({})).toMatchObject({ subscription: { maxDeliveries: 5 }, report: { created } });
-    }
-  };
-  await world.scheduler.finish(run(), 60_000);
 });

@@ -493,14 +493,3 @@ test('the fences of many sends do not displace that of an action', () =>
     await scene.sleep(2_000);
     await expect(scene.call('CreateTopic', NEW_TOPIC, FIRST)).rejects.toMatchObject(FENCED);
   }));
-
-test('below feature level 10, nodes write no fences and send no stamps', () =>
-  LateScene.run(async (scene) => {
-    const { follower } = scene;
-    const sent = vi.spyOn(follower.context.calls, 'call');
-    for (const name of ['OrderedProduce', 'DeleteGroup', 'CancelTimer', 'CreateTopic'] as const)
-      await scene.call(name, CASES[name].fields, REPEAT, follower);
-    const bodies = sent.mock.calls.map(([, , parts]) => Buffer.concat(parts)).join();
-    expect(bodies).toContain('createTopic');
-    expect(bodies).not.toMatch(/attempts|fence|client \d/);
-  }, 9));

@@ -27,8 +27,8 @@ export class LateScene {
   readonly world: SimulatedCluster;
   readonly cluster: Cluster;
 
-  static async run(work: (scene: LateScene) => Promise<void>, olderLevel?: number): Promise<void> {
-    const scene = new LateScene(olderLevel);
+  static async run(work: (scene: LateScene) => Promise<void>): Promise<void> {
+    const scene = new LateScene();
     await scene.world.scheduler.finish(
       scene.#form().then(() => work(scene)),
       300_000,
@@ -36,10 +36,9 @@ export class LateScene {
     expect(scene.world.faults).toEqual([]);
   }
 
-  constructor(olderLevel: number | undefined) {
+  constructor() {
     const random = new Random('late attempts');
     this.world = new SimulatedCluster(random.fork('world'), { storage: defaultStorageConfig });
-    this.world.olderLevel = olderLevel;
     for (const id of IDS) {
       this.world.disk(id).capacityBytes = 2 ** 40;
       this.world.start(id, IDS, ['--retention-check-milliseconds=1000']);

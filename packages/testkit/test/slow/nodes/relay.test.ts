@@ -245,16 +245,9 @@ test('a relayed stream is never relayed again', async () => {
   expect(consumer.ends).toMatchObject([{ code: 'PEER_UNREACHABLE' }]);
 });
 
-test('the relay is listed and used only from its feature level on', async () => {
-  const isListed = async () =>
-    (await relay.answer('GetCapabilities', {}, 0)).requestTypes.includes(protocol.REQUEST_TYPES.RELAY);
-  expect(await isListed()).toBe(true);
-  vi.spyOn(relay.state, 'featureLevel', 'get').mockReturnValue(7);
-  expect(await isListed()).toBe(false);
-  expect(consume(relay).ends).toMatchObject([
-    { code: 'NOT_READY', message: expect.stringContaining('level 8') },
-  ]);
-  expect(consume(relay, { node: relay.node }).ends).toEqual([]);
+test('the capabilities list the relay', async () => {
+  const { requestTypes } = await relay.answer('GetCapabilities', {}, 0);
+  expect(requestTypes).toContain(protocol.REQUEST_TYPES.RELAY);
 });
 
 test('a stream that nobody reads gets one window, and holds up no other stream', async () => {

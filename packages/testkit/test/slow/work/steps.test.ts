@@ -8,7 +8,7 @@ import {
   TASK_OUTCOME_PARKED,
   TASK_OUTCOME_POSTPONED,
 } from '@seriatim/protocol';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { NAMES, withWorkScene } from './simulated-worker.ts';
 
 const STEPS = { steps: true, emitsTo: [NAMES.topic] };
@@ -216,26 +216,6 @@ it('a task that is postponed as a whole waits at the next leader, and stays whol
     await until(() => one.tasks.length === 5);
     expect(one.tasks[4]?.values).toEqual(['a1', 'a2', 'a3']);
   }));
-
-it.each([
-  ['the same leader', ['a1', 'a2']],
-  ['the next leader', ['a1']],
-])('after a whole postponement at feature level 9, %s delivers %j', (who, values) =>
-  withWorkScene(STEPS, async ({ leader, follower, node, worker, simulation, send, sleep, until }) => {
-    await send(['a1']);
-    const one = worker(follower(), { messagesPerTask: 2 });
-    await until(() => one.tasks.length === 1);
-    const level = vi.spyOn(node(leader()).state, 'featureLevel', 'get').mockReturnValue(9);
-    one.answer(one.tasks[0], { outcome: TASK_OUTCOME_POSTPONED, postponeMs: 10_000, postponesWhole: true });
-    await sleep(1_000);
-    level.mockRestore();
-    await send(['a2']);
-    if (who === 'the next leader') simulation.world.kill(leader() as NodeId);
-    await sleep(8_000);
-    await until(() => one.tasks.length === 2);
-    expect(one.tasks[1]?.values).toEqual(values);
-  }),
-);
 
 it('a step that is postponed without whole comes one by one from the next leader', () =>
   withWorkScene(STEPS, async ({ leader, follower, worker, simulation, send, sleep, until }) => {

@@ -239,15 +239,9 @@ describe('the node', () => {
       expect(one.waits.map((wait) => Math.floor(wait / 1_000))).toEqual([6, 10]);
     }));
 
-  it('offers Work only from feature level 8', () =>
-    withWorkScene({}, async ({ worker, until, node }) => {
-      const offered = async () => (await node(1).answer('GetCapabilities', {}, 0)).requestTypes;
-      expect(await offered()).toContain(REQUEST_TYPES.WORK);
-      const level = vi.spyOn(node(1).state, 'featureLevel', 'get').mockReturnValue(7);
-      expect(await offered()).not.toContain(REQUEST_TYPES.WORK);
-      const one = worker(1);
-      await until(() => one.status !== null);
-      level.mockRestore();
-      expect([one.status, one.message]).toEqual(['NOT_READY', expect.stringContaining('feature level 8')]);
+  it('lists Work among the capabilities', () =>
+    withWorkScene({}, async ({ node }) => {
+      const { requestTypes } = await node(1).answer('GetCapabilities', {}, 0);
+      expect(requestTypes).toContain(REQUEST_TYPES.WORK);
     }));
 });

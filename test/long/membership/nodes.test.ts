@@ -1,10 +1,10 @@
 import { OrderedProducer, PartitionProducer } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../../../scripts/lib/node-process.mjs';
+import { attempt, command } from '../../support/operator.ts';
 import { ProcessCluster, type ProcessClusterOptions } from '../../support/process-cluster.ts';
 import { messagesOf } from '../../support/restored-cluster.ts';
 import { check, groupNames, Load } from '../failover/load.ts';
-import { attempt, command } from './operator.ts';
 
 async function start(options: ProcessClusterOptions = {}): Promise<ProcessCluster> {
   const cluster = await ProcessCluster.start(options);

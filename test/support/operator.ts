@@ -1,8 +1,8 @@
 /** What an operator does with a cluster of real processes. */
 import { expect } from 'vitest';
-import { type NodeProcess, until } from '../../../scripts/lib/node-process.mjs';
-import { type CommandResult, seriatim } from '../../support/command.ts';
-import type { ProcessCluster } from '../../support/process-cluster.ts';
+import { type NodeProcess, until } from '../../scripts/lib/node-process.mjs';
+import { type CommandResult, seriatim } from './command.ts';
+import type { ProcessCluster } from './process-cluster.ts';
 
 /** Runs a command against the nodes that run. */
 export function attempt(cluster: ProcessCluster, line: string): Promise<CommandResult> {

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { type NodeProcess, until } from '../../../scripts/lib/node-process.mjs';
 import { CheckedLoad } from '../../support/checked-load.ts';
+import { startReady } from '../../support/operator.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { startReady } from './operator.ts';
 
 test('3 nodes become 5, then 3 new ones, under load and with a kill in each phase', async () => {
   const cluster = await ProcessCluster.start();

@@ -3,8 +3,8 @@ import { basename, join } from 'node:path';
 import { OrderedProducer } from '@seriatim/client';
 import { META_SHARD } from '@seriatim/multiraft';
 import { expect, onTestFinished, test } from 'vitest';
+import { command, startReady } from '../../support/operator.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
-import { command, startReady } from './operator.ts';
 
 const SEGMENT_BYTES = 64 * 1024;
 
