@@ -11,10 +11,11 @@ const startMilliseconds = 60_000;
  * @param {ClusterDescription} description
  * @param {number} count how many nodes there should be
  */
-export function whatIsMissing({ nodes, meta, partitions }, count) {
+export function whatIsMissing({ nodes, meta, notServing, partitions }, count) {
   const alive = nodes.filter((node) => node.alive).length;
   if (alive < count) return `${alive} of ${count} nodes are there`;
   if (meta === null || meta.leader === 0) return 'the meta shard has no leader';
+  if (notServing) return notServing;
   const without = partitions.filter((partition) => partition.leader === 0);
   const [first] = without;
   if (first === undefined) return '';

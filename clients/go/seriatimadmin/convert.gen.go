@@ -847,6 +847,7 @@ func decodeDescribeClusterResponse(
 	out.Meta = decodeMetaInfo(in.Meta)
 	out.Partitions = decodeAll(in.Partitions, decodePartitionInfo)
 	out.MetaIndex = in.MetaIndex
+	out.NotServing = in.NotServing
 	return out
 }
 
@@ -2030,5 +2031,6 @@ func decodeRecoveredShardInfo(
 	out.Partition = in.Partition
 	out.Node = in.Node
 	out.SafeOffset = in.SafeOffset
+	out.OffsetUnknown = in.OffsetUnknown
 	return out
 }

@@ -413,6 +413,10 @@ type DescribeClusterResponse struct {
 	// How much of the meta shard's log the answering node has applied. Of two lists of nodes, the
 	// one with the higher index is newer.
 	MetaIndex uint64
+
+	// Why the answering node refuses most calls, such as the nodes that an upgrade waits for. Empty
+	// if it serves.
+	NotServing string
 }
 
 // NodeInfo is a part of a request or a response.
@@ -2325,4 +2329,7 @@ type RecoveredShardInfo struct {
 
 	// Messages below this offset are safe. Later ones may be lost.
 	SafeOffset uint64
+
+	// The nodes have not opened their partitions, so they don't know the offset. Only in a preview.
+	OffsetUnknown bool
 }

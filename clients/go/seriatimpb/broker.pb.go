@@ -669,7 +669,10 @@ type DescribeClusterResponse struct {
 	Partitions []*PartitionInfo `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
 	// with the higher index is newer.
-	MetaIndex     uint64 `protobuf:"varint,5,opt,name=meta_index,json=metaIndex,proto3" json:"meta_index,omitempty"`
+	MetaIndex uint64 `protobuf:"varint,5,opt,name=meta_index,json=metaIndex,proto3" json:"meta_index,omitempty"`
+	// Why the answering node refuses most calls, such as the nodes that an upgrade waits for. Empty if
+	// it serves.
+	NotServing    string `protobuf:"bytes,6,opt,name=not_serving,json=notServing,proto3" json:"not_serving,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -737,6 +740,13 @@ func (x *DescribeClusterResponse) GetMetaIndex() uint64 {
 		return x.MetaIndex
 	}
 	return 0
+}
+
+func (x *DescribeClusterResponse) GetNotServing() string {
+	if x != nil {
+		return x.NotServing
+	}
+	return ""
 }
 
 type NodeInfo struct {
@@ -5713,7 +5723,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\n" +
 	"nodes_only\x18\x01 \x01(\bR\tnodesOnly\x12\x1d\n" +
 	"\n" +
-	"leaders_of\x18\x02 \x03(\tR\tleadersOf\"\xeb\x01\n" +
+	"leaders_of\x18\x02 \x03(\tR\tleadersOf\"\x8c\x02\n" +
 	"\x17DescribeClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12+\n" +
@@ -5723,7 +5733,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x18\x04 \x03(\v2\x1a.seriatim.v1.PartitionInfoR\n" +
 	"partitions\x12\x1d\n" +
 	"\n" +
-	"meta_index\x18\x05 \x01(\x04R\tmetaIndex\"\x8e\x01\n" +
+	"meta_index\x18\x05 \x01(\x04R\tmetaIndex\x12\x1f\n" +
+	"\vnot_serving\x18\x06 \x01(\tR\n" +
+	"notServing\"\x8e\x01\n" +
 	"\bNodeInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +

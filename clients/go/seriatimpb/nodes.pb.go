@@ -742,7 +742,9 @@ type RecoveredShardInfo struct {
 	// The node with the best replica. 0: none is left, and all messages of the partition are lost.
 	Node uint32 `protobuf:"varint,3,opt,name=node,proto3" json:"node,omitempty"`
 	// Messages below this offset are safe. Later ones may be lost.
-	SafeOffset    uint64 `protobuf:"varint,4,opt,name=safe_offset,json=safeOffset,proto3" json:"safe_offset,omitempty"`
+	SafeOffset uint64 `protobuf:"varint,4,opt,name=safe_offset,json=safeOffset,proto3" json:"safe_offset,omitempty"`
+	// The nodes have not opened their partitions, so they don't know the offset. Only in a preview.
+	OffsetUnknown bool `protobuf:"varint,5,opt,name=offset_unknown,json=offsetUnknown,proto3" json:"offset_unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -805,6 +807,13 @@ func (x *RecoveredShardInfo) GetSafeOffset() uint64 {
 	return 0
 }
 
+func (x *RecoveredShardInfo) GetOffsetUnknown() bool {
+	if x != nil {
+		return x.OffsetUnknown
+	}
+	return false
+}
+
 var File_seriatim_v1_nodes_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_nodes_proto_rawDesc = "" +
@@ -853,13 +862,14 @@ const file_seriatim_v1_nodes_proto_rawDesc = "" +
 	"lost_nodes\x18\x01 \x03(\rR\tlostNodes\x12(\n" +
 	"\x10accept_data_loss\x18\x02 \x01(\bR\x0eacceptDataLoss\"Q\n" +
 	"\x16RecoverClusterResponse\x127\n" +
-	"\x06shards\x18\x01 \x03(\v2\x1f.seriatim.v1.RecoveredShardInfoR\x06shards\"}\n" +
+	"\x06shards\x18\x01 \x03(\v2\x1f.seriatim.v1.RecoveredShardInfoR\x06shards\"\xa4\x01\n" +
 	"\x12RecoveredShardInfo\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\rR\x04node\x12\x1f\n" +
 	"\vsafe_offset\x18\x04 \x01(\x04R\n" +
-	"safeOffset2\xe7\x03\n" +
+	"safeOffset\x12%\n" +
+	"\x0eoffset_unknown\x18\x05 \x01(\bR\roffsetUnknown2\xe7\x03\n" +
 	"\x05Nodes\x12J\n" +
 	"\tListNodes\x12\x1d.seriatim.v1.ListNodesRequest\x1a\x1e.seriatim.v1.ListNodesResponse\x12D\n" +
 	"\aAddNode\x12\x1b.seriatim.v1.AddNodeRequest\x1a\x1c.seriatim.v1.AddNodeResponse\x12J\n" +

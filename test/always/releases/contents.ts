@@ -25,16 +25,25 @@ export type Contents = Record<string, string>;
 export interface Scope {
   readonly level: number;
   readonly topics: readonly string[];
+  /** The emits that were stuck in the recording now get through. */
+  readonly emitsArrive?: boolean;
 }
 
 /** The contents of a cluster with recorded data. */
-export async function contentsOf(cluster: Cluster, { level, topics }: Scope): Promise<Contents> {
+export async function contentsOf(
+  cluster: Cluster,
+  { emitsArrive = false, level, topics }: Scope,
+): Promise<Contents> {
   const { admin } = cluster;
   const contents: Contents = {};
   if (level >= LEVEL_WITH_STEPS) {
     // This comes first, so that the checksums below show an emit that a new leader stored twice.
     for (const topic of topics)
-      Object.assign(contents, await ledgerContents(cluster, topic), await sleepContents(cluster, topic));
+      Object.assign(
+        contents,
+        await ledgerContents(cluster, topic, emitsArrive),
+        await sleepContents(cluster, topic),
+      );
   }
   if (level >= LEVEL_WITH_IDS) {
     for (const topic of topics) Object.assign(contents, await walletContents(cluster, topic));

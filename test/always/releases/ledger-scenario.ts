@@ -55,16 +55,21 @@ export async function fillLedger(cluster: Cluster, prefix: string): Promise<void
 }
 
 /** Gives the resident a timer that is due and held. It stays awake, so its topic stays full. */
-export async function keepLedgerFull(cluster: Cluster, prefix: string): Promise<void> {
+async function keepLedgerFull(cluster: Cluster, prefix: string): Promise<void> {
   const producer = cluster.producer();
   await producer.schedule(topicsOf(prefix).receipts, { group: RESIDENT, name: 'awake', at: PAST, value: '' });
   await producer.close();
 }
 
 /** The states, the pending timers, and the emits that have and have not arrived. */
-export async function ledgerContents(cluster: Cluster, prefix: string): Promise<Contents> {
+export async function ledgerContents(
+  cluster: Cluster,
+  prefix: string,
+  emitsArrive: boolean,
+): Promise<Contents> {
   const { accounts, receipts } = topicsOf(prefix);
-  const unsent = await stuckEmits(cluster, accounts);
+  if (emitsArrive) await emptyOutbox(cluster, accounts);
+  const unsent = emitsArrive ? [] : await stuckEmits(cluster, accounts);
   const { timers, held } = await cluster.admin.timers.list(accounts);
   const sorted = timers.toSorted((a, b) => (`${a.group} ${a.name}` < `${b.group} ${b.name}` ? -1 : 1));
   return {
@@ -93,10 +98,7 @@ export async function goOnWithLedger(cluster: Cluster, prefix: string): Promise<
   ]);
   await producer.close();
   await settle(cluster, prefix);
-  await until('an empty outbox', 60_000, async () => {
-    const { partitions } = await cluster.admin.subscriptions.get(accounts, SUBSCRIPTION);
-    return partitions.every(({ code, unsent }) => code === '' && unsent === 0);
-  });
+  await emptyOutbox(cluster, accounts);
 
   await topics.alter(accounts, { holdTimers: 0 });
   await until('the firing of all timers', 60_000, async () => (await timers.list(accounts)).total === 0);
@@ -146,6 +148,13 @@ async function settle(cluster: Cluster, prefix: string): Promise<void> {
     await consumer.close();
     await running;
   }
+}
+
+function emptyOutbox(cluster: Cluster, accounts: string): Promise<void> {
+  return until('an empty outbox', 60_000, async () => {
+    const { partitions } = await cluster.admin.subscriptions.get(accounts, SUBSCRIPTION);
+    return partitions.every(({ code, unsent }) => code === '' && unsent === 0);
+  });
 }
 
 type UnsentEmits = NonNullable<GroupExplanation['steps']>['unsent'];

@@ -3,12 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrderedProducer, PartitionProducer } from '@seriatim/client';
-import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/levels.ts';
 import { pause } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
 import { contentsOf, type Scope } from './contents.ts';
 import { goOn } from './going-on.ts';
-import { fillLedger, keepLedgerFull } from './ledger-scenario.ts';
+import { fillLedger } from './ledger-scenario.ts';
 import { dataFile, loadRecording, ReleaseCluster } from './release-cluster.ts';
 import {
   addExtras,
@@ -109,7 +109,6 @@ async function continueRecording(name: string): Promise<Scope> {
   await release.start();
   await release.operationsEnd();
   const level = (await admin.nodes.list()).featureLevel;
-  if (level === LEVEL_WITH_STEPS) for (const topic of TOPICS) await keepLedgerFull(cluster, topic);
   await forceImages(`${UNFINISHED}-many`);
   await nodes[2].kill();
   await use(UNFINISHED, level);

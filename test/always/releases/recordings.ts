@@ -1,10 +1,9 @@
 /** The recordings that have answers. */
 import { readFileSync } from 'node:fs';
-import type { Cluster } from '@seriatim/client';
-import type { Contents } from './contents.ts';
-import { keepLedgerFull } from './ledger-scenario.ts';
+import { expect } from 'vitest';
+import type { Contents, Scope } from './contents.ts';
 import { dataFile } from './release-cluster.ts';
-import { LEVEL_WITH_STEPS, TOPICS } from './scenario.ts';
+import { TOPICS } from './scenario.ts';
 
 /** What the nodes of a release answered. */
 interface Recorded {
@@ -18,11 +17,28 @@ interface Recorded {
   readonly afterwards: Contents;
 }
 
-type Recording = Required<Recorded> & { readonly name: string };
+type Recording = Required<Recorded> & Scope & { readonly name: string };
 
 function recording(name: string): Recording {
   const recorded = JSON.parse(readFileSync(dataFile(`${name}.json`), 'utf8')) as Recorded;
-  return { name, topics: TOPICS, watchedBackups: [], ...recorded };
+  const complete = { name, topics: TOPICS, watchedBackups: [], ...recorded };
+  return name === 'cb7c6bed' ? withEmitsArrived(complete) : complete;
+}
+
+/**
+ * In that release, a distant timer kept a group awake, and so its topic full. Today the group
+ * sleeps, so the stuck emits arrive. They change the offsets and routes of their target only.
+ */
+function withEmitsArrived(recorded: Recording): Recording {
+  const contents = { ...recorded.contents };
+  for (const topic of TOPICS) {
+    contents[`${topic} unsent emits`] = '';
+    contents[`${topic} arrived emits`] =
+      'newcomer 1 pay-1, newcomer 2 pay-2, resident 1 pay-1, resident 2 pay-2';
+    for (const subject of ['partitions', 'messages', 'routes'])
+      contents[`${topic}-receipts ${subject}`] = expect.any(String);
+  }
+  return { ...recorded, contents, emitsArrive: true };
 }
 
 const EARLIER = ['c67531c', '22d8508', 'cb7c6bed', '18fd2396'];
@@ -32,8 +48,3 @@ export const RELEASES: readonly Recording[] = [...EARLIER, 'dd8aa05b'].map(recor
 export const UNFINISHED_UPGRADES: readonly Recording[] = EARLIER.map((commit) =>
   recording(`dd8aa05b-on-${commit}`),
 );
-
-/** In the recording of cb7c6bed only a distant timer fills a topic. At level 9 its group sleeps. */
-export async function keepEmitsStuck(cluster: Cluster, level: number): Promise<void> {
-  if (level === LEVEL_WITH_STEPS) await Promise.all(TOPICS.map((topic) => keepLedgerFull(cluster, topic)));
-}

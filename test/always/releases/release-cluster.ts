@@ -30,8 +30,10 @@ export class ReleaseCluster {
   readonly nodes: readonly [NodeProcess, NodeProcess, NodeProcess];
   readonly cluster: Cluster = new Cluster({ endpoints: this.endpoints, quiet: true });
 
-  constructor(settings: object) {
-    this.nodes = localNodes(this.directory, PORTS, () => settings) as [NodeProcess, NodeProcess, NodeProcess];
+  /** `settings` may depend on the node's id. */
+  constructor(settings: object | ((node: number) => object)) {
+    const settingsOf = (node: number): object => (typeof settings === 'function' ? settings(node) : settings);
+    this.nodes = localNodes(this.directory, PORTS, settingsOf) as [NodeProcess, NodeProcess, NodeProcess];
   }
 
   /** Starts the nodes that do not run, and waits until all replicas have caught up. */
@@ -47,6 +49,14 @@ export class ReleaseCluster {
       const replicas = partitions.flatMap(({ replicaStates }) => replicaStates);
       return ready.every(({ ok }) => ok) && replicas.every(({ behind, reason }) => behind === 0 && !reason);
     });
+  }
+
+  /** What a node's readiness page says. Empty while it does not answer. */
+  readiness({ id }: NodeProcess): Promise<string> {
+    return fetch(`http://127.0.0.1:${PORTS[id - 1]?.http}/readyz`).then(
+      (response) => response.text(),
+      () => '',
+    );
   }
 
   /** Waits until no move, deletion or other operation runs. */

@@ -9,7 +9,7 @@ import { groupContents } from '../../support/group-contents.ts';
 import { newCluster } from '../../support/restored-cluster.ts';
 import { contentsOf } from './contents.ts';
 import { goOn } from './going-on.ts';
-import { keepEmitsStuck, RELEASES, UNFINISHED_UPGRADES } from './recordings.ts';
+import { RELEASES, UNFINISHED_UPGRADES } from './recordings.ts';
 import { loadRecording } from './release-cluster.ts';
 import { LEVEL_WITH_EXTRAS, LEVEL_WITH_RETRY_FOR, messagesOf } from './scenario.ts';
 
@@ -29,7 +29,6 @@ test.each([...WITH_BACKUP, ...UNFINISHED_UPGRADES])(
     const backup = join(unpacked(recorded.name), 'backup');
     const { cluster, endpoints, start } = await newCluster([1]);
     await start([backup]);
-    await keepEmitsStuck(cluster, recorded.level);
     expect(await contentsOf(cluster, recorded)).toEqual(recorded.contents);
     expect(await goOn(cluster, recorded)).toEqual(recorded.afterwards);
 

@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { Cluster } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/model.ts';
+import { FEATURE_LEVEL, FLOOR_LEVEL } from '../../../packages/broker/src/meta/levels.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
 import { contentsOf } from './contents.ts';
 import { goOn } from './going-on.ts';
-import { keepEmitsStuck, RELEASES, UNFINISHED_UPGRADES } from './recordings.ts';
+import { RELEASES, UNFINISHED_UPGRADES } from './recordings.ts';
 import { loadRecording, ReleaseCluster } from './release-cluster.ts';
 import {
   LEVEL_WITH_EXTRAS,
@@ -34,8 +34,7 @@ test.each([...RELEASES, ...UNFINISHED_UPGRADES])(
     await release.start();
     expect(await contentsOf(cluster, recorded)).toEqual(contents);
     await release.operationsEnd();
-    expect((await cluster.admin.nodes.list()).featureLevel).toBe(level);
-    await keepEmitsStuck(cluster, level);
+    expect((await cluster.admin.nodes.list()).featureLevel).toBe(FLOOR_LEVEL);
     expect(await cluster.admin.cluster.finishUpgrade()).toBe(FEATURE_LEVEL);
 
     // New replicas apply the old commands from the beginning.
@@ -58,6 +57,59 @@ test.each([...RELEASES, ...UNFINISHED_UPGRADES])(
     expect(backup.code, backup.stderr).toBe(0);
   },
 );
+
+/** Starts the first `count` nodes on a recording, and waits until they are at the gate. */
+async function atGate(name: string, count: number, settings = {}) {
+  const release = new ReleaseCluster(settings);
+  onTestFinished(() => release.destroy());
+  loadRecording(name, release.directory);
+  const started = release.nodes.slice(0, count);
+  for (const node of started) node.start();
+  const recorded = RELEASES.find((one) => one.name === name) as (typeof RELEASES)[number];
+  return { release, recorded, command: (line: string) => seriatim(release.endpoints, ...line.split(' ')) };
+}
+
+test('nodes with older data say which node they wait for, and go on when it starts with an empty disk', async () => {
+  const { release, recorded, command } = await atGate('18fd2396', 2);
+  const { cluster, nodes } = release;
+  const waits = /feature level 9.* waits for node 3\. .*empty one.*cluster recover --lost/;
+  for (const node of nodes.slice(0, 2)) await expect.poll(() => release.readiness(node)).toMatch(waits);
+  expect(nodes[0].logTail()).toMatch(waits);
+  const status = await command('status');
+  expect(status).toMatchObject({ code: 1, stdout: expect.stringMatching(/7503\tdown/) });
+  expect(status.stderr).toMatch(waits);
+  await expect(cluster.admin.topics.create({ name: 'new' }, { timeout: 1_000 })).rejects.toThrow(waits);
+  expect((await cluster.admin.nodes.list()).featureLevel).toBe(9);
+
+  nodes[2].wipe();
+  await release.start();
+  expect(await contentsOf(cluster, recorded)).toEqual(recorded.contents);
+});
+
+// The first release's data has no membership, which a recovery changes.
+test.each([
+  ['c67531c', [3]],
+  ['22d8508', [2, 3]],
+])('cluster recover opens the gate of %s without the nodes %j', async (name, lost) => {
+  const { release, recorded, command } = await atGate(name, 3 - lost.length, { withoutMajority: true });
+  const recover = `cluster recover --lost ${lost.join()}`;
+  const hasMajority = lost.length === 1;
+  // A node that has just started may not have applied its log yet.
+  await expect
+    .poll(async () => Object.values(await command(recover)).join())
+    .toMatch(hasMajority ? 'Every shard has a majority' : /imaged\/0\tnode 1\tunknown/);
+  expect((await release.cluster.admin.nodes.list()).featureLevel).toBe(recorded.level);
+
+  const recovered = await command(`${recover} --accept-data-loss`);
+  expect(recovered.code, recovered.stderr).toBe(0);
+  const { featureLevel, nodes } = await release.cluster.admin.nodes.list();
+  expect({ featureLevel, nodes: nodes.length }).toEqual({
+    featureLevel: FLOOR_LEVEL,
+    nodes: 3 - lost.length,
+  });
+  // Node 1 was stopped in order, so it has everything.
+  expect(await contentsOf(release.cluster, recorded)).toEqual(recorded.contents);
+});
 
 test.each([
   ['is committed if its node returns first', true],
@@ -82,15 +134,17 @@ test('the tails of an upgrade that was never finished are settled alike on all n
 // The other tests compare with the release's answers. This shows that those are the intended ones.
 test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_STEPS))(
   'the recording of $name has states, timers, unsent emits and sleeping groups, which go on',
-  ({ contents, afterwards }) => {
+  ({ contents, afterwards, emitsArrive }) => {
     for (const topic of TOPICS) {
       expect(contents).toMatchObject({
         [`${topic} states`]: 'payer: (open)(pay-1)(pay-2), moved: (open), cleared: none',
         // Handlers have set "expiry" and "renewal", and a producer the others.
         [`${topic} timers`]:
           'empty/distant empty/first moved/expiry moved/renewal payer/expiry payer/reminder payer/renewal payer/withdrawn',
-        [`${topic} unsent emits`]: '2 to newcomer',
-        [`${topic} arrived emits`]: 'resident 1 pay-1, resident 2 pay-2',
+        ...(!emitsArrive && {
+          [`${topic} unsent emits`]: '2 to newcomer',
+          [`${topic} arrived emits`]: 'resident 1 pay-1, resident 2 pay-2',
+        }),
         [`${topic} sleeping groups`]: 'one three two',
       });
       expect(afterwards).toMatchObject({

@@ -9,7 +9,9 @@ import type { Attempt } from '@seriatim/protocol/attempts';
 import type { WorkHost, WorkStreams } from '@seriatim/work';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
+import { whyGated } from '../control/earlier/gate.ts';
 import { givenUpIds, sendId } from '../meta/fence-table.ts';
+import { isBelowFloor } from '../meta/levels.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
@@ -279,13 +281,20 @@ export class Api {
     return this.#reads + this.consumed.streams + this.relay.streams;
   }
 
+  #checkGate(): void {
+    const { state } = this.#context;
+    if (isBelowFloor(state)) throw new RefusalError('NOT_READY', whyGated(state));
+  }
+
   #checkOpen(): void {
+    this.#checkGate();
     if (!this.#isClosing) return;
     throw new RefusalError('SHUTTING_DOWN', `node ${this.#context.node} is shutting down; ask another node`);
   }
 
   #check(name: MethodName, caller: Caller, request: unknown): void {
-    const { needs } = CALL_TABLE[name] as CallRule<unknown>;
+    const { needs, passesGate } = CALL_TABLE[name] as CallRule<unknown>;
+    if (!passesGate) this.#checkGate();
     for (const need of needs(request, this.#context.state)) caller.require(name, need);
   }
 }

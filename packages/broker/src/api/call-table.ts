@@ -14,6 +14,8 @@ export interface CallRule<Request> {
   readonly work: WorkKind;
   /** A node that shuts down refuses this unary call, as it refuses sends and new streams. */
   readonly needsOpenNode: boolean;
+  /** A node that waits at the gate answers this call, because an operator needs it there. */
+  readonly passesGate: boolean;
   /**
    * What protects the call if it arrives after its client has given it up:
    * - `harmless`: it changes nothing that others rely on;
@@ -38,7 +40,13 @@ type RequestOf<Name extends MethodName> = Parameters<Methods[Name]['requestSeria
 
 type Traits = Omit<CallRule<never>, 'needs'>;
 
-const USUAL = { audited: false, isList: false, work: 'admin', needsOpenNode: false } as const;
+const USUAL = {
+  audited: false,
+  isList: false,
+  work: 'admin',
+  needsOpenNode: false,
+  passesGate: false,
+} as const;
 
 const rowsWith =
   (shared: Partial<Traits> & Pick<Traits, 'ifLate'>) =>
@@ -78,7 +86,7 @@ export function subscriptionAdmin(request: Partial<CreateSubscriptionRequest> | 
 export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Name>> } = {
   GetCapabilities: harmless(nothing, { work: 'requests' }),
   // Listings leave out the topics on which the caller has no right.
-  DescribeCluster: harmless(nothing, { work: 'requests' }),
+  DescribeCluster: harmless(nothing, { work: 'requests', passesGate: true }),
   ListTopics: harmless(nothing, { isList: true }),
   CreateTopic: action(onNamedTopic('admin'), { needsOpenNode: true }),
   // `ensure` needs `admin` only when it finds something to change. Its handler checks that.
@@ -86,7 +94,7 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
     ({ topic, ensure }) => need(topic?.name ?? '', ...(ensure ? RIGHTS : ['admin' as const])),
     { needsOpenNode: true },
   ),
-  DescribeTopic: harmless(onNamedTopic(...RIGHTS)),
+  DescribeTopic: harmless(onNamedTopic(...RIGHTS), { passesGate: true }),
   AlterTopic: action(onNamedTopic('admin'), { needsOpenNode: true }),
   DeleteTopic: action(onNamedTopic('admin'), { needsOpenNode: true }),
   DiscardEmits: action(onNamedTopic('admin'), { needsOpenNode: true }),
@@ -156,17 +164,17 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   // It shows data, and also the actions of operators.
   ListSteps: harmless(({ topic }) => [...need(topic, 'read'), ...need(topic, 'consume', 'resolve')]),
 
-  ListNodes: harmless(clusterAdmin),
+  ListNodes: harmless(clusterAdmin, { passesGate: true }),
   AddNode: action(clusterAdmin),
   DrainNode: action(clusterAdmin),
   RemoveNode: action(clusterAdmin),
   FinishUpgrade: action(clusterAdmin),
-  RecoverCluster: action(clusterAdmin, { ifLate: 'asks-client-once' }),
+  RecoverCluster: action(clusterAdmin, { ifLate: 'asks-client-once', passesGate: true }),
 
   CreateIdentity: action(clusterAdmin),
   ListIdentities: harmless(clusterAdmin, { isList: true }),
   RevokeIdentity: action(clusterAdmin),
-  DescribeCaller: harmless(nothing),
+  DescribeCaller: harmless(nothing, { passesGate: true }),
   ListAuditEvents: harmless(clusterAdmin, { isList: true }),
 
   TakeCut: harmless(backupRight, { audited: true, work: 'backup' }),

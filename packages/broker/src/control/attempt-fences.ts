@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import { GIVEN_UP_MAX } from '@seriatim/protocol/attempts';
 import { FenceTable, fencedRefusal } from '../meta/fence-table.ts';
-import { FENCES_LEVEL } from '../meta/model.ts';
+import { isBelowFloor } from '../meta/levels.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { binary, empty, list, text } from '../peer/codec.ts';
 import { pause, pauseUnless, Waiters } from '../runtime/deadline.ts';
@@ -19,7 +19,7 @@ type Context = Pick<
   'alive' | 'calls' | 'clock' | 'fitness' | 'knownNodes' | 'node' | 'processToken' | 'state' | 'submit'
 >;
 
-/** Has another node keep and write these fences too. Needs feature level 10. */
+/** Has another node keep and write these fences too. */
 export const SHARE_FENCES: PeerCall<readonly string[], null> = {
   kind: CALL_KINDS.shareFences,
   request: binary(list(text)),
@@ -44,9 +44,9 @@ export class AttemptFences {
     });
   }
 
-  /** False until the cluster has the feature level for fences. */
+  /** False at the gate, where the other nodes may not know fences. */
   get isEnabled(): boolean {
-    return this.#context.state.featureLevel >= FENCES_LEVEL;
+    return !isBelowFloor(this.#context.state);
   }
 
   /** The newest fences of actions that this node has not committed yet. */
@@ -81,7 +81,7 @@ export class AttemptFences {
     await pause(clock, left, (resume) => void this.#share(this.#missing(ids)).then(resume));
   }
 
-  /** Obeys and writes the fences, but shares none. Their sender has checked the feature level. */
+  /** Obeys and writes the fences, but shares none. Their sender has passed the gate. */
   hold(ids: readonly string[]): void {
     if (ids.length === 0) return;
     const isWriting = !this.#pending.isEmpty;

@@ -2,7 +2,6 @@ import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { AwakeCount } from '../contracts/awake-count.ts';
 import type { TopicId, TopicView } from '../contracts/cluster.ts';
-import { AWAKE_COUNT_LEVEL } from '../meta/model.ts';
 import { pause } from '../runtime/deadline.ts';
 import { type AwakeExplanation, explainAwake } from './awake-reasons.ts';
 import type { ControlContext } from './context.ts';
@@ -14,7 +13,7 @@ const ANSWER_MILLISECONDS = 1_000;
 /** Refusals wait for a count only during its first milliseconds. */
 export const REFUSAL_WAIT_MILLISECONDS = 100;
 
-type Context = Pick<ControlContext, 'administration' | 'clock' | 'leaders' | 'node' | 'state'>;
+type Context = Pick<ControlContext, 'administration' | 'clock' | 'state'>;
 
 /** The answers of a topic's partitions so far. */
 interface Census {
@@ -57,7 +56,7 @@ export class AwakeGroups {
   }
 
   #explanation({ partitions }: TopicView, counts: readonly AwakeCount[]): AwakeExplanation {
-    return explainAwake(counts, partitions.length - counts.length, this.#context.state.featureLevel);
+    return explainAwake(counts, partitions.length - counts.length);
   }
 
   #census({ id, partitions }: TopicView): Census {
@@ -79,8 +78,7 @@ export class AwakeGroups {
   }
 
   async #ask(shard: ShardId, counts: AwakeCount[]): Promise<void> {
-    const { administration, clock, leaders, node, state } = this.#context;
-    if (state.featureLevel < AWAKE_COUNT_LEVEL && leaders.leader(shard)?.node !== node) return;
+    const { administration, clock } = this.#context;
     try {
       counts.push(await administration.at(shard).awakeGroups(clock.now() + ANSWER_MILLISECONDS));
     } catch (error) {

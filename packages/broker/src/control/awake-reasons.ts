@@ -4,9 +4,6 @@ import type { AwakeCount } from '../contracts/awake-count.ts';
 
 /** Advice is given for this many of the largest reasons. */
 const ADVICE_MAX = 3;
-/** From this feature level on, states, far timers and moves keep no group awake. */
-const ALL_SLEEP_LEVEL = 9;
-const UPGRADE = 'Finish the upgrade, so that more groups can sleep: npx seriatim cluster upgrade --finish.';
 const RAISE = 'For room at once, raise --groups-max.';
 const EXPLAIN = 'For one group, npx seriatim group explain says more.';
 
@@ -14,7 +11,6 @@ interface Wording {
   /** It follows a number of groups. */
   readonly text: string;
   readonly advice: string;
-  readonly endsWithUpgrade?: true;
 }
 
 /** By the names of the KeepReasons, and those that `countAwake` adds. */
@@ -35,12 +31,10 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
   state: {
     text: 'with a state',
     advice: 'Clear the states of finished groups with step.clear().',
-    endsWithUpgrade: true,
   },
   timers: {
     text: 'with a timer',
     advice: 'Cancel timers that are not needed; a group stays awake while one is due within a minute.',
-    endsWithUpgrade: true,
   },
   'timers-change': { text: 'with a timer that is being changed', advice: 'Try again in a moment.' },
   marks: {
@@ -50,7 +44,6 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
   moved: {
     text: 'moved between partitions',
     advice: 'Let all subscriptions read the messages of these groups.',
-    endsWithUpgrade: true,
   },
   ids: {
     text: 'moved, with ids from before the move',
@@ -61,8 +54,6 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
     text: 'with a number too high for sleep',
     advice: 'Add partitions, or set a retention so that groups end.',
   },
-  past: { text: 'with an earlier failure or action', advice: UPGRADE },
-  'feature-level': { text: 'unable to sleep at this feature level', advice: UPGRADE },
   clock: { text: 'at a node that does not trust its clock', advice: 'Set the clock of each machine.' },
   'no-record': {
     text: 'with a route but no record in memory',
@@ -77,11 +68,7 @@ export interface AwakeExplanation {
 }
 
 /** `counts` has the answers of partitions, and `unknown` is the number of the other partitions. */
-export function explainAwake(
-  counts: readonly AwakeCount[],
-  unknown: number,
-  featureLevel: number,
-): AwakeExplanation {
+export function explainAwake(counts: readonly AwakeCount[], unknown: number): AwakeExplanation {
   const sums = new Map<string, number>();
   for (const { reason, groups } of counts.flatMap(({ reasons }) => reasons)) {
     if (groups > 0) sums.set(reason, (sums.get(reason) ?? 0) + groups);
@@ -92,11 +79,7 @@ export function explainAwake(
   const about = counts.every(({ isExact }) => isExact) ? '' : 'about ';
   const parts = largest.map(({ groups, text }) => `${about}${count(groups, 'group')} ${text}`);
   if (unknown > 0) parts.push(`unknown for ${count(unknown, 'partition')}`);
-  const isUpgrading = featureLevel < ALL_SLEEP_LEVEL;
-  const advice = largest
-    .slice(0, ADVICE_MAX)
-    .map((one) => (isUpgrading && one.endsWithUpgrade ? UPGRADE : one.advice));
-  if (isUpgrading && unknown > 0) advice.push(UPGRADE);
+  const advice = largest.slice(0, ADVICE_MAX).map((one) => one.advice);
   return {
     reasons: `Why they stay awake: ${parts.join('; ') || 'unknown'}.`,
     advice: [...new Set(advice), RAISE].join(' '),

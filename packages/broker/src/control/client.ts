@@ -18,7 +18,8 @@ import {
 } from '../meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../meta/execute.ts';
 import { attemptId, type Fencing, givenUpIds } from '../meta/fence-table.ts';
-import { FENCES_LEVEL, type Refused } from '../meta/model.ts';
+import { isBelowFloor } from '../meta/levels.ts';
+import type { Refused } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { opaque } from '../peer/codec.ts';
@@ -196,8 +197,8 @@ export class MetaClient {
     deadline: number,
     proposing: Proposing,
   ): Promise<AttemptOutcome> {
-    const { state } = this.#options;
-    if (state.featureLevel < FENCES_LEVEL || HARMLESS_IF_LATE.has(command.type))
+    // At the gate, the other nodes may not know fences.
+    if (isBelowFloor(this.#options.state) || HARMLESS_IF_LATE.has(command.type))
       return this.#attempt(encodeCommand(command), deadline, proposing);
     const own = this.#attempts.begin(command.type);
     const fences = [...givenUpIds(own), ...(proposing.fences ?? [])];

@@ -1,4 +1,4 @@
-import { type Outcome, RefusalError } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import type { NodeContext } from '../contracts/context.ts';
 import type { MetaState } from '../meta/state.ts';
 import { Waiters } from '../runtime/deadline.ts';
@@ -26,29 +26,15 @@ export class MetaWaits {
    */
   until<T>(deadline: number, look: () => T | undefined, late: () => string): Promise<T> {
     const refusal = (): RefusalError => new RefusalError('DEADLINE', late(), { outcome: 'unknown' });
-    return this.#changes.until(this.#context.clock, deadline, this.#whileWell(look, 'unknown'), refusal);
+    return this.#changes.until(this.#context.clock, deadline, this.#whileWell(look), refusal);
   }
 
-  /**
-   * Waits until every node of the cluster knows `what`, which came with `level`. A node of an
-   * earlier version would stop at the first command that it does not know. Rejects with NOT_READY
-   * at `deadline`.
-   */
-  async untilEveryNodeKnows(what: string, level: number, deadline: number): Promise<void> {
-    const { clock, state } = this.#context;
-    const isKnown = (): true | undefined => state.featureLevel >= level || undefined;
-    await this.#changes.until(clock, deadline, this.#whileWell(isKnown, 'not-applied'), () => {
-      const message = `the cluster is at feature level ${state.featureLevel}, ${what} need ${level}: start and upgrade every node, then finish the upgrade`;
-      return new RefusalError('NOT_READY', message);
-    });
-  }
-
-  #whileWell<T>(look: () => T | undefined, outcome: Outcome): () => T | undefined {
+  #whileWell<T>(look: () => T | undefined): () => T | undefined {
     return () => {
       const found = look();
       const { reason } = this.#context.fitness;
       if (found !== undefined || reason === null) return found;
-      throw new RefusalError('NOT_READY', reason, { outcome });
+      throw new RefusalError('NOT_READY', reason, { outcome: 'unknown' });
     };
   }
 }

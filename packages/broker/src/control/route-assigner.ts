@@ -3,7 +3,6 @@ import type { Index } from '@seriatim/raft';
 import type { SleepProgress, TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping, PlacedGroup } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
-import { TOGETHER_LEVEL } from '../meta/model.ts';
 import type { NextRoute } from '../meta/next-route.ts';
 import { before, pause } from '../runtime/deadline.ts';
 import { type AwakeGroups, REFUSAL_WAIT_MILLISECONDS } from './awake-groups.ts';
@@ -256,11 +255,11 @@ export class RouteAssigner {
   async #send(gathering: Gathering): Promise<void> {
     const topics = [...gathering.topics].map(([topic, { names }]) => groupColumns(topic, names));
     const searches = [...gathering.topics.values()].map(({ since, found }) => ({ since, found }));
-    // Nodes of earlier releases know only commands without searches.
+    // Without searches, the command has a shorter form.
     const groups = searches.some(({ since }) => since > 0) ? { topics, searches } : { topics };
     const { leadsAll = () => false, state } = this.#options;
     const isLocal = topics.every(({ topic }) => leadsAll(topic));
-    const together = isLocal && gathering.groups > 1 && state.featureLevel >= TOGETHER_LEVEL;
+    const together = isLocal && gathering.groups > 1;
     const command = { type: 'assignRoutes', ...groups, together } as const;
     const onAccepted = (index: Index): void => {
       const route = gathering.onProposed === undefined ? null : state.nextRoute(command, index);

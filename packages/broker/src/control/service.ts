@@ -14,8 +14,9 @@ import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
+import { FEATURE_LEVEL, isBelowFloor } from '../meta/levels.ts';
 import { memberOf, wantedMembers } from '../meta/membership.ts';
-import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
+import { type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { MetaAccessAdmin } from './admin/access.ts';
 import { MetaNodeAdmin } from './admin/nodes.ts';
@@ -27,6 +28,7 @@ import { AwakeGroups } from './awake-groups.ts';
 import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient, type Proposing } from './client.ts';
 import type { ControlContext } from './context.ts';
+import { raiseToFloor } from './earlier/gate.ts';
 import { Controller } from './leader/controller.ts';
 import { driveMissedDeletions } from './leader/missed-deletions.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
@@ -68,7 +70,7 @@ export interface MetaServiceOptions
   readonly findSleeping: FindSleeping;
   /** How this node is to be registered. */
   readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
-  /** A simulation lets the node register with the feature level of an earlier release. */
+  /** A simulation lets the node register with the feature level of the previous release. */
   readonly olderLevel?: number | undefined;
 }
 
@@ -187,7 +189,7 @@ export class MetaService {
     const { onEvent } = this.#options;
     return new PlacementWatcher({
       ...this.#options,
-      isCurrent: () => this.#isRegistered,
+      isCurrent: () => this.isRegistered,
       onFailure: (id, error) => onEvent(`replica of shard ${id}: ${String(error)}; it is tried again`),
     });
   }
@@ -212,18 +214,19 @@ export class MetaService {
     driveRepairs(this.context, signal);
     driveMissedDeletions(this.context, signal);
     this.#running = Promise.all([
-      registerNode(this.context, record, signal),
+      registerNode(this.context, record, signal).then(() => raiseToFloor(this.context, signal)),
       this.#controller.run(signal),
       this.driver.run(signal),
     ]);
   }
 
-  /** True when this start of the node is registered and every replica placed on it is open. */
+  /** True when this node is registered, has passed the gate, and has opened all its replicas. */
   get ready(): boolean {
-    return this.#isRegistered && this.watcher.missing() === 0;
+    return this.isRegistered && !isBelowFloor(this.#options.state) && this.watcher.missing() === 0;
   }
 
-  get #isRegistered(): boolean {
+  /** True when this start of the node is registered. Its meta state has then caught up. */
+  get isRegistered(): boolean {
     const { bootNumber, node, state } = this.#options;
     return state.node(node)?.bootNumber === bootNumber;
   }

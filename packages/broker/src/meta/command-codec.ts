@@ -9,13 +9,13 @@ import { RefusalError } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import type { TopicId } from '../contracts/cluster.ts';
 import { checkVersion, MetaFormatError, parseAnswer, parseJson, toJson } from '../runtime/json.ts';
+import { FIRST_COMMAND_VERSION, fromFirstCommand } from './earlier/first-release.ts';
 import { isCommandType, type MetaCommand, type MetaResult } from './execute.ts';
-import { fromLegacyCommand, LEGACY_COMMAND_VERSION } from './legacy.ts';
 import type { GroupColumns } from './model.ts';
 
 /**
  * Rises when a known command gets another meaning or further fields, unless a feature level keeps
- * them from older nodes. For example, `alterTopic` has its `time` only from level 9.
+ * them from the nodes of the previous release.
  */
 const VERSION = 2;
 const ANSWER_VERSION = 1;
@@ -56,7 +56,7 @@ export function decodeCommand(bytes: Uint8Array): MetaCommand {
   switch (bytes[1]) {
     case FORM_JSON: {
       const command = decodeFields(bytes.subarray(HEADER_BYTES));
-      return bytes[0] === LEGACY_COMMAND_VERSION ? fromLegacyCommand(command) : command;
+      return bytes[0] === FIRST_COMMAND_VERSION ? fromFirstCommand(command) : command;
     }
     case FORM_ASSIGN_ROUTES:
       return { type: 'assignRoutes', topics: decodeColumns(bytes) };

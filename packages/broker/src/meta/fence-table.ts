@@ -6,7 +6,7 @@ export const FENCES_MAX = 16_384;
 export const FENCED_MESSAGE = 'the caller has given up this attempt';
 const SEND_PREFIX = 'send ';
 
-/** What any command in JSON can carry beside its own fields, from feature level 10 on. */
+/** What any command in JSON can carry beside its own fields. */
 export interface Fencing {
   /** The attempts on whose behalf it was sent. It is refused if one of them is fenced. */
   readonly attempts?: readonly string[] | undefined;
@@ -69,7 +69,7 @@ export class FenceTable {
     return [...this.#actions, ...this.#sends];
   }
 
-  /** Undefined until the first fence, so that images below feature level 10 keep their bytes. */
+  /** Undefined until the first fence, so that the images of earlier releases keep their bytes. */
   document(): readonly string[] | undefined {
     return this.isEmpty ? undefined : this.all;
   }

@@ -9,16 +9,13 @@ import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { checkVersion, MetaFormatError, parseJson, toJson } from '../runtime/json.ts';
 import { AccessTable } from './access-table.ts';
+import { fromFirstDocument, isFirstImage } from './earlier/first-release.ts';
+import { earlierImageVersion } from './earlier/replay.ts';
 import { FenceTable } from './fence-table.ts';
-import { fromLegacyDocument, isLegacyImage } from './legacy.ts';
 import { MetaTables } from './meta-tables.ts';
-import { SAFEGUARDS_LEVEL } from './model.ts';
 import { RouteTable } from './route-table.ts';
 
 const VERSION = 5;
-/** Written until an upgrade is finished, so that the earlier program can still read the image. */
-const VERSION_WITHOUT_SAFEGUARDS = 4;
-const VERSION_WITHOUT_MEMBERSHIP = 3;
 /** Version, document's bytes, document's chunks. */
 const HEAD_BYTES = 9;
 const CHUNK_BYTES_MAX = 64 * 1024;
@@ -35,7 +32,7 @@ export function writeImage(tables: MetaTables, applied: Index): Iterable<Uint8Ar
   }
   const head = new Uint8Array(HEAD_BYTES);
   const view = new DataView(head.buffer);
-  view.setUint8(0, versionOf(tables));
+  view.setUint8(0, earlierImageVersion(tables) ?? VERSION);
   view.setUint32(1, document.length, true);
   view.setUint32(5, chunks.length, true);
   chunks.unshift(head);
@@ -43,11 +40,6 @@ export function writeImage(tables: MetaTables, applied: Index): Iterable<Uint8Ar
     chunks,
     ...[...tables.topics.keys()].map((topic) => tables.routes.get(topic)?.image() ?? []),
   ]);
-}
-
-function versionOf({ featureLevel, membership }: MetaTables): number {
-  if (membership === null) return VERSION_WITHOUT_MEMBERSHIP;
-  return featureLevel < SAFEGUARDS_LEVEL ? VERSION_WITHOUT_SAFEGUARDS : VERSION;
 }
 
 function* inOrder(parts: readonly Iterable<Uint8Array>[]): Generator<Uint8Array> {
@@ -77,7 +69,7 @@ export function* readImage(
   }
   if (at !== document.length) throw new MetaFormatError('meta image: its document is too short');
   const content = parseJson<Document>(document, 'meta image');
-  const tables = readDocument(isLegacyImage(head[0]) ? fromLegacyDocument(content) : content);
+  const tables = readDocument(isFirstImage(head[0]) ? fromFirstDocument(content) : content);
   for (const topic of tables.topics.values()) {
     const routes = new RouteTable(topic.partitions.length, topic.groupsMax, topic.traffic);
     yield* routes.load(iterator);
@@ -96,6 +88,7 @@ function take(iterator: Iterator<Uint8Array>): Uint8Array {
 
 type Document = ReturnType<typeof documentOf>;
 
+/** What is empty or has its default is left out, as in the images of earlier releases. */
 function documentOf(tables: MetaTables, applied: Index) {
   const { clusterId, featureLevel, metaReplicas, next, nodes, topics, operations, writers } = tables;
   const progress = [...tables.routes].flatMap(([id, { sleepProgress }]) =>
@@ -113,18 +106,15 @@ function documentOf(tables: MetaTables, applied: Index) {
     access: tables.access.document(),
     fences: tables.fences.document(),
     repairs: [...tables.repairs.values()],
-    // Absent below feature level 10.
     missedDeletions: tables.missedDeletions.size === 0 ? undefined : [...tables.missedDeletions],
     backups: tables.backups.length === 0 ? undefined : tables.backups,
     nodes: [...nodes.values()],
-    // With their defaults, the image equals that of a node from before these settings.
     topics: [...topics.values()].map(({ holdTimers, idWindowMs, compress, ...rest }) => ({
       ...rest,
       holdTimers: holdTimers || undefined,
       idWindowMs: idWindowMs === TOPIC_SETTINGS.idWindowMs.default ? undefined : idWindowMs,
       compress: compress || undefined,
     })),
-    // Absent below feature level 9.
     sendingTopics:
       tables.sendingTopics.size === 0
         ? undefined

@@ -54,7 +54,7 @@ export class MetaTables {
   clusterId = '';
   featureLevel = 0;
   metaReplicas: readonly ReplicaPlacement[] = [];
-  /** Null below the feature level that lets nodes change. */
+  /** Null in a new cluster until it has a feature level, and in the first release's data. */
   membership: Membership | null = null;
   /** Fencing tokens add this to their generation. Only a recovery or a restore sets it. */
   generationOffset: number | undefined;
@@ -67,7 +67,7 @@ export class MetaTables {
   termStarts: readonly number[] = [];
   /** The starts of terms up to this epoch were committed by a majority, and not by a recovery. */
   confirmedEpoch = 0;
-  /** The term of the last entry. Absent below feature level 9. */
+  /** The term of the last entry. Absent in the data of earlier releases. */
   appliedTerm: number | undefined;
   readonly next: NextIds = {
     topic: 1,

@@ -23,11 +23,7 @@ import type {
 import type { Labels } from './placement.ts';
 import type { TrafficLoads } from './route-table.ts';
 
-/**
- * The newest format and behaviour that this program knows. A new cluster begins at this level. An
- * upgraded one gets it when an operator finishes the upgrade.
- */
-export const FEATURE_LEVEL = 11;
+export { DECLARATIONS_LEVEL, FEATURE_LEVEL, POSTPONED_TIME_LEVEL, REFUSALS_LEVEL } from './levels.ts';
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */
@@ -68,8 +64,6 @@ export const STATE_LIST_LEVEL = 9;
 export const STEP_LIST_LEVEL = 9;
 /** From this level on, a step can reply to a caller. */
 export const REPLIES_LEVEL = 9;
-/** A step can mark its reply as a refusal. */
-export const REFUSALS_LEVEL = 11;
 /** Groups can be deleted. */
 export const DELETE_GROUP_LEVEL = 9;
 /** An outbox sets stuck sends aside, and outlives its topic. */
@@ -108,10 +102,6 @@ export const SHARED_TIMERS_LEVEL = 10;
 export const BACKUP_WATCH_LEVEL = 10;
 /** A topic can have home nodes, and each node can gather leaders. */
 export const HOME_LEVEL = 10;
-/** A change of settings can have the condition that nobody else has changed them meanwhile. */
-export const DECLARATIONS_LEVEL = 11;
-/** Rows say by how long their failing head was postponed. That does not count for the retries. */
-export const POSTPONED_TIME_LEVEL = 11;
 /** Most partitions that one node gathers. All of them elect new leaders when that node fails. */
 export const GATHERED_PARTITIONS_MAX = 32;
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
@@ -177,7 +167,7 @@ export interface TopicRecord extends TopicView {
   readonly hadSteps?: true;
   /** The deleted subscriptions whose timers a reset had cleared, the oldest first. */
   readonly clearings?: readonly TimerClearing[];
-  /** Some subscription was deleted below feature level 9. It may have left an outbox here. */
+  /** An earlier release has deleted some subscription. It may have left an outbox here. */
   readonly mayHaveOldOutbox?: true;
   /** The topic is deleted, and its shards only send their outboxes. */
   readonly isSending?: true;

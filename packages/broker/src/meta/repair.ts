@@ -14,7 +14,7 @@ const DELETED_TEXT = '(deleted with its group)';
 
 /** What an operator has asked for. */
 export interface RepairOrder extends Omit<RepairInfo, 'id' | 'retrying' | keyof RepairProgress> {
-  /** Since feature level 10. Absent in a repair of parked groups. */
+  /** Absent in a repair of parked groups. */
   readonly retrying?: boolean;
   /** Random word of the request: the same request sent again finds its repair. */
   readonly token: string;

@@ -12,13 +12,13 @@ import type {
 import type { AccessTable } from './access-table.ts';
 import type { BackupRecord } from './backup-record.ts';
 import { decodeCommand } from './command-codec.ts';
+import { notesTerms } from './earlier/replay.ts';
 import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
 import type { FenceTable } from './fence-table.ts';
 import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import {
-  AWAIT_ROUTE_LEVEL,
   type GroupColumns,
   heldReplicas,
   LOST_IDS,
@@ -94,7 +94,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
           for (const listener of this.#routeListeners) listener(command.topics);
       }
       this.#applied = entry.index;
-      if (this.featureLevel >= AWAIT_ROUTE_LEVEL) this.#noteTerm(entry);
+      if (notesTerms(this)) this.#noteTerm(entry);
     }
     this.#afterChange(changed);
   }
@@ -183,7 +183,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
    * is certain: see {@link nextRoute}.
    */
   nextRoute(command: Extract<MetaCommand, { type: 'assignRoutes' }>, index: Index): NextRoute | null {
-    if (index !== this.#applied + 1 || this.featureLevel < AWAIT_ROUTE_LEVEL) return null;
+    if (index !== this.#applied + 1) return null;
     return nextRoute(this.#tables, command, index);
   }
   /**
@@ -275,7 +275,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   get history(): string {
     return `${this.#tables.next.epochOffset} ${this.generationOffset}`;
   }
-  /** Null below the feature level that lets nodes change. */
+  /** Null in a new cluster until it has a feature level, and in the first release's data. */
   get membership(): Membership | null {
     return this.#tables.membership;
   }

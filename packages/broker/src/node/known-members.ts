@@ -2,8 +2,8 @@ import type { Clock, NodeId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { FormationAnswer } from '../control/member/formation.ts';
 import { decodeFormationAnswer } from '../control/member/forming.ts';
+import { FLOOR_LEVEL } from '../meta/levels.ts';
 import { type Membership, memberOf } from '../meta/membership.ts';
-import { SAFEGUARDS_LEVEL } from '../meta/model.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
 import type { NodeStorage } from './disk/open-storage.ts';
@@ -78,7 +78,7 @@ export class KnownMembers {
   learnLevel(featureLevel: number): void {
     const { onFault, storage } = this.#options;
     const { identity } = storage.store;
-    if (featureLevel < SAFEGUARDS_LEVEL || identity.current.featureLevel === featureLevel) return;
+    if (featureLevel < FLOOR_LEVEL || identity.current.featureLevel === featureLevel) return;
     identity.update({ featureLevel }).catch(onFault);
   }
 

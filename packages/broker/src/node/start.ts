@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { LevelIndexStore, nodeFileSystem } from '@seriatim/storage';
+import { STARTING, whyGated } from '../control/earlier/gate.ts';
+import { isBelowFloor } from '../meta/levels.ts';
 import { HeapWatch } from '../runtime/heap-watch.ts';
 import { StopList } from '../runtime/stop-list.ts';
 import { GrpcServer } from '../server/grpc-server.ts';
@@ -185,8 +187,11 @@ async function serve(
     });
   });
 
-  await untilReady(options, node);
+  await until(options, node, () => meta.isRegistered);
+  // An operator needs them at the gate.
   security.guard.lookUpIn({ identities: () => state.access, catchUp: context.catchUp });
+  await untilGatePassed(options, node, page);
+  await until(options, node, () => meta.ready);
   security.audit.storeWith((batch, events) => meta.access.record(batch, events));
   stops.add('readiness', watchReadiness(context, meta, node.isReplaying, page, log));
   stops.add('trends', api.trends.start());
@@ -194,9 +199,27 @@ async function serve(
   log.info({ client: config.listen.client, bootNumber: storage.bootNumber, clusterId }, 'ready');
 }
 
-/** Resolves when the node is registered and has its replicas. */
-async function untilReady({ clock, signal }: NodeOptions, { meta, faults }: OpenNode): Promise<void> {
-  while (!meta.ready) {
+/** Meanwhile the readiness page and the log say which nodes this one waits for. */
+async function untilGatePassed(options: NodeOptions, node: OpenNode, page: Page): Promise<void> {
+  const { state } = node;
+  const opening = page.notReady;
+  while (isBelowFloor(state)) {
+    const reason = whyGated(state);
+    page.notReady = reason;
+    // The nodes of a new cluster register one after the other, which needs no warning.
+    options.log[state.featureLevel === 0 || reason === STARTING ? 'info' : 'warn'](reason);
+    await until(options, node, () => !isBelowFloor(state) || whyGated(state) !== reason);
+  }
+  page.notReady = opening;
+}
+
+/** Waits for a stage of the start. Rejects if the node stops first, or can never be ready. */
+async function until(
+  { clock, signal }: NodeOptions,
+  { faults }: OpenNode,
+  isDone: () => boolean,
+): Promise<void> {
+  while (!isDone()) {
     // Without the meta state this node would never be ready.
     const fault = faults.get(META_SHARD);
     if (fault !== undefined) throw fault;

@@ -82,7 +82,7 @@ export interface Machine extends PartitionPorts {
   readonly gauge?: MemoryGauge | undefined;
   readonly tls?: Security['tls'];
   readonly credentialReport?: Security['credentialReport'];
-  /** A simulation lets the node register with the feature level of an earlier release. */
+  /** A simulation lets the node register with the feature level of the previous release. */
   readonly olderLevel?: number | undefined;
   /** A simulation registers fixed values, because their length would change a seed's run. */
   readonly program?: { readonly commit: string; readonly pid: number };

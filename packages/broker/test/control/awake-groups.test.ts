@@ -4,7 +4,6 @@ import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-cl
 import type { AwakeCount } from '../../src/contracts/awake-count.ts';
 import type { TopicView } from '../../src/contracts/cluster.ts';
 import { AwakeGroups } from '../../src/control/awake-groups.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 
 const counted = (reasons: Record<string, number>, isExact = true): Promise<AwakeCount> =>
   Promise.resolve({
@@ -12,8 +11,8 @@ const counted = (reasons: Record<string, number>, isExact = true): Promise<Awake
     isExact,
   });
 
-/** A full topic with a partition for each answer. This node leads only the first one. */
-function fullTopic(answers: readonly (() => Promise<AwakeCount>)[], featureLevel = FEATURE_LEVEL) {
+/** A full topic with a partition for each answer. */
+function fullTopic(answers: readonly (() => Promise<AwakeCount>)[]) {
   const clock = new ManualClock(REAL_TURNS);
   const partitions = answers.map((_, shard) => ({ shard }));
   const topic = { id: 1, name: 't', groupsMax: 10, partitions } as unknown as TopicView;
@@ -22,9 +21,8 @@ function fullTopic(answers: readonly (() => Promise<AwakeCount>)[], featureLevel
     asked.push(shard);
     return { awakeGroups: answers[shard] };
   };
-  const state = { featureLevel, topicById: () => topic, routeCount: () => 10 };
-  const leaders = { leader: (shard: number) => ({ node: shard + 1 }) };
-  const groups = new AwakeGroups({ administration: { at }, clock, leaders, node: 1, state } as never);
+  const state = { topicById: () => topic, routeCount: () => 10 };
+  const groups = new AwakeGroups({ administration: { at }, clock, state } as never);
   return { asked, clock, groups, topic };
 }
 
@@ -57,14 +55,5 @@ describe('the reasons of a full topic', () => {
     clock.advance(3_000);
     groups.refusal(topic);
     expect(asked).toEqual([0, 1, 0, 1]);
-  });
-
-  it('come only from this node below feature level 9, and the advice is to upgrade', async () => {
-    const { asked, groups, topic } = fullTopic([() => counted({ state: 5 }), () => counted({ state: 5 })], 8);
-    expect(await groups.explain(topic)).toEqual({
-      reasons: 'Why they stay awake: 5 groups with a state; unknown for 1 partition.',
-      advice: expect.stringMatching(/^Finish the upgrade/),
-    });
-    expect(asked).toEqual([0]);
   });
 });

@@ -8,7 +8,7 @@ import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { RouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
 import { decodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
-import { AWAIT_ROUTE_LEVEL } from '../../src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../src/meta/levels.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand, utf8 } from '../meta/fakes.ts';
 
 let clock: ManualClock;
@@ -70,8 +70,8 @@ describe('a route that is only proposed', () => {
       .catch((error: unknown) => error);
 
   beforeEach(() => {
-    registerNodes(meta, 3, AWAIT_ROUTE_LEVEL);
-    meta.apply({ type: 'raiseFeatureLevel', level: AWAIT_ROUTE_LEVEL });
+    registerNodes(meta, 3, FEATURE_LEVEL);
+    meta.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL });
     assigner = newAssigner({ leadsAll: () => true });
     told = [];
   });
@@ -212,10 +212,10 @@ describe('route assigner', () => {
 
 describe('new groups of one command', () => {
   /** Gives how many of `groups` each of four partitions gets. The partitions have `load` each. */
-  async function place({ groups = 8, load = 400, level = 8, leadsAll = true, before = () => {} }) {
+  async function place({ groups = 8, load = 400, leadsAll = true, before = () => {} }) {
     meta = new FakeMetaShard(1);
-    registerNodes(meta, 3, level);
-    meta.apply({ type: 'raiseFeatureLevel', level });
+    registerNodes(meta, 3);
+    meta.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL });
     meta.apply(topicCommand('orders', 4, 3));
     topic = meta.state(1).topic('orders')?.id as TopicId;
     meta.apply({ type: 'assignRoutes', topics: [groupColumns(topic, names(1_000, 1_000 + 4 * load))] });
@@ -245,7 +245,6 @@ describe('new groups of one command', () => {
     ['they would add more than 2 percent', { load: 399 }, 2],
     ['they are more than 32', { groups: 36, load: 2_000 }, 9],
     ['other nodes lead partitions', { leadsAll: false }, 2],
-    ['a node may not know the command', { level: 7 }, 2],
   ])('are spread if %s', async (_name, options, each) => {
     expect(await place(options)).toEqual([each, each, each, each]);
   });

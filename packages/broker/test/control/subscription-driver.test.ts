@@ -1,8 +1,7 @@
-import type { NodeId, ShardId } from '@seriatim/multiraft';
+import type { ShardId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { TopicId } from '../../src/contracts/cluster.ts';
 import type { SubscriptionId, SubscriptionView } from '../../src/contracts/subscription.ts';
-import { topicCommand } from '../meta/fakes.ts';
 import { createCommand, settings } from '../meta/subscription-command.ts';
 import { FakeCluster } from './cluster.ts';
 
@@ -194,35 +193,6 @@ describe('creation', () => {
     expect(cluster.administration.steps).toHaveLength(asked);
     expect(await creation).toMatchObject({ code: 'DEADLINE' });
     expect(cluster.clock.timers).toBe(0);
-  });
-});
-
-describe('while a node does not know subscriptions', () => {
-  const old = { id: 3 as NodeId, clientAddress: 'c3', peerAddress: 'p3', pid: 3, bootNumber: 1 };
-
-  test('none is created: it would stop there; it is when the upgrade is finished, or refused at the deadline', async () => {
-    const mixed = new FakeCluster(3);
-    mixed.meta.lead(1);
-    mixed.startServices(2);
-    mixed.meta.apply({ type: 'registerNode', ...old, featureLevel: 1 });
-    await mixed.clock.pass(500);
-    expect(mixed.meta.state(2).featureLevel).toBe(1);
-    mixed.meta.apply(topicCommand('orders', 1, 1));
-    const begin = (milliseconds: number): Promise<unknown> =>
-      mixed
-        .service(2)
-        .subscriptions.create(1 as TopicId, 's', settings(), mixed.clock.now() + milliseconds)
-        .catch((error: unknown) => error);
-    const [refused, waiting] = [begin(500), begin(5_000)];
-    await mixed.clock.pass(600);
-    expect(await refused).toMatchObject({ code: 'NOT_READY', outcome: 'not-applied' });
-    expect(mixed.meta.state(2).subscriptions(1 as TopicId)).toEqual([]);
-    mixed.meta.apply({ type: 'registerNode', ...old, bootNumber: 2, featureLevel: 2 });
-    await mixed.clock.pass(500);
-    expect(mixed.meta.state(2).featureLevel).toBe(1);
-    mixed.meta.apply({ type: 'raiseFeatureLevel', level: 2 });
-    await mixed.clock.pass(500);
-    expect(await waiting).toMatchObject({ name: 's', ready: true });
   });
 });
 

@@ -6,7 +6,7 @@ import type { MetaAdmin } from '../../src/control/admin/topics.ts';
 import { groupColumns } from '../../src/meta/command-codec.ts';
 import { PARTITIONS_MAX, placedPartitions, type TopicRecord } from '../../src/meta/model.ts';
 import type { MetaState } from '../../src/meta/state.ts';
-import { imageBytes, topicCommand, utf8 } from '../meta/fakes.ts';
+import { imageBytes, utf8 } from '../meta/fakes.ts';
 import { settings } from '../meta/subscription-command.ts';
 import { FakeCluster } from './cluster.ts';
 
@@ -182,21 +182,6 @@ describe('a topic that gets more partitions', () => {
     assign('new', 30);
     expect(imageBytes(state(3)).equals(imageBytes(state(1)))).toBe(true);
     expect(state(3).loads(topic)).toEqual(state(1).loads(topic));
-  });
-
-  test('waits until every node knows topics that grow', async () => {
-    const old = { id: 3 as NodeId, clientAddress: 'c3', peerAddress: 'p3', pid: 3, bootNumber: 1 };
-    const mixed = new FakeCluster(3);
-    mixed.meta.lead(1);
-    mixed.startServices(2);
-    mixed.meta.apply({ type: 'registerNode', ...old, featureLevel: 2 });
-    await mixed.clock.pass(500);
-    mixed.meta.apply(topicCommand('orders', 1, 1));
-    const growth = mixed.service(2).admin.alterTopic('orders', { partitions: 2 }, mixed.clock.now() + 500);
-    const refused = expect(growth).rejects.toMatchObject({ code: 'NOT_READY', outcome: 'not-applied' });
-    await mixed.clock.pass(600);
-    await refused;
-    expect(mixed.meta.state(2).nextShard).toBe(3);
   });
 });
 

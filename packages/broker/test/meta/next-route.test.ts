@@ -4,13 +4,15 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { routeOf, type TopicId } from '../../src/contracts/cluster.ts';
 import { encodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
+import { FEATURE_LEVEL } from '../../src/meta/levels.ts';
 import { hasVotersOfMeta } from '../../src/meta/membership.ts';
-import { AWAIT_ROUTE_LEVEL, type PartitionRecord } from '../../src/meta/model.ts';
+import type { PartitionRecord } from '../../src/meta/model.ts';
 import { MetaState } from '../../src/meta/state.ts';
 import { FakeMetaShard, registerNodes, topicCommand, utf8 } from './fakes.ts';
 
 /** A topic with 800 groups, and space for 20 more. */
-function filled(level = AWAIT_ROUTE_LEVEL) {
+function filled() {
+  const level = FEATURE_LEVEL;
   const meta = new FakeMetaShard(1);
   const state = meta.state(1);
   registerNodes(meta, 3, level);
@@ -62,12 +64,10 @@ test('a foretold route is the one that each group of the command gets', () => {
   expect([...foretold].sort()).toEqual(['plain one', 'together one', 'together several']);
 });
 
-test('nothing is foretold behind a command that is not applied, or below the feature level', () => {
+test('nothing is foretold behind a command that is not applied', () => {
   const { state, command, next } = filled();
   expect(state.nextRoute(command(['a']), next())).toMatchObject({ epoch: next() });
   expect(state.nextRoute(command(['a']), (next() + 1) as Index)).toBeNull();
-  const old = filled(AWAIT_ROUTE_LEVEL - 1);
-  expect(old.state.nextRoute(old.command(['a']), old.next())).toBeNull();
 });
 
 test('a route fails if a confirmed term takes its index, and an image keeps each verdict', () => {
@@ -146,7 +146,7 @@ test('a partition does not count as having the voters of the meta shard while a 
   const meta = new FakeMetaShard(1);
   const state = meta.state(1);
   meta.apply({ type: 'form', clusterId: 'c', nodes: [1, 2, 3] as NodeId[] });
-  registerNodes(meta, 3, AWAIT_ROUTE_LEVEL);
+  registerNodes(meta, 3, FEATURE_LEVEL);
   meta.apply(topicCommand('orders', 1, 3));
   const partition = state.topic('orders')?.partitions[0] as PartitionRecord;
   const { membership, metaReplicas } = state;

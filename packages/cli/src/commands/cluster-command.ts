@@ -60,6 +60,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
   return withAdmin(options, async (admin, call) => {
     const status = await (options.wait === true ? whenHealthy : statusOf)(admin, options);
     const nodes = await withVersions(admin, status.nodes, options);
+    if (status.notServing) note(terminal, `This node does not serve yet: ${safe(status.notServing)}`);
     if (options.json) {
       await writeJson(terminal, forScripts({ ...status, nodes }, noteOutage(terminal, status)));
       if (options.wait === true || !status.isHealthy) return status.isHealthy;
@@ -68,6 +69,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
       return findings.length === 0;
     }
     await writeStatus(terminal, { ...status, nodes }, noteOutage(terminal, status));
+    if (status.notServing) return false;
     if (!status.isHealthy)
       note(
         terminal,
@@ -141,6 +143,7 @@ async function statusOf(admin: ClusterAdmin, options: CommonOptions): Promise<St
     return { name, partitions, lacksReplicas };
   });
   const isHealthy =
+    !cluster.notServing &&
     cluster.nodes.every(({ alive }) => alive) &&
     !topics.some(({ lacksReplicas }) => lacksReplicas) &&
     // A new cluster has a leader before it lists any node.

@@ -37,8 +37,9 @@ const NODES: Columns<NodeDetails> = {
 const SHARDS: Columns<RecoveredShardInfo> = {
   Shard: ({ topic, partition }) => (topic === '' ? 'meta' : `${topic}/${partition}`),
   'Best replica': ({ node }) => (node === 0 ? 'none' : `node ${node}`),
-  'May be lost': ({ topic, node, safeOffset }) => {
+  'May be lost': ({ topic, node, safeOffset, offsetUnknown }) => {
     if (topic === '') return prose('the last changes to topics, routes and tokens');
+    if (offsetUnknown) return prose('unknown: the newest messages, if this copy was behind');
     return prose(
       node === 0
         ? 'EVERYTHING; delete the topic'

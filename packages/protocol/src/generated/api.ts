@@ -1218,6 +1218,11 @@ export interface DescribeClusterResponse {
    * with the higher index is newer.
    */
   readonly metaIndex: number;
+  /**
+   * Why the answering node refuses most calls, such as the nodes that an upgrade waits for. Empty
+   * if it serves.
+   */
+  readonly notServing: string;
 }
 
 export interface NodeInfo {
@@ -3961,6 +3966,10 @@ export interface RecoveredShardInfo {
   readonly node: number;
   /** Messages below this offset are safe. Later ones may be lost. */
   readonly safeOffset: number;
+  /**
+   * The nodes have not opened their partitions, so they don't know the offset. Only in a preview.
+   */
+  readonly offsetUnknown: boolean;
 }
 
 export type TakeCutRequest = Record<never, never>;

@@ -214,6 +214,10 @@ class DescribeClusterResponse:
     """How much of the meta shard's log the answering node has applied. Of two lists of nodes,
     the one with the higher index is newer.
     """
+    not_serving: str = ""
+    """Why the answering node refuses most calls, such as the nodes that an upgrade waits for.
+    Empty if it serves.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1423,6 +1427,10 @@ class RecoveredShardInfo:
     """
     safe_offset: int = 0
     """Messages below this offset are safe. Later ones may be lost."""
+    offset_unknown: bool = False
+    """The nodes have not opened their partitions, so they don't know the offset. Only in a
+    preview.
+    """
 
 
 class TopicSettings(TypedDict, total=False):

@@ -376,11 +376,16 @@ class DescribeClusterResponse(google.protobuf.message.Message):
     META_FIELD_NUMBER: builtins.int
     PARTITIONS_FIELD_NUMBER: builtins.int
     META_INDEX_FIELD_NUMBER: builtins.int
+    NOT_SERVING_FIELD_NUMBER: builtins.int
     cluster_id: builtins.str
     """Given when the cluster was formed; never changes."""
     meta_index: builtins.int
     """How much of the meta shard's log the answering node has applied. Of two lists of nodes, the one
     with the higher index is newer.
+    """
+    not_serving: builtins.str
+    """Why the answering node refuses most calls, such as the nodes that an upgrade waits for. Empty if
+    it serves.
     """
     @property
     def nodes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___NodeInfo]:
@@ -400,9 +405,10 @@ class DescribeClusterResponse(google.protobuf.message.Message):
         meta: global___MetaInfo | None = ...,
         partitions: collections.abc.Iterable[global___PartitionInfo] | None = ...,
         meta_index: builtins.int = ...,
+        not_serving: builtins.str = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["meta", b"meta"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["cluster_id", b"cluster_id", "meta", b"meta", "meta_index", b"meta_index", "nodes", b"nodes", "partitions", b"partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cluster_id", b"cluster_id", "meta", b"meta", "meta_index", b"meta_index", "nodes", b"nodes", "not_serving", b"not_serving", "partitions", b"partitions"]) -> None: ...
 
 global___DescribeClusterResponse = DescribeClusterResponse
 

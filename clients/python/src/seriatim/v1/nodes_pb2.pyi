@@ -284,6 +284,7 @@ class RecoveredShardInfo(google.protobuf.message.Message):
     PARTITION_FIELD_NUMBER: builtins.int
     NODE_FIELD_NUMBER: builtins.int
     SAFE_OFFSET_FIELD_NUMBER: builtins.int
+    OFFSET_UNKNOWN_FIELD_NUMBER: builtins.int
     topic: builtins.str
     """Empty for the meta shard."""
     partition: builtins.int
@@ -292,6 +293,8 @@ class RecoveredShardInfo(google.protobuf.message.Message):
     """The node with the best replica. 0: none is left, and all messages of the partition are lost."""
     safe_offset: builtins.int
     """Messages below this offset are safe. Later ones may be lost."""
+    offset_unknown: builtins.bool
+    """The nodes have not opened their partitions, so they don't know the offset. Only in a preview."""
     def __init__(
         self,
         *,
@@ -299,7 +302,8 @@ class RecoveredShardInfo(google.protobuf.message.Message):
         partition: builtins.int = ...,
         node: builtins.int = ...,
         safe_offset: builtins.int = ...,
+        offset_unknown: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["node", b"node", "partition", b"partition", "safe_offset", b"safe_offset", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["node", b"node", "offset_unknown", b"offset_unknown", "partition", b"partition", "safe_offset", b"safe_offset", "topic", b"topic"]) -> None: ...
 
 global___RecoveredShardInfo = RecoveredShardInfo

@@ -7,6 +7,8 @@ import {
   topicSettings,
 } from '@seriatim/protocol';
 import type { PartitionView, TopicView } from '../../contracts/cluster.ts';
+import { whyGated } from '../../control/earlier/gate.ts';
+import { isBelowFloor } from '../../meta/levels.ts';
 import { type MemberStatus, type PartitionStatus, partitionStatuses } from '../../partition-calls/status.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { requireTopic } from '../look-up.ts';
@@ -37,6 +39,7 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
     return {
       clusterId: state.clusterId,
       metaIndex: state.appliedIndex,
+      notServing: isBelowFloor(state) ? whyGated(state) : '',
       nodes: state.nodes().map((node) => ({
         id: node.id,
         address: node.clientAddress,

@@ -7,18 +7,13 @@ import {
 } from '@seriatim/protocol';
 import { BACKUP_GRANT, GRANT, RIGHTS } from '@seriatim/protocol/grants';
 import { BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
-import type { MetaCommand } from '../../meta/execute.ts';
-import { ACCESS_LEVEL, BACKUP_WATCH_LEVEL, FOLLOWING_LEVEL } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 
 const GRANTS_MAX = 64;
 /** What storing a batch of audit events may take. */
 const RECORD_MILLISECONDS = 5_000;
 
-type Context = Pick<
-  ControlContext,
-  'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'catchUp' | 'waits' | 'token'
->;
+type Context = Pick<ControlContext, 'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'token'>;
 
 /** Changes and lists identities. Deadlines are monotonic milliseconds. */
 export class MetaAccessAdmin {
@@ -39,11 +34,8 @@ export class MetaAccessAdmin {
       throw invalid(`the grant ${JSON.stringify(wrong.slice(0, 150))} is not RIGHT:TOPIC. ${rule}`);
     }
     if (!/^(?:[0-9a-f]{64})?$/.test(tokenHash)) throw invalid('token_hash must be 64 of [0-9a-f], or empty');
-    if (grants.some((grant) => grant.startsWith('read:')))
-      await this.#requireRight('read', FOLLOWING_LEVEL, deadline);
-    if (grants.includes(BACKUP_GRANT)) await this.#requireRight('backup', BACKUP_WATCH_LEVEL, deadline);
     const identity = { name, grants, tokenHash, limits: limits ?? NO_LIMITS };
-    await this.#submit(
+    await this.#context.submitChecked(
       { type: 'createIdentity', ...identity, createdMs: this.#context.clock.wallTime() },
       deadline,
     );
@@ -51,7 +43,10 @@ export class MetaAccessAdmin {
 
   async revoke(name: string, deadline: number): Promise<void> {
     checkName(name);
-    await this.#submit({ type: 'revokeIdentity', name, request: this.#context.token() }, deadline);
+    await this.#context.submitChecked(
+      { type: 'revokeIdentity', name, request: this.#context.token() },
+      deadline,
+    );
   }
 
   identities(): readonly Identity[] {
@@ -63,30 +58,12 @@ export class MetaAccessAdmin {
   }
 
   /** Stores a batch of this node's audit events. */
-  record(batch: number, events: readonly AuditEvent[]): Promise<void> {
+  async record(batch: number, events: readonly AuditEvent[]): Promise<void> {
     const { node, bootNumber, clock } = this.#context;
-    return this.#submit(
+    await this.#context.submitChecked(
       { type: 'recordAudit', node, bootNumber, batch, events },
       clock.now() + RECORD_MILLISECONDS,
     );
-  }
-
-  /** An older node would refuse every call of an identity that has only this right. */
-  async #requireRight(right: string, level: number, deadline: number): Promise<void> {
-    const { catchUp, state, waits } = this.#context;
-    await waits.untilEveryNodeKnows('identities', ACCESS_LEVEL, deadline);
-    if (state.featureLevel < level) await catchUp(deadline);
-    if (state.featureLevel >= level) return;
-    throw new RefusalError(
-      'UNSUPPORTED',
-      `the right "${right}" needs feature level ${level}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
-    );
-  }
-
-  async #submit(command: MetaCommand, deadline: number): Promise<void> {
-    const { submitChecked, waits } = this.#context;
-    await waits.untilEveryNodeKnows('identities', ACCESS_LEVEL, deadline);
-    await submitChecked(command, deadline);
   }
 }
 

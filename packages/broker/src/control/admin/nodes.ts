@@ -6,18 +6,13 @@ import {
   type RecoverClusterResponse,
   RefusalError,
 } from '@seriatim/protocol';
+import { FEATURE_LEVEL } from '../../meta/levels.ts';
 import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
-import {
-  FEATURE_LEVEL,
-  heldReplicas,
-  NODE_ID_MAX,
-  NODES_LEVEL,
-  type Operation,
-  placedPartitions,
-} from '../../meta/model.ts';
+import { heldReplicas, NODE_ID_MAX, type Operation, placedPartitions } from '../../meta/model.ts';
 import { sendingAdvice } from '../../meta/sending-topic.ts';
 import { addressSchema } from '../../net/address.ts';
 import type { ControlContext } from '../context.ts';
+import { whyGated } from '../earlier/gate.ts';
 import { fillingNodes, majorityCheck } from '../leader/filling.ts';
 import { countReplicas } from '../leader/plan.ts';
 import { progressOfNodes } from './move-progress.ts';
@@ -84,13 +79,11 @@ export class MetaNodeAdmin {
       throw new RefusalError('INVALID_REQUEST', 'the peer address must be host:port');
     }
     await this.#context.catchUp(deadline);
-    this.#requireLevel();
     await this.#context.submitChecked({ type: 'addNode', node: id as NodeId, address }, deadline);
   }
 
   async setState(id: number, state: Member['state'], deadline: number): Promise<void> {
     await this.#context.catchUp(deadline);
-    this.#requireLevel();
     if (state !== 'active') {
       this.#requireMajorities(id);
       this.#requireOthersFilled(id);
@@ -114,18 +107,9 @@ export class MetaNodeAdmin {
   }
 
   async recover(request: RecoverClusterRequest, deadline: number): Promise<RecoverClusterResponse> {
-    this.#requireLevel();
+    if (this.#context.state.featureLevel === 0)
+      throw new RefusalError('NOT_READY', whyGated(this.#context.state));
     return { shards: await recoverCluster(this.#context, request, deadline) };
-  }
-
-  #requireLevel(): void {
-    const { featureLevel } = this.#context.state;
-    if (featureLevel === 0) throw new RefusalError('NOT_READY', 'the cluster is starting; try again');
-    if (featureLevel >= NODES_LEVEL) return;
-    throw new RefusalError(
-      'NODE_CONFLICT',
-      `this needs feature level ${NODES_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
-    );
   }
 
   /** A replica can't be copied without a majority, and it may hold the last copy of messages. */

@@ -1,7 +1,7 @@
 import { type OperationInfo, RefusalError } from '@seriatim/protocol';
 import { pinOf, routeOf, type TopicId } from '../../contracts/cluster.ts';
 import { tooManyMoves } from '../../meta/commands/moves.ts';
-import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
+import type { Operation } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { ControlContext } from '../context.ts';
 import type { OperationJobs } from '../leader/operation-jobs.ts';
@@ -64,7 +64,6 @@ export class OperationAdmin {
 
   async #move(topic: TopicId, groups: readonly string[], to: number, deadline: number): Promise<void> {
     const { clock, state, submitChecked, token, waits } = this.#context;
-    await waits.untilEveryNodeKnows('groups that move', MOVES_LEVEL, deadline);
     // Callers try again, and each command with its names would stay in the log.
     const refusal = tooManyMoves(state.moves(topic));
     if (refusal !== null) throw new RefusalError(refusal.code, refusal.message);
@@ -91,8 +90,7 @@ export class OperationAdmin {
    * its pin. Null: it may move again. Rejects like {@link moveGroups}.
    */
   async pinGroup(topic: TopicId, group: string, partition: number | null, deadline: number): Promise<void> {
-    const { state, submitChecked, waits } = this.#context;
-    await waits.untilEveryNodeKnows('groups that are pinned', MOVES_LEVEL, deadline);
+    const { state, submitChecked } = this.#context;
     await submitChecked({ type: 'pinGroup', topic, group, partition }, deadline);
     if (partition === null) return;
     await laterStage(this.#context.assigner.wake(topic, [group], deadline));

@@ -3,10 +3,12 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { type RecoverClusterRequest, type RecoveredShardInfo, RefusalError } from '@seriatim/protocol';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
-import { heldReplicas, placedPartitions, SAFEGUARDS_LEVEL } from '../../meta/model.ts';
+import { isBelowFloor } from '../../meta/levels.ts';
+import { heldReplicas, placedPartitions } from '../../meta/model.ts';
 import { least } from '../../meta/placement.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { ControlContext } from '../context.ts';
+import { passGateWithout, placedWithoutMajority, untilReplicasOpen } from '../earlier/gated-recovery.ts';
 import type { ReplicaReport } from '../member/node-agent.ts';
 
 /** Time for a node's answer. */
@@ -50,6 +52,9 @@ export async function recoverCluster(
         .map(({ shard }) => shard),
     );
   const meta = await findRescues(context, lost, [META_SHARD]);
+  const isGated = isBelowFloor(state);
+  if (!request.acceptDataLoss && isGated)
+    return [...meta.map((one) => infoOf(state, one)), ...placedWithoutMajority(state, lost)];
   if (!request.acceptDataLoss) return [...meta, ...(await ofPartitions())].map((one) => infoOf(state, one));
   const force = async ({ shard, best, voters }: Rescue): Promise<void> => {
     if (best === undefined) return;
@@ -63,16 +68,15 @@ export async function recoverCluster(
   await Promise.all(meta.map(force));
   // This node has no quorum until the new voters have elected a leader.
   await fitness.untilWell(deadline);
+  if (isGated) await passGateWithout(context, lost, deadline);
   await submitChecked(
     { type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() },
     deadline,
   );
-  // This node's meta state is now current, so it knows the feature level and every partition.
-  if (state.featureLevel >= SAFEGUARDS_LEVEL) {
-    await submitChecked({ type: 'raiseTokens', time: clock.wallTime() }, deadline);
-    // Each node must have the new tokens before a partition delivers again from an older state.
-    await Promise.all(state.nodes().map(({ id }) => ask(id, { type: 'catchUp' }, deadline)));
-  }
+  await submitChecked({ type: 'raiseTokens', time: clock.wallTime() }, deadline);
+  // Each node must have the new tokens before a partition delivers again from an older state.
+  await Promise.all(state.nodes().map(({ id }) => ask(id, { type: 'catchUp' }, deadline)));
+  if (isGated) await untilReplicasOpen(context, deadline);
   const partitions = await ofPartitions();
   for (const rescue of partitions) await force(rescue);
   return [...meta, ...partitions].map((one) => infoOf(state, one));
@@ -156,5 +160,6 @@ function infoOf(state: MetaState, { shard, best }: Rescue): RecoveredShardInfo {
     partition: owner?.partition.partition ?? 0,
     node: best?.node ?? 0,
     safeOffset: best?.highWatermark ?? 0,
+    offsetUnknown: false,
   };
 }

@@ -12,16 +12,8 @@ import type {
 import { actorOf, startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
 import { expecting } from '../../meta/commands/condition.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
-import {
-  ALTERATIONS_LEVEL,
-  DECLARATIONS_LEVEL,
-  HANDLER_TIMERS_LEVEL,
-  RETRY_FOR_LEVEL,
-  STEPS_LEVEL,
-  type Stamp,
-  SUBSCRIPTIONS_LEVEL,
-  type SubscriptionOperation,
-} from '../../meta/model.ts';
+import { DECLARATIONS_LEVEL } from '../../meta/levels.ts';
+import type { Stamp, SubscriptionOperation } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 
 /** A command that begins an operation on a subscription. */
@@ -63,9 +55,6 @@ export class MetaSubscriptionAdmin {
     deadline: number,
   ): Promise<SubscriptionView> {
     refuseFault(subscriptionFault(name, settings));
-    await this.#context.waits.untilEveryNodeKnows('subscriptions', SUBSCRIPTIONS_LEVEL, deadline);
-    if (settings.steps) await this.#context.waits.untilEveryNodeKnows('steps', STEPS_LEVEL, deadline);
-    await this.#requireLevels(settings, deadline);
     const command: Beginning = { type: 'createSubscription', topic, name, settings, ...this.#stamp() };
     return this.#untilThere(command, name, deadline);
   }
@@ -80,10 +69,8 @@ export class MetaSubscriptionAdmin {
     actor: Actor,
     deadline: number,
   ): Promise<void> {
-    const { clock, submitChecked, waits } = this.#context;
+    const { clock, submitChecked } = this.#context;
     const { who, why } = actorOf(actor);
-    await waits.untilEveryNodeKnows('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
-    await this.#requireLevels(settings, deadline);
     const time = clock.wallTime();
     await submitChecked({ type: 'alterSubscription', subscription, settings, who, why, time }, deadline);
   }
@@ -91,7 +78,7 @@ export class MetaSubscriptionAdmin {
   /**
    * Like {@link alter}, but only if the settings are still those of `found`; otherwise it changes
    * nothing, and gives false. Below feature level 11, there is no such condition. `moreTargets`
-   * join those that `emitsTo` has by then, and need feature level 9.
+   * join those that `emitsTo` has by then.
    */
   async raise(
     found: SubscriptionView,
@@ -99,9 +86,7 @@ export class MetaSubscriptionAdmin {
     actor: Actor,
     deadline: number,
   ): Promise<boolean> {
-    const { clock, state, submitChecked, waits } = this.#context;
-    await waits.untilEveryNodeKnows('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
-    await this.#requireLevels(changes.settings, deadline);
+    const { clock, state, submitChecked } = this.#context;
     const hasCondition = state.featureLevel >= DECLARATIONS_LEVEL && Object.keys(changes.settings).length > 0;
     const condition = hasCondition && { expected: expecting(found, READ_FIELDS) };
     const change = { subscription: found.id, ...changes, ...condition, time: clock.wallTime() };
@@ -165,16 +150,6 @@ export class MetaSubscriptionAdmin {
 
   #stamp(): Stamp {
     return { token: this.#context.token(), time: this.#context.clock.wallTime() };
-  }
-
-  async #requireLevels(
-    { retryForMilliseconds, timersInOrder }: SubscriptionChanges,
-    deadline: number,
-  ): Promise<void> {
-    const { waits } = this.#context;
-    if (retryForMilliseconds)
-      await waits.untilEveryNodeKnows('retries for a time', RETRY_FOR_LEVEL, deadline);
-    if (timersInOrder) await waits.untilEveryNodeKnows('timers in order', HANDLER_TIMERS_LEVEL, deadline);
   }
 
   #known(subscription: SubscriptionId): SubscriptionView {

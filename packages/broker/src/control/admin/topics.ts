@@ -1,7 +1,6 @@
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import {
   type CreateTopicRequest,
-  idWindowOf,
   RefusalError,
   TOPIC_NAME,
   TOPIC_NAME_LENGTH_MAX,
@@ -12,34 +11,22 @@ import {
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
 import { expecting } from '../../meta/commands/condition.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
+import { DECLARATIONS_LEVEL } from '../../meta/levels.ts';
 import { memberOf } from '../../meta/membership.ts';
 import {
-  COMPRESSION_LEVEL,
-  DECLARATIONS_LEVEL,
   GATHERED_PARTITIONS_MAX,
-  HOME_LEVEL,
-  IDS_LEVEL,
-  MOVES_LEVEL,
   PARTITIONS_DEFAULT,
   PARTITIONS_MAX,
   REPLICAS_DEFAULT,
   type Stamp,
-  TIMERS_LEVEL,
 } from '../../meta/model.ts';
 import { LABELS, overlap } from '../../meta/placement.ts';
 import type { ControlContext } from '../context.ts';
-import { isUnknownQuestion } from '../member/node-agent.ts';
 import { laterStage } from './later-stage.ts';
 import { safestNodes } from './safest-nodes.ts';
 
 /** A node that needs longer to apply an entry counts as unfit for new replicas. */
 const FIT_ANSWER_MILLISECONDS = 500;
-
-/** The settings with the values 0 and 1 that came after the first release. */
-const LATER_SWITCHES = [
-  { setting: 'holdTimers', level: TIMERS_LEVEL, needs: 'timers need' },
-  { setting: 'compress', level: COMPRESSION_LEVEL, needs: 'the setting compress needs' },
-] as const;
 
 type Context = Pick<
   ControlContext,
@@ -95,14 +82,14 @@ export class MetaAdmin {
     // Fill in defaults here, not in the state machine. Replicas of different builds could have
     // different ones.
     const settings = topicSettings((setting) => request[setting] || TOPIC_SETTINGS[setting].default);
-    for (const [key, value] of Object.entries(settings)) checkWhole('INVALID_REQUEST', key, value, 0);
+    checkSettings(settings);
     this.#checkRegistered(replicas);
     const command = {
       type: 'createTopic',
       name,
       partitions,
       replicas,
-      ...this.#storable(name, this.#withKnownWindow(name, settings)),
+      ...settings,
       ...this.#placing(replicas, state.topic(name) ? [] : await this.#unfitNodes(replicas, deadline)),
       ...(this.#needsHome(partitions, replicas) && { hasHome: true }),
     } as const;
@@ -122,7 +109,6 @@ export class MetaAdmin {
    * `changes` asks for. Rejects with:
    * - UNKNOWN_TOPIC;
    * - INVALID_PARTITION_COUNT: the topic has more partitions; then no setting is changed either;
-   * - NOT_READY: a node of the cluster does not know topics that grow;
    * - DEADLINE, outcome unknown: the new partitions are not ready yet.
    */
   async alterTopic(
@@ -197,7 +183,7 @@ export class MetaAdmin {
 
   /**
    * Gives up the unsent emits of the deleted topics of a name. Rejects with UNKNOWN_TOPIC
-   * if there is none. Call it only from feature level 9 on.
+   * if there is none.
    */
   async discardEmits(name: string, deadline: number): Promise<void> {
     checkTopicName(name);
@@ -225,21 +211,18 @@ export class MetaAdmin {
 
   /** The command that changes settings. Throws if they are invalid. */
   #alteration(name: string, changes: Partial<TopicSettings>): MetaCommand & { readonly type: 'alterTopic' } {
-    const { clock, state } = this.#context;
-    const wanted = Object.fromEntries(
-      Object.entries(changes).map(([key, value]) => {
-        checkWhole('INVALID_REQUEST', key, value, 0);
-        return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
-      }),
+    checkSettings(changes);
+    const settings = Object.fromEntries(
+      Object.entries(changes).map(([key, value]) => [
+        key,
+        value || TOPIC_SETTINGS[key as keyof TopicSettings].default,
+      ]),
     );
-    const settings = this.#storable(name, this.#withKnownWindow(name, wanted));
-    const stamp = state.featureLevel >= IDS_LEVEL ? { time: clock.wallTime() } : {};
-    return { type: 'alterTopic', name, settings, ...stamp };
+    return { type: 'alterTopic', name, settings, time: this.#context.clock.wallTime() };
   }
 
   async #grow(name: string, partitions: number, deadline: number): Promise<void> {
-    const { state, submitChecked, waits } = this.#context;
-    await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
+    const { state, submitChecked } = this.#context;
     const replicas = state.topic(name)?.replicas ?? REPLICAS_DEFAULT;
     const grows = partitions > (state.topic(name)?.partitions.length ?? 0);
     const placing = this.#placing(replicas, grows ? await this.#unfitNodes(replicas, deadline) : []);
@@ -256,37 +239,6 @@ export class MetaAdmin {
     const late = () =>
       `topic "${name}" gets ${partitions} partitions, but the new ones are not ready yet; this goes on`;
     return waits.until(deadline, look, late);
-  }
-
-  /** Leaves out the default of `idWindowMs` while a node may not know it. Refuses other values. */
-  #withKnownWindow<T extends Partial<TopicSettings>>(name: string, settings: T): Omit<T, 'idWindowMs'> {
-    const { idWindowMs, ...others } = settings;
-    const { state } = this.#context;
-    const isDefault = (some: Partial<TopicSettings>): boolean =>
-      idWindowOf(some) === TOPIC_SETTINGS.idWindowMs.default;
-    // A restored topic can have a window before the new cluster has a level.
-    if (state.featureLevel >= IDS_LEVEL || !isDefault(state.topic(name) ?? {})) return settings;
-    if (isDefault(settings)) return others;
-    const message = `the cluster is at feature level ${state.featureLevel}, an id window of ${idWindowMs} ms needs ${IDS_LEVEL}: upgrade every node, then finish the upgrade`;
-    throw new RefusalError(state.featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
-  }
-
-  /** Checks the switches, and leaves out those that a node may not know. */
-  #storable<T extends Partial<TopicSettings>>(name: string, settings: T): T {
-    const { state } = this.#context;
-    const { featureLevel } = state;
-    const known = { ...settings };
-    for (const { setting, level, needs } of LATER_SWITCHES) {
-      const value = settings[setting] ?? 0;
-      if (value > 1) throw new RefusalError('INVALID_REQUEST', `${setting} is ${value}; use 0 or 1`);
-      // A restored topic can have a switch on before the new cluster has a level.
-      if (featureLevel >= level || state.topic(name)?.[setting]) continue;
-      delete known[setting];
-      if (value === 0) continue;
-      const message = `the cluster is at feature level ${featureLevel}, ${needs} ${level}: upgrade every node, then finish the upgrade`;
-      throw new RefusalError(featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
-    }
-    return known;
   }
 
   /**
@@ -311,7 +263,7 @@ export class MetaAdmin {
   /** A topic gets none if the loss of one node, or one of two machines, would stop all of it. */
   #needsHome(partitions: number, replicas: number): boolean {
     const { gathering, state } = this.#context;
-    if (gathering === undefined || state.featureLevel < HOME_LEVEL) return false;
+    if (gathering === undefined) return false;
     if (LABELS.some((label) => new Set(state.nodes().map((node) => node[label])).size === 2)) return false;
     const canGather = partitions > 1 && partitions <= GATHERED_PARTITIONS_MAX;
     return canGather && replicas >= REPLICAS_DEFAULT && replicas < this.#nodesConfigured;
@@ -326,8 +278,7 @@ export class MetaAdmin {
       .filter(({ id }) => (memberOf(state.membership, id)?.state ?? 'active') === 'active')
       .map((node) => ({ ...node, isAbsent: !usable.includes(node.id) }));
     const safest = safestNodes(active, replicas).map(({ id }) => id);
-    // Until a new cluster has its membership, the meta shard ignores labels.
-    return state.featureLevel === 0 ? safest : [...usable, ...safest];
+    return [...usable, ...safest];
   }
 
   get #sharesLabels(): boolean {
@@ -347,7 +298,10 @@ export class MetaAdmin {
     await this.producerId(deadline);
     const answerBy = clock.now() + FIT_ANSWER_MILLISECONDS;
     const isFit = (id: NodeId): Promise<boolean> =>
-      ask(id, { type: 'catchUp' }, answerBy).then(() => true, isUnknownQuestion);
+      ask(id, { type: 'catchUp' }, answerBy).then(
+        () => true,
+        () => false,
+      );
     const answers = await Promise.all(up.map(isFit));
     const unfit = up.filter((_, at) => !answers[at]);
     // A node that is down can get a replica too.
@@ -356,8 +310,7 @@ export class MetaAdmin {
   }
 
   /**
-   * Throws NOT_READY if the replicas need configured nodes that have not registered yet. In a new
-   * cluster the nodes register one after the other.
+   * Throws NOT_READY if the replicas need nodes that were added, but have not registered yet.
    */
   #checkRegistered(replicas: number): void {
     const nodesConfigured = this.#nodesConfigured;
@@ -416,4 +369,12 @@ function checkWhole(
 ): void {
   if (Number.isSafeInteger(value) && value >= min) return;
   throw new RefusalError(code, `${what} is ${value}; allowed are whole numbers from ${min} on`);
+}
+
+function checkSettings(settings: Partial<TopicSettings>): void {
+  for (const [key, value] of Object.entries(settings)) {
+    checkWhole('INVALID_REQUEST', key, value, 0);
+    if (value > 1 && (key === 'holdTimers' || key === 'compress'))
+      throw new RefusalError('INVALID_REQUEST', `${key} is ${value}; use 0 or 1`);
+  }
 }

@@ -2,7 +2,8 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
-import { FEATURE_LEVEL, type PartitionRecord, placedPartitions } from '../../meta/model.ts';
+import { FEATURE_LEVEL, isBelowFloor } from '../../meta/levels.ts';
+import { type PartitionRecord, placedPartitions } from '../../meta/model.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
 import { LeaderBalancer, type LeaderTransfer } from './leader-balancer.ts';
@@ -95,6 +96,7 @@ export class Controller {
     if (levels.length > 0 && levels.length >= state.metaReplicas.length && state.featureLevel === 0) {
       await this.#submit({ type: 'raiseFeatureLevel', level });
     }
+    if (isBelowFloor(state)) return;
     await this.#context.nodes.round();
     await this.#unsteady.review();
     const isWell = (node: NodeId): boolean =>

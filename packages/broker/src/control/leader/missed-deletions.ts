@@ -1,6 +1,5 @@
 import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import { FORGET_REASONS_LEVEL } from '../../meta/model.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
 
@@ -15,10 +14,7 @@ type Context = Pick<ControlContext, 'clock' | 'state' | 'administration' | 'subm
 export function driveMissedDeletions(context: Context, signal: AbortSignal): void {
   const { clock, state } = context;
   const hasWork = (): boolean =>
-    !signal.aborted &&
-    state.leadership.confirmed &&
-    state.featureLevel >= FORGET_REASONS_LEVEL &&
-    state.missedDeletions.size > 0;
+    !signal.aborted && state.leadership.confirmed && state.missedDeletions.size > 0;
   let isRunning = false;
   const run = async (): Promise<void> => {
     isRunning = true;

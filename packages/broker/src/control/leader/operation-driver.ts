@@ -1,5 +1,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import { isBelowFloor } from '../../meta/levels.ts';
 import type { Operation } from '../../meta/model.ts';
 import { Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
@@ -75,7 +76,10 @@ export class OperationDriver {
 
   /** Begins all jobs that are due. Returns when the next one will be. */
   #look(): number {
-    const running = this.#context.state.operations().filter(({ state }) => state === 'running');
+    const { state } = this.#context;
+    // At the gate, only a node that has lost its disk must get on: the others wait for it.
+    const mayRun = ({ kind }: Operation): boolean => kind === 'replaceReplicas' || !isBelowFloor(state);
+    const running = state.operations().filter((one) => one.state === 'running' && mayRun(one));
     const ids = new Set(running.map(({ id }) => id));
     for (const id of this.#attempts.keys()) if (!ids.has(id)) this.#attempts.delete(id);
     return Math.min(...running.map((operation) => this.#drive(operation)));

@@ -8,6 +8,7 @@ import {
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { GroupResult, PlannedGroup } from '../../contracts/repair.ts';
 import type { Resolution } from '../../contracts/subscription.ts';
+import { isBelowFloor } from '../../meta/levels.ts';
 import { advance, isOpen, type Repair, type RepairProgress, whyOf } from '../../meta/repair.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
@@ -30,7 +31,7 @@ export function driveRepairs(context: Context, signal: AbortSignal): void {
   const { state } = context;
   const driven = new Set<number>();
   const look = (): void => {
-    if (signal.aborted || !state.leadership.confirmed) return;
+    if (signal.aborted || !state.leadership.confirmed || isBelowFloor(state)) return;
     for (const { id, progress } of state.repairs.values()) {
       if (!isOpen(progress) || driven.has(id)) continue;
       driven.add(id);

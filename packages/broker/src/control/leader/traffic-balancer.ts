@@ -2,7 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { pinOf } from '../../contracts/cluster.ts';
 import { isFuture } from '../../contracts/node-time.ts';
 import { compareLoads, groupsToAsk, planMoves, SETTLED_MILLISECONDS } from '../../contracts/traffic.ts';
-import { MOVES_LEVEL, type TopicRecord } from '../../meta/model.ts';
+import type { TopicRecord } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 
 /** Pause between two looks at the traffic. */
@@ -36,7 +36,7 @@ export class TrafficBalancer {
   /** Looks at the traffic, unless it did so lately. Call it while this node leads meta. */
   async round(): Promise<void> {
     const { clock, onEvent, state } = this.#context;
-    if (clock.now() < this.#nextLook || state.featureLevel < MOVES_LEVEL) return;
+    if (clock.now() < this.#nextLook) return;
     this.#nextLook = clock.now() + PAUSE_MILLISECONDS;
     for (const topic of state.topics()) {
       if (topic.autoBalance === 0 || !topic.ready) continue;

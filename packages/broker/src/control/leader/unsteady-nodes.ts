@@ -1,6 +1,5 @@
 import type { NodeId } from '@seriatim/multiraft';
 import type { ControlContext } from '../context.ts';
-import { isUnknownQuestion } from '../member/node-agent.ts';
 
 const ANSWER_MILLISECONDS = 1_000;
 
@@ -28,7 +27,7 @@ export class UnsteadyNodes {
     const { ask, clock } = this.#context;
     const isSteady = await ask(node, { type: 'steady' }, clock.now() + ANSWER_MILLISECONDS).then(
       ({ done }) => done,
-      isUnknownQuestion,
+      () => false,
     );
     if (isSteady) this.#nodes.delete(node);
     else this.#nodes.add(node);

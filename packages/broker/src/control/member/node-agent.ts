@@ -23,11 +23,11 @@ export type AgentQuestion =
   | { readonly type: 'holds'; readonly shards: readonly ShardId[] }
   /** Has the disk room for more replicas? */
   | { readonly type: 'room' }
-  /** Has the node been well for long enough to get leaders? Earlier releases refuse this. */
+  /** Has the node been well for long enough to get leaders? */
   | { readonly type: 'steady' }
-  /** Bring the meta state up to date. Needs feature level 8. */
+  /** Bring the meta state up to date. */
   | { readonly type: 'catchUp' }
-  /** Which of these topics does the node want to lead? Another node needs feature level 10. */
+  /** Which of these topics does the node want to lead? */
   | ({ readonly type: 'gather' } & GatherOrder)
   /** Report on the replicas of these shards here. */
   | { readonly type: 'survey'; readonly shards: readonly ShardId[] }
@@ -77,10 +77,6 @@ export const AGENT: PeerCall<AgentQuestion, AgentAnswer> = {
   request: json('question of the meta leader'),
   answer: jsonAnswer(),
 };
-
-/** True for the refusal of an earlier release that does not know the question. */
-export const isUnknownQuestion = (error: unknown): boolean =>
-  error instanceof RefusalError && (error.code === 'INTERNAL' || error.code === 'INVALID_REQUEST');
 
 /** What the agent needs of its node. */
 export interface NodeAgentOptions

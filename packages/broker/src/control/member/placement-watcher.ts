@@ -1,6 +1,8 @@
 /** Opens and removes the replicas on this node, as the placement says. */
+
 import { META_SHARD, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
+import { isBelowFloor } from '../../meta/levels.ts';
 import type { ShardOwner } from '../../meta/meta-tables.ts';
 import { FIRST_REPLICA, heldReplicas } from '../../meta/model.ts';
 import { pause, Waiters } from '../../runtime/deadline.ts';
@@ -123,6 +125,7 @@ export class PlacementWatcher {
       this.#options.onReplaced();
       return;
     }
+    if (isBelowFloor(state)) return;
     for (const shard of this.#unsettled) {
       if (this.#busy.size >= PARALLEL_MAX) return;
       if (!this.#busy.has(shard) && !this.#failed.has(shard)) this.#settle(shard, own === metaReplica, open);

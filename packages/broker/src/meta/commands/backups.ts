@@ -1,4 +1,4 @@
-/** The command on what the cluster remembers of its backups. Since feature level 10. */
+/** The command on what the cluster remembers of its backups. */
 import { type BackupRecord, isExpected } from '../backup-record.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import { DONE, type Done, type Refused, refused } from '../model.ts';

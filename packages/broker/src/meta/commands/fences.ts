@@ -1,6 +1,5 @@
 import type { MetaTables } from '../meta-tables.ts';
 
-/** Needs feature level 10. */
 export function fenceAttempts(
   tables: MetaTables,
   { ids }: { readonly ids: readonly string[] },

@@ -1,4 +1,4 @@
-/** Commands on the deletions that a partition has missed. Since feature level 10. */
+/** Commands on the deletions that a partition has missed. */
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import type { MetaTables } from '../meta-tables.ts';

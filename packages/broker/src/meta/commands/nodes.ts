@@ -7,24 +7,22 @@ import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import type { ReplicaPlacement } from '../../contracts/cluster.ts';
 import { MetaFormatError } from '../../runtime/json.ts';
+import { hasMembership, keepsEmits, noteOldOutboxes } from '../earlier/replay.ts';
+import { FEATURE_LEVEL } from '../levels.ts';
 import { META_VOTERS_MAX, memberOf } from '../membership.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
-  FEATURE_LEVEL,
   NODE_ID_MAX,
-  NODES_LEVEL,
   type NodeRecord,
   type PartitionRecord,
   type Refused,
   type Replacement,
   refused,
-  STUCK_SENDS_LEVEL,
   type Stamp,
 } from '../model.ts';
 import { raiseTokens } from './members.ts';
-import { noteOldOutboxes } from './topic-deletion.ts';
 
 /** Names the cluster and the first members of the meta shard; the first such command wins. */
 export function form(
@@ -87,9 +85,9 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
       `the cluster's feature level is ${level}, this program knows ${FEATURE_LEVEL}: upgrade this node`,
     );
   }
-  if (tables.featureLevel < STUCK_SENDS_LEVEL && level >= STUCK_SENDS_LEVEL) noteOldOutboxes(tables);
+  if (!keepsEmits(tables) && keepsEmits({ featureLevel: level })) noteOldOutboxes(tables);
   tables.featureLevel = Math.max(tables.featureLevel, level);
-  if (level >= NODES_LEVEL && tables.membership === null) {
+  if (hasMembership({ featureLevel: level }) && tables.membership === null) {
     tables.putMembers(
       tables.metaReplicas.map(({ node: id }, at) => ({
         id,
@@ -103,7 +101,7 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
   return DONE;
 }
 
-/** Hands out `count` producer ids in a row. Only the release with feature level 2 took several. */
+/** Hands out `count` producer ids in a row. Only the first release took several. */
 export function reserveProducerIds(
   tables: MetaTables,
   { count }: { readonly count: number },

@@ -1,15 +1,10 @@
 /** Commands on repairs. */
+
 import { ALL_CAUSES } from '../../contracts/repair.ts';
 import type { Actor } from '../../contracts/subscription.ts';
+import { forgetsReasons, keepsEndedPlan } from '../earlier/replay.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import {
-  DELETE_GROUP_LEVEL,
-  DONE,
-  type Done,
-  FORGET_REASONS_LEVEL,
-  type Refused,
-  refused,
-} from '../model.ts';
+import { DONE, type Done, type Refused, refused } from '../model.ts';
 import {
   isOnlyFor,
   isOpen,
@@ -82,7 +77,7 @@ export function controlRepair(
   return DONE;
 }
 
-/** Removes the failures of a deleted group from the repairs of its topic. Since feature level 9. */
+/** Removes the failures of a deleted group from the repairs of its topic. */
 export function forgetFailures(
   { featureLevel, repairs, subscriptions }: MetaTables,
   { topic, group }: { readonly topic: string; readonly group: string },
@@ -90,7 +85,7 @@ export function forgetFailures(
   for (const repair of repairs.values()) {
     const changed = repair.topic === topic ? withoutFailuresOf(repair, group) : null;
     if (changed !== null) repairs.set(repair.id, changed);
-    if (featureLevel < FORGET_REASONS_LEVEL || repair.topic !== topic || !isOnlyFor(repair, group)) continue;
+    if (!forgetsReasons({ featureLevel }) || repair.topic !== topic || !isOnlyFor(repair, group)) continue;
     repairs.set(repair.id, { ...(changed ?? repair), why: '' });
     subscriptions.cutReasons(repair.subscriptionId, whyOf(repair.id, ''));
   }
@@ -99,7 +94,7 @@ export function forgetFailures(
 
 function change({ featureLevel, repairs }: MetaTables, repair: Repair, progress: RepairProgress): void {
   const changed = { ...repair, version: repair.version + 1, progress };
-  const plan = featureLevel < DELETE_GROUP_LEVEL ? [] : repair.plan.slice(0, 1);
+  const plan = keepsEndedPlan({ featureLevel }) ? repair.plan.slice(0, 1) : [];
   // The map keeps the repairs in the order of their last changes.
   repairs.delete(repair.id);
   repairs.set(repair.id, isOpen(progress) ? changed : { ...changed, plan, replacement: '' });

@@ -11,15 +11,14 @@ import {
   type SubscriptionSettings,
 } from '../../contracts/subscription.ts';
 import { startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
+import { keepsEmits, resetClearsTimers } from '../earlier/replay.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
-  HANDLER_TIMERS_LEVEL,
   type OperationBase,
   type Refused,
   refused,
-  STUCK_SENDS_LEVEL,
   type Stamp,
   type SubscriptionOperation,
   type SubscriptionRecord,
@@ -90,7 +89,7 @@ export function alterSubscription(
   command: {
     readonly subscription: SubscriptionId;
     readonly settings: SubscriptionChanges;
-    /** Topics to add to `emitsTo`. Since feature level 9. */
+    /** Topics to add to `emitsTo`. */
     readonly moreTargets?: readonly TopicId[];
     readonly expected?: Expected;
     readonly time: number;
@@ -142,7 +141,7 @@ export function resetSubscription(
     );
   }
   const generation = known.generation + 1;
-  const clearsTimers = command.start.clearsState === true && tables.featureLevel >= HANDLER_TIMERS_LEVEL;
+  const clearsTimers = command.start.clearsState === true && resetClearsTimers(tables);
   const cleared = clearsTimers ? { clearedIn: generation } : {};
   tables.subscriptions.put({ ...known, ...cleared, start: command.start, generation, ready: false });
   tables.subscriptions.addAction(id, { time, action: 'reset', group: '', sequence: 0, who, why });
@@ -197,7 +196,7 @@ export function endSubscriptionOperation(tables: MetaTables, operation: Subscrip
   else tables.subscriptions.put({ ...known, ready: true });
   const topic = tables.topics.get(known.topic);
   const leavesOutbox = operation.kind === 'deleteSubscription' && known.steps;
-  if (leavesOutbox && topic !== undefined && tables.featureLevel >= STUCK_SENDS_LEVEL)
+  if (leavesOutbox && topic !== undefined && keepsEmits(tables))
     tables.putTopic({ ...topic, hadSteps: true });
 }
 

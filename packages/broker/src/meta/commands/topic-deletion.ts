@@ -1,8 +1,10 @@
 /**
- * Deleting topics. From feature level 9 on, a topic that may have unsent emits is *sending* first.
+ * Deleting topics. A topic that may have unsent emits is *sending* first.
  * Clients don't see it, but its shards stay until their outboxes are empty.
  */
+
 import type { TopicId } from '../../contracts/cluster.ts';
+import { keepsEmits } from '../earlier/replay.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
@@ -11,7 +13,6 @@ import {
   placedPartitions,
   type Refused,
   refused,
-  STUCK_SENDS_LEVEL,
   type Stamp,
   type TopicRecord,
 } from '../model.ts';
@@ -40,8 +41,8 @@ export function deleteTopic(tables: MetaTables, command: Deletion): Done | Refus
     const message = `topic "${name}" can't be deleted: subscription "${subscription}" of topic "${tables.topics.get(source)?.name}" emits to it; change its --emits-to, or delete it first`;
     return refused('INVALID_REQUEST', message);
   }
-  const keepsEmits = tables.featureLevel >= STUCK_SENDS_LEVEL && !discardsEmits;
-  if (keepsEmits && (hasUnsent || hasUsedSteps(topic, tables.subscriptions.of(topic.id))))
+  const maySend = keepsEmits(tables) && !discardsEmits;
+  if (maySend && (hasUnsent || hasUsedSteps(topic, tables.subscriptions.of(topic.id))))
     beginSending(tables, topic, command);
   else beginRemoval(tables, topic, command);
   if (discardsEmits) discardEmits(tables, command);
@@ -69,13 +70,6 @@ export function endSending(
 ): void {
   const topic = tables.sendingTopics.get(id);
   if (topic !== undefined) beginRemoval(tables, topic, { name, token, time });
-}
-
-/** Below feature level 9, meta keeps no note of a deleted subscription's topic or its steps. */
-export function noteOldOutboxes(tables: MetaTables): void {
-  const created = tables.next.subscription - 1;
-  if (created === [...tables.subscriptions.all()].length) return;
-  for (const topic of [...tables.topics.values()]) tables.putTopic({ ...topic, mayHaveOldOutbox: true });
 }
 
 function beginSending(tables: MetaTables, topic: TopicRecord, command: Deletion): void {

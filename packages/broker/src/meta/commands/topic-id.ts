@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { TopicId } from '../../contracts/cluster.ts';
+import { hashesQueueIds } from '../earlier/replay.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import { QUEUE_IDS_LEVEL } from '../model.ts';
 
 /** Only a topic with such a name can be a queue of the SQS endpoint. */
 const QUEUE_SUFFIX = '.fifo';
@@ -14,7 +14,7 @@ const QUEUE_ID_MIN = 2 ** 48;
  */
 export function takeTopicId(tables: MetaTables, name: string): TopicId {
   const number = tables.take('topic');
-  if (tables.featureLevel < QUEUE_IDS_LEVEL || !name.endsWith(QUEUE_SUFFIX)) return number as TopicId;
+  if (!hashesQueueIds(tables) || !name.endsWith(QUEUE_SUFFIX)) return number as TopicId;
   const ofCluster = createHash('sha256').update(tables.clusterId).digest().readUIntBE(0, 6);
   return (QUEUE_ID_MIN + ofCluster + number) as TopicId;
 }

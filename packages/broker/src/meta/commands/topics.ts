@@ -32,7 +32,7 @@ interface NewTopic extends TopicSettings, Stamp {
   readonly replicas: number;
   /** Nodes that are down or still join. They get replicas only if there are too few others. */
   readonly avoid?: readonly NodeId[];
-  /** All partitions shall share their nodes. Only set from feature level 10 on. */
+  /** All partitions shall share their nodes. */
   readonly hasHome?: boolean;
 }
 
@@ -83,7 +83,7 @@ function newPartitions(
   first: number,
   end: number,
 ): readonly PartitionRecord[] {
-  // Nodes of earlier versions ignore labels, and all nodes must compute the same placement.
+  // Releases without a membership ignored labels, and a replay must compute their placement.
   const labels = tables.membership === null ? undefined : tables.nodes;
   const usable = candidates(tables, wanted);
   const { home = [] } = wanted;
@@ -132,7 +132,7 @@ function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: n
   return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };
 }
 
-/** Changes some settings of a topic. Commands before feature level 9 have no `time`. */
+/** Changes some settings of a topic. The commands of earlier releases have no `time`. */
 export function alterTopic(
   tables: MetaTables,
   command: {

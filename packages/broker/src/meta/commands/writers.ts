@@ -1,7 +1,9 @@
 /** Named producers: a name gives the same producer id for ever, and each opening the next epoch. */
+
 import type { OpenedWriter, WriterRequest } from '../../contracts/cluster.ts';
+import { fencesNamedAlways } from '../earlier/replay.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import { KEEP_NAMED_LEVEL, NAMED_WRITERS_MAX, type Refused, refused } from '../model.ts';
+import { NAMED_WRITERS_MAX, type Refused, refused } from '../model.ts';
 
 /**
  * Opens the next instance of a named producer if `previousEpoch` is still the newest epoch. So an
@@ -27,7 +29,7 @@ export function openWriter(
   }
   const producerId = known?.producerId ?? tables.take('producer');
   const writer = { producerId, epoch: epoch + 1, instance, topic: known?.topic ?? command.topic };
-  const isAlwaysFenced = known === undefined ? tables.featureLevel >= KEEP_NAMED_LEVEL : known.isAlwaysFenced;
+  const isAlwaysFenced = known === undefined ? fencesNamedAlways(tables) : known.isAlwaysFenced;
   tables.putWriter(name, isAlwaysFenced ? { ...writer, isAlwaysFenced } : writer);
   return { type: 'writer', producerId, epoch: epoch + 1, opened: true };
 }

@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { FRAME_BROKER, type NodeId, type PeerTransport } from '@seriatim/multiraft';
 import { GAPS_MAX, type Gap } from './time-gaps.ts';
 
-/** Kind of a frame with the sender's gaps. Earlier releases ignore it. */
+/** Kind of a frame with the sender's gaps. */
 export const FRAME_GAPS: number = FRAME_BROKER + 4;
 
 const GAP_BYTES = 16;

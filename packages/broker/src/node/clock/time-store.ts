@@ -2,7 +2,7 @@ import { META_SHARD } from '@seriatim/multiraft';
 import type { NodeStorage } from '../disk/open-storage.ts';
 import type { SavedTime, TimeStore } from './node-clock.ts';
 
-/** Keeps the node's time in its identity file. Earlier releases pass over that field. */
+/** Keeps the node's time in its identity file. */
 export function timeStore({ recovered, store }: NodeStorage): TimeStore {
   const { time } = store.identity.current;
   const partitions = recovered.filter(({ shard }) => shard !== META_SHARD);

@@ -1,8 +1,8 @@
 /** Reads the JSON file that `--config` names. */
 import { readFileSync } from 'node:fs';
 import { decodeText } from '@seriatim/protocol/text';
+import { readMisread } from '../earlier/misread-paths.ts';
 import { ConfigError } from './config-error.ts';
-import { readMisread } from './legacy.ts';
 
 /** Settings before they are checked. */
 export type Tree = Record<string, unknown>;

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve, sep } from 'node:path';
+import { isUsedLiterally } from '../earlier/misread-paths.ts';
 import { ConfigError } from './config-error.ts';
-import { isUsedLiterally } from './legacy.ts';
 
 /** What {@link expandHome} needs. */
 export interface HomeOptions {

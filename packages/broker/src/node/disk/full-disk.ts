@@ -155,7 +155,6 @@ export class FullDiskWatch {
     for (const node of this.#fullNodes.keys()) if (!declining.has(node)) this.#fullNodes.delete(node);
     for (const node of declining) {
       askSpace(node, clock.now() + ANSWER_MILLISECONDS).then(
-        // An earlier release names no level.
         ({ diskLevel = DISK_LEVELS.steps, done }) =>
           done ? this.#fullNodes.delete(node) : this.#fullNodes.set(node, diskLevel),
         () => {},

@@ -30,7 +30,7 @@ const SMALL_CACHE_PART = 1 / 128;
 const SMALL_CACHES_MILLISECONDS = 60_000;
 const SHORT = 'memory is short: the node refuses what would take more; see runbook 26';
 
-/** Tells a peer of the caller's memory. Earlier releases refuse this. */
+/** Tells a peer of the caller's memory. */
 export const TELL_MEMORY: PeerCall<MemoryReport, null> = {
   kind: CALL_KINDS.tellMemory,
   request: binary(

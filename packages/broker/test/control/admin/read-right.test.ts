@@ -1,7 +1,6 @@
 import { allows } from '@seriatim/protocol/grants';
 import { expect, it } from 'vitest';
 import { CALL_TABLE } from '../../../src/api/call-table.ts';
-import { MetaAccessAdmin } from '../../../src/control/admin/access.ts';
 
 it.each([
   ['read:t', ['Fetch', 'FindOffset', 'GetTimerMessages', 'GetState']],
@@ -33,24 +32,4 @@ it.each([
 ])('the grants %j allow the list of steps: %s', (grants, isAllowed) => {
   const needs = CALL_TABLE.ListSteps.needs({ topic: 't' } as never, null as never);
   expect(needs.every((need) => allows(grants, need))).toBe(isAllowed);
-});
-
-it('an identity gets the right read only when every node knows it', async () => {
-  const state = { featureLevel: 8 };
-  let finishedLevel = 8;
-  const created: unknown[] = [];
-  const admin = new MetaAccessAdmin({
-    state,
-    clock: { wallTime: () => 1 },
-    waits: { untilEveryNodeKnows: async () => {} },
-    catchUp: async () => Object.assign(state, { featureLevel: finishedLevel }),
-    submitChecked: async ({ grants }: { grants: string[] }) => created.push(...grants),
-  } as never);
-  const create = (grant: string) =>
-    admin.create({ name: 'a', grants: [grant], limits: null, tokenHash: '' }, 0);
-  await create('consume:t');
-  await expect(create('read:t')).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  finishedLevel = 9;
-  await create('read:t');
-  expect(created).toEqual(['consume:t', 'read:t']);
 });

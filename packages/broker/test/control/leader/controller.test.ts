@@ -2,7 +2,7 @@ import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { TopicView } from '../../../src/contracts/cluster.ts';
-import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
+import { FEATURE_LEVEL, FLOOR_LEVEL } from '../../../src/meta/levels.ts';
 import { CALL_KINDS } from '../../../src/peer/call.ts';
 import { FakeCluster } from '../cluster.ts';
 
@@ -47,15 +47,15 @@ describe('controller', () => {
     const nodes = [1, 2, 3] as NodeId[];
     upgraded.meta.apply({ type: 'form', clusterId: 'c', nodes });
     for (const id of nodes) {
-      const start = { clientAddress: '', peerAddress: '', pid: id, bootNumber: 0, featureLevel: 7 };
+      const start = { clientAddress: '', peerAddress: '', pid: id, bootNumber: 0, featureLevel: FLOOR_LEVEL };
       upgraded.meta.apply({ type: 'registerNode', id, ...start });
     }
-    upgraded.meta.apply({ type: 'raiseFeatureLevel', level: 7 });
+    upgraded.meta.apply({ type: 'raiseFeatureLevel', level: FLOOR_LEVEL });
     upgraded.startServices();
     await upgraded.clock.pass(5_000);
     const state = upgraded.meta.state(2);
     expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual(nodes.map(() => FEATURE_LEVEL));
-    expect(state.featureLevel).toBe(7);
+    expect(state.featureLevel).toBe(FLOOR_LEVEL);
   });
 
   test('confirms the no-op of a new term', async () => {

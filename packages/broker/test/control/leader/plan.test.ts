@@ -7,7 +7,7 @@ import {
   nextChange,
   type PlannedNode,
 } from '../../../src/control/leader/plan.ts';
-import { NODES_LEVEL } from '../../../src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/levels.ts';
 import { FakeMetaShard, ids, topicCommand } from '../../meta/fakes.ts';
 
 const nodesWith = (label: string, values: string): PlannedNode[] =>
@@ -19,13 +19,13 @@ function crowded(nodes: readonly PlannedNode[], partitions: number, hasHome = fa
   const state = meta.state(1);
   meta.apply({ type: 'form', clusterId: 'c', nodes: ids(nodes.length) });
   for (const { id } of nodes) {
-    const start = { pid: 1, bootNumber: 1, featureLevel: NODES_LEVEL };
+    const start = { pid: 1, bootNumber: 1, featureLevel: FEATURE_LEVEL };
     meta.apply({ type: 'registerNode', id, clientAddress: '', peerAddress: '', ...start });
     if (id === 3)
       for (const name of ['a', 'b'])
         meta.apply(Object.assign(topicCommand(name, partitions, 3), { hasHome }));
   }
-  meta.apply({ type: 'raiseFeatureLevel', level: NODES_LEVEL });
+  meta.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL });
   const change = (now = nodes) => {
     const moving = new Map(state.replicaMoves().map(({ shard, to }) => [shard, to]));
     const next = nextChange({ nodes: now, topics: state.topics(), moving, isLed: () => true });

@@ -3,6 +3,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../../testkit/test/support/manual-clock.ts';
 import { type LocalReplica, PlacementWatcher } from '../../../src/control/member/placement-watcher.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/levels.ts';
 import type { PartitionRecord, TopicRecord } from '../../../src/meta/model.ts';
 import { FakeMetaShard, registerNodes, topicCommand } from '../../meta/fakes.ts';
 
@@ -19,6 +20,7 @@ beforeEach(() => {
   clock = new ManualClock(REAL_TURNS);
   meta = new FakeMetaShard(1);
   registerNodes(meta, 3);
+  meta.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL });
   opened = new Map();
   files = new Map();
   failing = new Set();
@@ -217,6 +219,7 @@ test('the watcher follows an image that has other topics', async () => {
   await clock.pass(100);
   const ahead = new FakeMetaShard(1);
   registerNodes(ahead, 3);
+  ahead.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL });
   ahead.apply(topicCommand('gone', 2, 3));
   ahead.apply({ type: 'deleteTopic', name: 'gone', token: 'd', time: 1 });
   ahead.apply(topicCommand('new', 3, 3));

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { routeOf, type TopicId } from '../../../src/contracts/cluster.ts';
 import { decodeCommand, encodeCommand, groupColumns } from '../../../src/meta/command-codec.ts';
-import { SLEEP_LEVEL, type SleepSearch } from '../../../src/meta/model.ts';
+import type { SleepSearch } from '../../../src/meta/model.ts';
 import { MetaFormatError } from '../../../src/runtime/json.ts';
 import { FakeMetaShard, imageBytes, registerNodes, topicCommand, utf8 } from '../fakes.ts';
 
@@ -24,7 +24,7 @@ const sleep = (groups: string, partition = 0, sleepIndex = 9) =>
 
 beforeEach(() => {
   meta = new FakeMetaShard(1);
-  registerNodes(meta, 3, SLEEP_LEVEL);
+  registerNodes(meta, 3);
   meta.run(topicCommand('orders', 2, 3));
   topic = meta.state(1).topic('orders')?.id as TopicId;
   for (const group of 'abc') meta.run(assign(group));

@@ -6,7 +6,6 @@ import type { TopicView } from '../../../../src/contracts/cluster.ts';
 import { byLoad, type PartitionTraffic } from '../../../../src/contracts/traffic.ts';
 import { TrafficBalancer } from '../../../../src/control/leader/traffic-balancer.ts';
 import { groupColumns } from '../../../../src/meta/command-codec.ts';
-import { MOVES_LEVEL } from '../../../../src/meta/model.ts';
 import { jumpHash } from '../../../../src/meta/partition-chooser.ts';
 import { AppendHeader } from '../../../../src/partition/state/append-header.ts';
 import { TrafficMeter } from '../../../../src/partition/state/traffic-meter.ts';
@@ -174,7 +173,7 @@ test.each([
   };
   await new TrafficBalancer({
     clock: { now: () => 0, wallTime: () => 0 },
-    state: { featureLevel: MOVES_LEVEL, topics: () => [topic], operations: () => [move] },
+    state: { topics: () => [topic], operations: () => [move] },
     administration: { at: () => ({ traffic }) },
   } as never).round();
   expect(looks).toBe(expected);

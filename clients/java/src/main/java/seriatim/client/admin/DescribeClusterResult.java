@@ -39,6 +39,14 @@ public final class DescribeClusterResult {
     return wire.getMetaIndex();
   }
 
+  /**
+   * Why the answering node refuses most calls, such as the nodes that an upgrade waits for. Empty
+   * if it serves.
+   */
+  public String notServing() {
+    return wire.getNotServing();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof DescribeClusterResult that && wire.equals(that.wire);

@@ -31,6 +31,13 @@ public final class RecoveredShardInfo {
     return wire.getSafeOffset();
   }
 
+  /**
+   * The nodes have not opened their partitions, so they don't know the offset. Only in a preview.
+   */
+  public boolean offsetUnknown() {
+    return wire.getOffsetUnknown();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof RecoveredShardInfo that && wire.equals(that.wire);

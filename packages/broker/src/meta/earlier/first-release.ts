@@ -3,19 +3,19 @@
  * and a new replica applies them too. So each must have the effect that it had in that release:
  * a command function may become stricter only for commands of a later version.
  */
-import type { MetaCommand } from './execute.ts';
+import type { MetaCommand } from '../execute.ts';
 
 /** The version byte of that release's commands. */
-export const LEGACY_COMMAND_VERSION = 1;
+export const FIRST_COMMAND_VERSION = 1;
 
 /** That release wrote images of version 1, and of version 2 once it had a subscription. */
-export const isLegacyImage = (version: number | undefined): boolean => version === 1 || version === 2;
+export const isFirstImage = (version: number | undefined): boolean => version === 1 || version === 2;
 
 /** A command of that release, with today's field names. */
-export function fromLegacyCommand(command: MetaCommand): MetaCommand {
+export function fromFirstCommand(command: MetaCommand): MetaCommand {
   switch (command.type) {
     case 'createTopic':
-      return legacyTopic(command);
+      return firstTopic(command);
     case 'createSubscription':
       return { ...command, settings: renamed(command.settings) };
     default:
@@ -24,12 +24,12 @@ export function fromLegacyCommand(command: MetaCommand): MetaCommand {
 }
 
 /** The document in an image of that release, with today's field names. */
-export function fromLegacyDocument<
+export function fromFirstDocument<
   Document extends { readonly topics: readonly object[]; readonly subscriptions: readonly object[] },
 >(document: Document): Document {
   return {
     ...document,
-    topics: document.topics.map(({ token: _, ...topic }: { token?: string }) => legacyTopic(topic)),
+    topics: document.topics.map(({ token: _, ...topic }: { token?: string }) => firstTopic(topic)),
     subscriptions: document.subscriptions.map(renamed),
   };
 }
@@ -37,7 +37,7 @@ export function fromLegacyDocument<
 /** That release never ended a group, and its applications rely on their sequences: 1,000 years. */
 const GROUP_TTL_MILLISECONDS = 1_000 * 365 * 86_400_000;
 
-function legacyTopic<Fields extends object>(fields: Fields): Fields {
+function firstTopic<Fields extends object>(fields: Fields): Fields {
   return { ...renamed(fields), groupTtlMs: GROUP_TTL_MILLISECONDS };
 }
 

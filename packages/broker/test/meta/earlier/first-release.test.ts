@@ -1,11 +1,11 @@
 import type { Index } from '@seriatim/raft';
 import { expect, test } from 'vitest';
-import { decodeCommand } from '../../src/meta/command-codec.ts';
-import { executeCommand } from '../../src/meta/execute.ts';
-import { readImage } from '../../src/meta/image.ts';
-import { MetaTables } from '../../src/meta/meta-tables.ts';
-import { RouteTable } from '../../src/meta/route-table.ts';
-import { finish } from './fakes.ts';
+import { decodeCommand } from '../../../src/meta/command-codec.ts';
+import { executeCommand } from '../../../src/meta/execute.ts';
+import { readImage } from '../../../src/meta/image.ts';
+import { MetaTables } from '../../../src/meta/meta-tables.ts';
+import { RouteTable } from '../../../src/meta/route-table.ts';
+import { finish } from '../fakes.ts';
 
 // test/always/releases opens a whole cluster of that release. These cases do not show in its answers.
 

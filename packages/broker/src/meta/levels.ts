@@ -1,0 +1,20 @@
+/** The feature levels at which a node runs. Only the folders `earlier` know lower ones. */
+
+/** The level of the previous release. Below it, a node opens no partition and serves no client. */
+export const FLOOR_LEVEL = 10;
+/**
+ * The newest format and behaviour that this program knows. A new cluster begins at this level. An
+ * upgraded one gets it when an operator finishes the upgrade.
+ */
+export const FEATURE_LEVEL = 11;
+
+/** A step can mark its reply as a refusal. */
+export const REFUSALS_LEVEL = 11;
+/** A change of settings can have the condition that nobody else has changed them meanwhile. */
+export const DECLARATIONS_LEVEL = 11;
+/** Rows say by how long their failing head was postponed. That does not count for the retries. */
+export const POSTPONED_TIME_LEVEL = 11;
+
+/** True for older data, and for a new cluster until all its nodes have started. */
+export const isBelowFloor = ({ featureLevel }: { readonly featureLevel: number }): boolean =>
+  featureLevel < FLOOR_LEVEL;
