@@ -1,5 +1,7 @@
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { MODULE_CACHE } from './scripts/lib/prepare.mjs';
+import { CI_LIST } from './scripts/lib/suites.mjs';
 import { TEST_SEED } from './scripts/lib/test-seed.mjs';
 import { sourceFiles, testsThatImport } from './test/support/source-files.ts';
 
@@ -53,6 +55,9 @@ const sideBySide: Settings = {
   expect: { poll: { timeout: 30_000 } },
 };
 
+/** Simulations use the time in which the last real nodes wait. */
+const besideRealNodes: Settings = { ...inProcess, maxWorkers: 3, testTimeout: 180_000 };
+
 const onSharedCluster: Settings = { ...sideBySide, globalSetup: 'test/support/start-shared-cluster.ts' };
 
 /** Real nodes under full load, or with a stopwatch. */
@@ -79,10 +84,16 @@ function project(name: string, turn: number, settings: Settings, include: string
   };
 }
 
-/** Files that compile or drive a browser take longest. At the end, one would leave workers idle. */
-class ToolsFirst extends BaseSequencer {
+/**
+ * At the end, a long file would leave workers idle. So the files of .ci/tests start in its order,
+ * and then those that compile or drive a browser.
+ */
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ project }: TestSpecification): number => (project.name === 'tools' ? 0 : 1);
+    const rank = ({ project, moduleId }: TestSpecification): number => {
+      const line = CI_LIST.findIndex((entry) => moduleId.startsWith(`${project.config.root}/${entry}`));
+      return line === -1 ? CI_LIST.length + Number(project.name !== 'tools') : line;
+    };
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -90,7 +101,9 @@ class ToolsFirst extends BaseSequencer {
 /** scripts/lib/suites.mjs says which suite runs which projects. */
 export default defineConfig({
   test: {
-    sequence: { sequencer: ToolsFirst },
+    sequence: { sequencer: LongestFirst },
+    // The projects share what one of them has transformed, and later runs find it too.
+    experimental: { fsModuleCache: true, fsModuleCachePath: MODULE_CACHE },
     coverage: {
       include: ['packages/*/src/**/*.ts'],
       exclude: ['**/generated/**', '**/*.d.ts', 'packages/testkit/**'],
@@ -124,8 +137,8 @@ export default defineConfig({
       ),
       project('shared-cluster', 2, onSharedCluster, SHARED_CLUSTER),
       project('tools', 2, sideBySide, NEED_TOOLS, [...TOOLS_ALONE, ...SHARED_CLUSTER]),
+      project('simulations', 2, besideRealNodes, ['packages/*/test/**/*.proof.ts'], MUTANTS),
       project('long-unit', 3, inProcess, LONG_UNIT),
-      project('simulations', 3, inProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),
       project('mutants', 3, inProcess, MUTANTS),
       project(
         'cluster-proofs',

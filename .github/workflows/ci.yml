@@ -16,23 +16,21 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 40
     container:
       # Root on Debian 12, with git and Go. .ci/install-tools adds Debian's JDK 17 and Maven.
       image: golang:1.26-bookworm
-      # Tests mount small file systems, and wait until killed processes are gone.
-      options: --privileged --init
+      # Tests wait until killed processes are gone.
+      options: --init
     steps:
       - uses: actions/checkout@v5
         with:
-          # The upgrade tests build earlier commits.
-          fetch-depth: 0
           persist-credentials: false
       - name: Let root use the runner's clone
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-node@v6
         with:
-          # The oldest version that Seriatim supports.
+          # The oldest version that Seriatim supports. .ci/install-tools adds Node 26.
           node-version: 20
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -13,6 +13,9 @@ export const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 
 /** Written after a complete install; it names what was installed. */
 const stampFile = join(root, 'node_modules', '.seriatim-installed');
+
+/** Where vitest keeps the modules that it has transformed. */
+export const MODULE_CACHE = join(root, 'node_modules', '.cache', 'vitest-modules');
 
 /** @returns {{ packageManager: string, engines: { node: string } }} */
 const manifest = () => JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -44,7 +47,7 @@ const installFingerprint = () => {
  */
 export function run(program, args, options = {}) {
   // On Windows, npm and its tools are scripts of the shell, and the shell splits words at spaces.
-  const shell = process.platform === 'win32';
+  const shell = process.platform === 'win32' && program !== process.execPath;
   const quoted = (/** @type {string} */ word) => (shell && word.includes(' ') ? `"${word}"` : word);
   const result = spawnSync(quoted(program), args.map(quoted), {
     cwd: root,
@@ -62,7 +65,17 @@ export function run(program, args, options = {}) {
  * @param {readonly string[]} args
  * @returns {number} its exit code
  */
-export const runTool = (name, args) => run(join(root, 'node_modules', '.bin', name), args);
+const runTool = (name, args) => run(join(root, 'node_modules', '.bin', name), args);
+
+/**
+ * The command that runs a TypeScript file from its source.
+ * @param {string} file from the clone's top
+ * @param {readonly string[]} args
+ * @returns {[program: string, ...args: string[]]}
+ */
+export function sourceCommand(file, args) {
+  return [process.execPath, '--import', 'tsx', '--conditions=seriatim-source', join(root, file), ...args];
+}
 
 /**
  * Runs a TypeScript file from its source.
@@ -70,8 +83,10 @@ export const runTool = (name, args) => run(join(root, 'node_modules', '.bin', na
  * @param {readonly string[]} args
  * @returns {number} its exit code
  */
-export const runSource = (file, args) =>
-  run(process.execPath, ['--import', 'tsx', '--conditions=seriatim-source', join(root, file), ...args]);
+export function runSource(file, args) {
+  const [program, ...words] = sourceCommand(file, args);
+  return run(program, words);
+}
 
 /**
  * Exits with a message when Node is too old, before anything fails in a way that is hard to read.
@@ -102,6 +117,8 @@ export function pnpmCommand(args) {
 export function install() {
   const fingerprint = installFingerprint();
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === fingerprint) return 0;
+  // A transformed module has the paths of its imports, which the manifests decide.
+  rmSync(MODULE_CACHE, { recursive: true, force: true });
   const [npx, args] = pnpmCommand(['install', '--frozen-lockfile', '--prefer-offline']);
   console.log('Installing the locked dependencies with pnpm ...');
   const code = run(npx, args, { env: { ...process.env, SERIATIM_PREPARING: '1' } });

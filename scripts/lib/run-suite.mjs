@@ -1,4 +1,4 @@
-/** Installs, builds, and runs a suite with its static checks. */
+/** Runs a suite with its static checks. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { build, checkNodeVersion, install, root } from './prepare.mjs';
@@ -14,23 +14,35 @@ const CHECKS = {
 };
 
 /**
+ * Installs and builds, and then calls {@link runSuite}.
+ * @param {import('./suites.mjs').Suite} suite
+ * @param {readonly string[]} args
+ */
+export async function prepareAndRunSuite(suite, args) {
+  checkNodeVersion();
+  // Without dependencies and compiled packages, no result means anything.
+  const prepared = (await passes('install', install)) && (await passes('build', build));
+  return prepared ? runSuite(suite, args) : conclude({ passed: 0, failed: 1, skipped: 0 });
+}
+
+/**
  * Sets the exit code. The last line that it prints is `N passed, N failed, N skipped`, where each
  * static check counts as one test.
  * @param {import('./suites.mjs').Suite} suite
  * @param {readonly string[]} args for vitest; filters among them narrow the suite
  */
 export async function runSuite(suite, args) {
-  const { checks, env, isQuiet, note } = suite;
-  checkNodeVersion();
-  // Without dependencies and compiled packages nothing below means anything.
-  const prepared = (await passes('install', install)) && (await passes('build', build));
-  if (!prepared) return conclude({ passed: 0, failed: 1, skipped: 0 });
+  const { checks, isQuiet, paths } = suite;
   const results = await Promise.all(
     Object.entries(checks ? CHECKS : {}).map(([name, command]) => passes(name, () => check(command))),
   );
-  Object.assign(process.env, env);
-  console.log(`The tests use TEST_SEED=${TEST_SEED}. ${note ?? ''}`);
-  const counts = runTests(...select(suite, isQuiet && args.length === 0 ? ['--silent=passed-only'] : args));
+  console.log(`The tests use TEST_SEED=${TEST_SEED} and Node ${process.versions.node}.`);
+  const quiet = isQuiet && args.every((arg) => arg === '--passWithNoTests') ? ['--silent=passed-only'] : [];
+  // Without any path, vitest would run all files of the projects.
+  const counts =
+    paths?.length === 0
+      ? { passed: 0, failed: 0, skipped: 0 }
+      : runTests(...select(suite, [...args, ...quiet]));
   for (const ok of results) counts[ok ? 'passed' : 'failed']++;
   conclude(counts);
 }

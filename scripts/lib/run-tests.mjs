@@ -2,9 +2,12 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runTool } from './prepare.mjs';
+import { root, run } from './prepare.mjs';
 
 /** @typedef {{ passed: number, failed: number, skipped: number }} Counts */
+
+/** Without a shell between, the command can name several hundred files on Windows too. */
+const VITEST = join(root, 'node_modules', 'vitest', 'vitest.mjs');
 
 /** An argument that chooses tests by their name or line. */
 const FILTER = /^(-t|--testNamePattern|--test-name-pattern)|:\d+$/;
@@ -39,7 +42,8 @@ export function runTests(projects, args) {
   try {
     const reporters = ['json', './scripts/lib/short-report.mjs'].map((one) => `--reporter=${one}`);
     const chosen = projects.map((project) => `--project=${project}`);
-    const code = runTool('vitest', ['run', ...chosen, ...reporters, `--outputFile.json=${report}`, ...args]);
+    const flags = [...chosen, ...reporters, `--outputFile.json=${report}`];
+    const code = run(process.execPath, [VITEST, 'run', ...flags, ...args]);
     const counts = readReport(report);
     // An unhandled rejection fails the run without failing a test.
     if (code !== 0 && counts.failed === 0) counts.failed = 1;

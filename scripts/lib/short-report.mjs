@@ -1,9 +1,9 @@
-import { appendFileSync, readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { DefaultReporter } from 'vitest/node';
 import { root } from './prepare.mjs';
 
-const SHOWN = 10;
+/** `.ci/run` sets the variable, to show what each file of its list costs. */
+const SHOWN = Number(process.env['SLOWEST_FILES'] ?? 10);
 
 /** @typedef {import('vitest/node').TestModule} TestModule */
 
@@ -28,22 +28,16 @@ export default class ShortReport extends DefaultReporter {
 }
 
 /**
- * A file's time includes its imports and hooks. Runs that have the same file in the variable
- * `TEST_TIMES` print one common list.
+ * A file's time includes its imports and hooks.
  * @param {readonly TestModule[]} modules
  */
 function printSlowest(modules) {
-  let lines = modules.map((module) => {
+  const lines = modules.map((module) => {
     const { collectDuration, duration } = module.diagnostic();
     const seconds = ((collectDuration + duration) / 1_000).toFixed(1);
     return `${seconds.padStart(7)} s  ${relative(root, module.moduleId)}\n`;
   });
-  const shared = process.env['TEST_TIMES'];
-  if (shared) {
-    appendFileSync(shared, lines.join(''));
-    lines = readFileSync(shared, 'utf8').split(/^/m);
-  }
-  if (lines.length < SHOWN) return;
+  if (lines.length < 2) return;
   lines.sort((a, b) => Number.parseFloat(b) - Number.parseFloat(a));
-  console.log(`The ${SHOWN} slowest files:\n${lines.slice(0, SHOWN).join('')}`);
+  console.log(`The slowest files:\n${lines.slice(0, SHOWN).join('')}`);
 }

@@ -1,24 +1,40 @@
-/** Finds the test files. A file's folder says when it runs; see docs/internals/testing.md. */
+/** Finds the test files. A file's path says when it runs; see docs/internals/testing.md. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './prepare.mjs';
 
+/** All test files, with their paths from the clone's top. */
+export const TEST_FILES = [
+  ...readdirSync(join(root, 'packages')).map((name) => `packages/${name}/test`),
+  'test',
+]
+  .flatMap((folder) => filesIn(folder))
+  .filter((path) => /\.(?:test|proof)\.ts$/.test(path))
+  .sort();
+
 /**
- * @param {string} folder relative to the repository
- * @returns {string[]} the test files in it and below it
+ * @param {string} folder from the clone's top
+ * @param {string} [clone]
+ * @returns {string[]} the files in it and below it
  */
-export function testFilesIn(folder) {
-  if (!existsSync(join(root, folder))) return [];
-  return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-    .map((path) => `${folder}/${path.replaceAll('\\', '/')}`)
-    .filter((path) => /\.(?:test|proof)\.ts$/.test(path))
-    .sort();
+export function filesIn(folder, clone = root) {
+  if (!existsSync(join(clone, folder))) return [];
+  return readdirSync(join(clone, folder), { withFileTypes: true }).flatMap((item) => {
+    if (item.name === 'node_modules') return [];
+    return item.isDirectory() ? filesIn(`${folder}/${item.name}`, clone) : `${folder}/${item.name}`;
+  });
 }
 
-/** The test files of the packages. */
-export const PACKAGE_FILES = readdirSync(join(root, 'packages')).flatMap((name) =>
-  testFilesIn(`packages/${name}/test`),
-);
-
-/** Each folder of `test/long` that has tests is a suite. */
-export const LONG_SUITES = [...new Set(testFilesIn('test/long').map((path) => path.split('/')[2] ?? ''))];
+/**
+ * The one suite that a test file belongs to. Suites such as `ci` and `all` combine these.
+ * @param {string} path
+ * @returns {string}
+ */
+export function suiteOf(path) {
+  const [top, tier = '', folder = '', tierInPackage] = path.split('/');
+  if (top === 'test') return tier === 'always' || tier === 'long' ? folder : tier;
+  if (/(?:mutants|mistakes)\.proof\.ts$/.test(path)) return 'mutants';
+  if (path.endsWith('.proof.ts')) return 'simulations';
+  if (tierInPackage === 'long') return 'long-unit';
+  return tierInPackage === 'slow' ? 'slow' : 'quick';
+}

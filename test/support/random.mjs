@@ -1,4 +1,4 @@
-/** Random numbers for tests. They follow from `TEST_SEED`, so one commit draws the same ones. */
+/** Random numbers for tests. They follow from `TEST_SEED`, so each run draws the same ones. */
 import { TEST_SEED } from '../../scripts/lib/test-seed.mjs';
 
 /**

@@ -11,7 +11,7 @@ export interface SourceFile {
   readonly text: string;
 }
 
-const skipped = new Set(['node_modules', 'dist', 'generated', '.seriatim']);
+const skipped = new Set(['node_modules', 'dist', 'generated', '.seriatim', '.repository', 'target']);
 
 /**
  * All files below `directory` (from the top) whose name ends with one of `endings`; generated ones

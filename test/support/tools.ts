@@ -10,7 +10,7 @@ export const TOOLS_PATH: string = [join(TOOLS_DIRECTORY, 'bin'), process.env['PA
 
 /** The error of a test that can't run without `what`. */
 export const missingTool = (what: string): Error =>
-  new Error(`This test needs ${what}. On Debian, \`sudo .ci/install-tools\` installs all tools.`);
+  new Error(`This test needs ${what}. On Debian, \`sudo .ci/install-tools --all\` installs all tools.`);
 
 /** Finds a program on {@link TOOLS_PATH} or in `otherDirectories`. Throws if it is missing. */
 export function findProgram(name: string, otherDirectories: readonly string[] = []): string {

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { inTurn } from '../../testkit/test/mutants/in-turn.ts';
 import { mutantLoader } from '../../testkit/test/mutants/mistakes.ts';
 import * as library from '../src/index.ts';
 import { logMistakes } from './mistakes-log.ts';
@@ -17,7 +16,7 @@ describe.each(mistakes)('mistake $number: $title', ({ check, mutants }) => {
     check(library);
   });
 
-  test.each(inTurn(mutants))('is noticed when put back: $file, $find', async (mutant) => {
+  test.each(mutants)('is noticed when put back: $file, $find', async (mutant) => {
     const broken = await loadMutant(mutant);
     expect(() => check(broken)).toThrow();
   });

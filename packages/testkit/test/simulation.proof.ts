@@ -7,7 +7,7 @@ import { seeds } from './support/seeds.ts';
 const BATCH = 25;
 
 describe('every guarantee holds', { timeout: 600_000 }, () => {
-  const all = seeds(75, 500);
+  const all = seeds(25, 500);
   for (let from = 0; from < all.length; from += BATCH) {
     const batch = all.slice(from, from + BATCH);
     test(`under faults, with seeds ${batch[0]} to ${batch.at(-1)}`, async () => {

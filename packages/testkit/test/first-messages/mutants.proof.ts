@@ -1,6 +1,5 @@
 /** Takes out guards of decision 051. Without the first three, a message can outlive its route. */
 import { expect, test } from 'vitest';
-import { inTurn } from '../mutants/in-turn.ts';
 import { mutantLoader } from '../mutants/mistakes.ts';
 import { sendThroughFaults } from './scenarios.ts';
 
@@ -49,7 +48,7 @@ test('the count of syncs notices that the voters are not compared', async () => 
   expect(await scenarios.syncsOfNewGroup({ isUnreplicated: true })).toBe(1);
 });
 
-test.each(inTurn(mutants))('the scenario of first messages notices that $name', async (mutant) => {
+test.each(mutants)('the scenario of first messages notices that $name', async (mutant) => {
   const scenarios = await load(mutant);
   const search = async (): Promise<void> => {
     for (const seed of SEEDS) await scenarios.sendThroughFaults(seed);

@@ -1,6 +1,5 @@
 /** Without each rule of following, a follower misses a message, or idle followers cost work. */
 import { expect, test } from 'vitest';
-import { inTurn } from '../mutants/in-turn.ts';
 import { mutantLoader } from '../mutants/mistakes.ts';
 
 const mutants = [
@@ -75,7 +74,7 @@ const load = mutantLoader<typeof import('./scenarios.ts')>(
   [{ mutants }],
 );
 
-test.each(inTurn(mutants))('the scenarios of followers notice that $name', async (mutant) => {
+test.each(mutants)('the scenarios of followers notice that $name', async (mutant) => {
   const scenarios = await load(mutant);
   // following.test.ts shows that this seed passes without a mutant.
   await expect(scenarios[mutant.scenario](1)).rejects.toMatchObject({ name: 'AssertionError' });

@@ -1,6 +1,5 @@
 /** Without each part of the detour, work is too slow with a cut link. */
 import { expect, test } from 'vitest';
-import { inTurn } from '../mutants/in-turn.ts';
 import { mutantLoader } from '../mutants/mistakes.ts';
 
 const mutants = [
@@ -35,7 +34,7 @@ const load = mutantLoader<typeof import('./cut-links.ts')>('broker', '../testkit
   { mutants },
 ]);
 
-test.each(inTurn(mutants))('the simulation of cut links notices that $name', async (mutant) => {
+test.each(mutants)('the simulation of cut links notices that $name', async (mutant) => {
   const { cutLinks, SHORT_SCENARIO } = await load(mutant);
   // cut-links.test.ts shows that this scenario has no violation without a mutant.
   expect((await cutLinks(SHORT_SCENARIO)).violations).toContainEqual(expect.stringMatching(/^too slow/));

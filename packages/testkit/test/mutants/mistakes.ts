@@ -1,7 +1,6 @@
 /** Deliberate mistakes in a package: checks, each with source edits that must make it fail. */
 import { afterAll, describe, expect, test } from 'vitest';
 import { Bundler, editedSources } from './build.ts';
-import { inTurn } from './in-turn.ts';
 import type { Edit } from './mutants.ts';
 
 /**
@@ -30,7 +29,7 @@ export function testMistakes<Library>(
       await check(library);
     });
 
-    test.each(inTurn(mutants))('is checked: $file without $find', async (mutant) => {
+    test.each(mutants)('is checked: $file without $find', async (mutant) => {
       const broken = await load(mutant);
       await expect((async () => check(broken))()).rejects.toMatchObject({ name: 'AssertionError' });
     });
@@ -53,7 +52,7 @@ export function mutantLoader<Library>(
     edits.map(({ file }) => file),
   );
   afterAll(() => bundler.close());
-  test('each mutant fits the source, also if it is not in turn', async () => {
+  test('each mutant fits the source', async () => {
     for (const edit of edits) await expect(editedSources([edit])).resolves.not.toEqual(new Map());
   });
   return (mutant) => bundler.load([{ ...mutant, file: pathOf(mutant) }]);

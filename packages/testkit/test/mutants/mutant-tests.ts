@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Bundler, editedSources } from './build.ts';
-import { inTurn } from './in-turn.ts';
 import type { Mutant } from './mutants.ts';
 
 /** Generous: other tests share the machine's cores. */
@@ -32,7 +31,7 @@ export interface Checker<M extends Mutant> {
   readonly search: (mutant: M) => Search;
 }
 
-/** Makes a test for each mutant that is in turn: the checker must notice it. */
+/** Makes a test for each mutant: the checker must notice it. */
 export function testMutants<M extends Mutant>(
   { name, program, search }: Checker<M>,
   mutants: readonly M[],
@@ -43,7 +42,7 @@ export function testMutants<M extends Mutant>(
   );
   afterAll(() => bundler.close());
 
-  it('each mutant fits the source, also if it is not in turn', async () => {
+  it('each mutant fits the source', async () => {
     for (const { edits } of mutants) await expect(editedSources(edits)).resolves.not.toEqual(new Map());
   });
 
@@ -55,18 +54,15 @@ export function testMutants<M extends Mutant>(
       expect(failed, output).toBe(false);
     });
 
-    it.each(inTurn(mutants).map((mutant) => [mutant.name, mutant] as const))(
-      'that %s',
-      async (_name, mutant) => {
-        const whole = search(mutant);
-        const output = await bundler.withFile(mutant.edits, (file) =>
-          runFrom(file, whole, readCatches()[mutant.name] ?? whole.seed),
-        );
-        expect(output).toMatch(whole.found);
-        if (process.env['RECORD_CATCHES'] === '1')
-          recordCatch(mutant.name, Number(whole.found.exec(output)?.[1]));
-      },
-    );
+    it.each(mutants.map((mutant) => [mutant.name, mutant] as const))('that %s', async (_name, mutant) => {
+      const whole = search(mutant);
+      const output = await bundler.withFile(mutant.edits, (file) =>
+        runFrom(file, whole, readCatches()[mutant.name] ?? whole.seed),
+      );
+      expect(output).toMatch(whole.found);
+      if (process.env['RECORD_CATCHES'] === '1')
+        recordCatch(mutant.name, Number(whole.found.exec(output)?.[1]));
+    });
   });
 }
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { inTurn } from '../mutants/in-turn.ts';
 import { testMutants } from '../mutants/mutant-tests.ts';
 import { bundled } from '../support/bundled.ts';
 import { mutants } from './mutants.ts';
@@ -19,7 +18,7 @@ testMutants(
 );
 
 /** Several mutants share the seed and the actions with which their search begins. */
-const beginnings = new Map(inTurn(mutants).map((mutant) => [`${mutant.seed} ${mutant.actions}`, mutant]));
+const beginnings = new Map(mutants.map((mutant) => [`${mutant.seed} ${mutant.actions}`, mutant]));
 
 test.each([...beginnings.values()])(
   'without a mutant, seed $seed with $actions breaks no rule',

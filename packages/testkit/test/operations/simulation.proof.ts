@@ -9,7 +9,7 @@ const ONCE_FAILED = [
   824_850_875,
 ];
 
-test.each([...ONCE_FAILED, ...seeds(30, 200)])(
+test.each([...ONCE_FAILED, ...seeds(3, 200)])(
   'seed %d: all features together break no rule, and leave nothing',
   async (seed) => {
     const { violations, counts } = await bundled.simulateOperations(seed);

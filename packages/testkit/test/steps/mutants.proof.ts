@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { inTurn } from '../mutants/in-turn.ts';
 import { testMutants } from '../mutants/mutant-tests.ts';
 import { bundled } from '../support/bundled.ts';
 import { mutants } from './mutants.ts';
@@ -18,9 +17,6 @@ testMutants(
   mutants,
 );
 
-test.each(inTurn(mutants))(
-  'without a mutant, seed $seed with $actions breaks no rule',
-  async ({ seed, actions }) => {
-    expect((await bundled.simulateSteps(seed, actions.split(','))).violations).toEqual([]);
-  },
-);
+test.each(mutants)('without a mutant, seed $seed with $actions breaks no rule', async ({ seed, actions }) => {
+  expect((await bundled.simulateSteps(seed, actions.split(','))).violations).toEqual([]);
+});

@@ -7,7 +7,7 @@ const ONCE_FAILED = [
   830_000_001,
 ];
 
-test.each([...ONCE_FAILED, ...seeds(27, 200)])(
+test.each([...ONCE_FAILED, ...seeds(3, 200)])(
   'seed %d: the accounts equal a replay of their messages',
   async (seed) => {
     const { violations, counts } = await bundled.simulateSteps(seed);

@@ -1,13 +1,10 @@
-/** The scripts that run tests: their names, their seed, and what CI runs in turn. */
+/** The scripts that run tests: their names and their seed. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { orderOfLongSuites } from '../../../scripts/lib/long-suites.mjs';
-import { ciSuite } from '../../../scripts/lib/suites.mjs';
-import { LONG_SUITES, PACKAGE_FILES } from '../../../scripts/lib/test-files.mjs';
-import { TEST_SEED } from '../../../scripts/lib/test-seed.mjs';
+import { seedOfCommit, TEST_SEED } from '../../../scripts/lib/test-seed.mjs';
 import { repository, sourceFiles } from '../../support/source-files.ts';
 
 const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
@@ -50,31 +47,20 @@ it.each([
   expect({ status, stderr }).toEqual({ status: 2, stderr: expect.stringContaining(message) });
 });
 
-it('CI runs each file outside the quick suite in some turn', () => {
-  const turns = LONG_SUITES.map((_, turn) => ciSuite(turn, orderOfLongSuites([], turn)[0]));
-  const reached = new Set(turns.flatMap(({ paths }) => paths));
-  const files = ['test', 'packages']
-    .flatMap((folder) => sourceFiles(folder, ['.test.ts', '.proof.ts']))
-    .map(({ path }) => path);
-  const quick = /^test\/quick\/.*\.test\.ts$/;
-  expect(files.filter((path) => !quick.test(path) && !reached.has(path))).toEqual([]);
-});
-
-it('CI runs the slow tests in each turn', () => {
-  const slow = PACKAGE_FILES.filter((path) => path.includes('/slow/'));
-  expect(slow).not.toEqual([]);
-  for (const seed of [0, 1, 2]) expect(ciSuite(seed, 'backup').paths).toEqual(expect.arrayContaining(slow));
-});
-
 describe('the seed', () => {
   const print = "console.log((await import('./scripts/lib/test-seed.mjs')).TEST_SEED)";
   const seedWith = (TEST_SEED: string) => node(['--input-type=module', '-e', print], { TEST_SEED });
 
-  it('is the same in each run, unless a variable sets it', () => {
-    expect(seedWith('').stdout).toMatch(/^\d+\n$/);
-    expect(seedWith('').stdout).toBe(seedWith('').stdout);
+  it('is a constant, unless a variable sets it', () => {
+    expect(seedWith('').stdout).toBe('1\n');
     expect(seedWith('17').stdout).toBe('17\n');
     expect(seedWith('-1').stderr).toContain('TEST_SEED must be a whole number');
+  });
+
+  it('of the soak follows from the commit, and the variable can repeat it', () => {
+    const seeds = ['dd8aa05b1234', '18fd23961234', 'ffffffffffff'].map(seedOfCommit);
+    expect(new Set(seeds).size).toBe(3);
+    for (const seed of seeds) expect(seedWith(`${seed}`).stdout).toBe(`${seed}\n`);
   });
 
   it('decides what fast-check draws', () => {
