@@ -33,7 +33,7 @@ var takesNothingWrong = strings.Fields(`
 
 // The compiler refuses an unknown option. The fake node answers none of these calls as invalid.
 func TestEachCallRefusesAnEmptyNameAndAnUnreadableValue(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	ctx, cancel := context.WithTimeout(t.Context(), hangTime)
 	defer cancel()
 	client := n.client()

@@ -36,7 +36,7 @@ func TestAClientDoesNotRememberEachSubscriptionThatItHasCalled(t *testing.T) {
 }
 
 func TestACallThatANodeRefusesHaltsNothing(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := checkedCounter(n)
 	for range 2 {
 		called := inBackground(func() (float64, error) { return steps.Call(t.Context(), "a", 1) })
@@ -46,7 +46,7 @@ func TestACallThatANodeRefusesHaltsNothing(t *testing.T) {
 }
 
 func TestACallThatEndsIsWithdrawnOrGivesItsID(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := checkedCounter(n)
 	call := func(value int) (*Future, context.CancelFunc) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -70,7 +70,7 @@ func TestACallThatEndsIsWithdrawnOrGivesItsID(t *testing.T) {
 }
 
 func TestTheDeadlineOfACallReplacesTheSendTimeout(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
 	defer cancel()
 	steps := checkedCounter(n)
@@ -91,7 +91,7 @@ func TestAWaitForNoStoredMessageGivesAPlainError(t *testing.T) {
 }
 
 func TestSlowWaitsLeaveShortRoundsForNewOnes(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := newCounter(n)
 	for i := range longRoundsMax + 1 {
 		go steps.AwaitReply(t.Context(), SendResult{Group: "a"})
@@ -101,7 +101,7 @@ func TestSlowWaitsLeaveShortRoundsForNewOnes(t *testing.T) {
 }
 
 func TestASendAndAWaitTryANewTokenOnce(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	topic := NewTopic(n.open(WithTokenSource(func(context.Context) (string, error) { return "t", nil })),
 		"t", Text())
 	f, err := topic.Enqueue(t.Context(), "a", "x")
@@ -119,7 +119,7 @@ func TestASendAndAWaitTryANewTokenOnce(t *testing.T) {
 }
 
 func TestSendsKeepWaitingBehindACallThatMayBeStored(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := checkedCounter(n)
 	for _, isStored := range []bool{true, false} {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -144,7 +144,7 @@ func TestSendsKeepWaitingBehindACallThatMayBeStored(t *testing.T) {
 }
 
 func TestTheReasonIsInNoTextOfTheError(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := newCounter(n)
 	for _, code := range []string{"GROUP_BLOCKED", "DEADLINE"} {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -165,7 +165,7 @@ func TestTheReasonIsInNoTextOfTheError(t *testing.T) {
 }
 
 func TestNoReplySaysWhetherTheStepWasCommitted(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := newCounter(n)
 	for text, want := range map[string]StepOutcome{
 		"committed": StepCommitted, "not-committed": StepNotCommitted, "": StepUnknown, "new": StepUnknown,
@@ -180,7 +180,7 @@ func TestNoReplySaysWhetherTheStepWasCommitted(t *testing.T) {
 }
 
 func TestOnlyTheSendWithAReusedIDGetsTheFirstReceipt(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	p := n.producer(ProducerConfig{})
 	for _, isStatus := range []bool{true, false} {
 		reused, err := p.Send("t", messages("a1"), WithID("key"))
@@ -207,7 +207,7 @@ func TestOnlyTheSendWithAReusedIDGetsTheFirstReceipt(t *testing.T) {
 }
 
 func TestEachReusedIDGetsItsFirstReceiptIfTheNodeNamesNoRun(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	p := n.producer(ProducerConfig{})
 	var held []*produceCall
 	for _, value := range []string{"w", "x", "y", "z"} { // They occupy all senders.
@@ -227,7 +227,7 @@ func TestEachReusedIDGetsItsFirstReceiptIfTheNodeNamesNoRun(t *testing.T) {
 }
 
 func TestAFlushGivesNoFirstReceipt(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	p := n.producer(ProducerConfig{})
 	reused, err := p.Send("t", messages("a1"), WithID("key"), Independent())
 	must(t, err)
@@ -241,7 +241,7 @@ func TestAFlushGivesNoFirstReceipt(t *testing.T) {
 }
 
 func TestACallFailsAlone(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := checkedCounter(n)
 	reused, err := steps.EnqueueCall(t.Context(), "a", 1, WithID("key"))
 	must(t, err)
@@ -255,7 +255,7 @@ func TestACallFailsAlone(t *testing.T) {
 }
 
 func TestARefusalIsAnErrorWithItsReply(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := checkedCounter(n)
 	called := inBackground(func() (float64, error) { return steps.Call(t.Context(), "a", 1) })
 	n.expect("1").store()
@@ -268,7 +268,7 @@ func TestARefusalIsAnErrorWithItsReply(t *testing.T) {
 }
 
 func TestOnlyACallFromARunningStepFails(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	n.serve(func(request *produceCall) { request.store() })
 	steps := checkedCounter(n)
 	call := func(ctx context.Context) {

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -87,7 +88,36 @@ func TestACallThatTheNodeLacksIsUnsupported(t *testing.T) {
 	equal(t, status.Code(err), codes.Unimplemented)
 }
 
-func TestAProxyWithoutARouteIsNotTakenForAnOldNode(t *testing.T) {
+func TestAClusterBelowTheLowestLevelIsUnsupported(t *testing.T) {
+	n := startNode(t)
+	client := n.client()
+	for _, use := range []func() error{
+		func() error { return createTopic(t.Context(), client) },
+		func() error {
+			_, err := NewTopic(client, "t", Text()).Send(t.Context(), "a", "1", WithID("one"))
+			return err
+		},
+		func() error {
+			return client.Work(t.Context(), anyWorker, func(context.Context, *Task) error { return nil })
+		},
+	} {
+		n.levels <- featureLevelMin - 1
+		failure := failsWith(t, use(), ErrUnsupported, NotApplied)
+		equal(t, strings.Contains(failure.Message, "upgrade the nodes first"), true)
+	}
+}
+
+func TestANodeThatDoesNotKnowItsLevelYetIsAskedAgain(t *testing.T) {
+	n := startNode(t)
+	n.levels <- 0
+	n.levels <- featureLevelMin - 1
+	failsWith(t, createTopic(t.Context(), n.client()), ErrUnsupported, NotApplied)
+	n.levels <- 0
+	send(t, n.producer(ProducerConfig{}), "a1")
+	n.expect("a1")
+}
+
+func TestAProxyWithoutARouteIsRetried(t *testing.T) {
 	equal(t, statusError(status.Error(codes.Unimplemented, "404"), nil).Retryable(), true)
 }
 

@@ -11,8 +11,6 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-func atLevel9(n *fakeNode) { n.level = 9 }
-
 // open gives a client with options, and without a token.
 func (n *fakeNode) open(options ...ClientOption) *Client {
 	client, err := Open(Config{Endpoints: []string{n.address},
@@ -133,9 +131,6 @@ func (n *fakeNode) Fetch(r *pb.FetchRequest, stream pb.Broker_FetchServer) error
 }
 
 func (n *fakeNode) AwaitReplies(r *pb.AwaitRepliesRequest, stream pb.Subscriptions_AwaitRepliesServer) error {
-	if n.level < 9 {
-		return n.UnimplementedSubscriptionsServer.AwaitReplies(r, stream)
-	}
 	return relayStream(n, r, stream)
 }
 

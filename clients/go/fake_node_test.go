@@ -31,14 +31,13 @@ type fakeNode struct {
 	address     string
 	messagesMax uint32
 	bytesMax    uint32 // Of a message.
-	topic       *pb.TopicInfo
 	log         logLines
 	producers   atomic.Uint64
 	calls       chan *produceCall
 	streams     chan *workStream
 	createTopic func(context.Context) error
 	server      []grpc.ServerOption
-	level       uint32 // The feature level.
+	levels      chan uint32 // The feature levels of the next answers. After them, it is the lowest allowed.
 	others      chan *otherCall
 	subscribes  bool // False: it lacks DeclareSubscription.
 }
@@ -53,7 +52,7 @@ func serveNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	n := &fakeNode{t: t, address: listener.Addr().String(), messagesMax: 65_536, bytesMax: 1 << 20}
-	n.topic, n.log = &pb.TopicInfo{Name: "t", GroupTtlMs: 86_400_000}, make(logLines, 100)
+	n.levels, n.log = make(chan uint32, 10), make(logLines, 100)
 	n.calls, n.streams = make(chan *produceCall), make(chan *workStream)
 	n.others = make(chan *otherCall)
 	for _, option := range options {
@@ -96,20 +95,21 @@ func (n *fakeNode) DescribeCluster(
 func (n *fakeNode) GetCapabilities(
 	context.Context, *pb.GetCapabilitiesRequest,
 ) (*pb.GetCapabilitiesResponse, error) {
+	level := uint32(featureLevelMin)
+	select {
+	case level = <-n.levels:
+	default:
+	}
 	return &pb.GetCapabilitiesResponse{
 		MessageBytesMax:    n.bytesMax,
 		RequestBytesMax:    4 << 20,
 		RequestMessagesMax: n.messagesMax,
-		FeatureLevel:       n.level,
+		FeatureLevel:       level,
 	}, nil
 }
 
 func (n *fakeNode) InitProducer(context.Context, *pb.InitProducerRequest) (*pb.InitProducerResponse, error) {
-	return &pb.InitProducerResponse{ProducerId: n.producers.Add(1), Epoch: 1, FeatureLevel: n.level}, nil
-}
-
-func (n *fakeNode) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListTopicsResponse, error) {
-	return &pb.ListTopicsResponse{Topics: []*pb.TopicInfo{n.topic}}, nil
+	return &pb.InitProducerResponse{ProducerId: n.producers.Add(1), Epoch: 1}, nil
 }
 
 func (n *fakeNode) DeclareTopic(

@@ -24,7 +24,7 @@ type SendResult struct {
 	Partition  uint32
 	Offset     uint64 // The position in the partition, from 0.
 	Sequence   uint64 // The position in the group, from 1.
-	RouteEpoch uint64 // See [Position]. It is 0 below feature level 9.
+	RouteEpoch uint64 // See [Position].
 	Duplicate  bool   // An earlier send with the same id has stored the message.
 }
 

@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -29,15 +28,14 @@ type ProducerConfig struct {
 // send to many groups in one call. A group whose message has failed refuses new sends until that
 // whole call has ended.
 type Producer struct {
-	client       *Client
-	number       uint64 // In its client, from 1.
-	config       ProducerConfig
-	limits       pb.GetCapabilitiesResponse
-	featureLevel atomic.Uint32   // The highest level that the cluster has named.
-	name         *producerName   // Nil for a producer without a name.
-	life         context.Context // Its end stops the producer's goroutines.
-	cancel       func()
-	unfinished   sync.WaitGroup // Sends that are not done, not logged or not traced.
+	client     *Client
+	number     uint64 // In its client, from 1.
+	config     ProducerConfig
+	limits     pb.GetCapabilitiesResponse
+	name       *producerName   // Nil for a producer without a name.
+	life       context.Context // Its end stops the producer's goroutines.
+	cancel     func()
+	unfinished sync.WaitGroup // Sends that are not done, not logged or not traced.
 
 	mu          sync.Mutex // Guards the fields below, and all groups and futures.
 	wake        sync.Cond  // Tells the senders that a group is ready.
@@ -109,7 +107,6 @@ func (c *Client) newProducer(
 	if err != nil {
 		return nil, err
 	}
-	p.featureLevel.Store(p.limits.FeatureLevel)
 	life, cancel := context.WithCancel(c.ctx)
 	p.life = life
 	p.cancel = func() {

@@ -19,9 +19,8 @@ const (
 
 // identity is a producer id with its epoch. A group numbers its messages for each identity.
 type identity struct {
-	id           uint64
-	epoch        uint32
-	featureLevel uint32
+	id    uint64
+	epoch uint32
 }
 
 // group is what a producer knows of one group. At most one run of it is in flight.

@@ -54,7 +54,7 @@ func TestIndependentSendsPassAFailureAndAHalt(t *testing.T) {
 }
 
 func TestAnIndependentCallThatEndsFailsNoOtherSend(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := checkedCounter(n)
 	for _, mayBeStored := range []bool{false, true} {
 		ctx, cancel := context.WithCancel(t.Context())

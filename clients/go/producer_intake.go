@@ -13,11 +13,10 @@ import (
 )
 
 const (
-	overheadBytes = 256           // Of the buffer, for a message or a halted group.
-	framingBytes  = 24            // Of a request, for a message or a timer change.
-	idleGroupsMax = 250_000       // Beyond it, the producer forgets them.
-	wireNumberMax = 1<<53 - 1     // A node reads no higher number.
-	neverSequence = wireNumberMax // A run that expects it stores nothing.
+	overheadBytes = 256       // Of the buffer, for a message or a halted group.
+	framingBytes  = 24        // Of a request, for a message or a timer change.
+	idleGroupsMax = 250_000   // Beyond it, the producer forgets them.
+	wireNumberMax = 1<<53 - 1 // A node reads no higher number.
 )
 
 // sendForm says how the application has made a send.
@@ -212,7 +211,7 @@ func (s *submission) checkOptions(messages []Message) error {
 		return s.invalid
 	case len(messages) == 0 || !validName(s.topic):
 		return refusal(ErrInvalidArgument, "a send needs a topic and messages")
-	case s.expected >= neverSequence:
+	case s.expected >= wireNumberMax:
 		return refusal(ErrInvalidArgument, "an expected sequence must be below 2^53 - 2")
 	case s.timersOnly && (s.timers == nil || slices.ContainsFunc(messages, hasContent)):
 		return refusal(ErrInvalidArgument, "TimersOnly needs timers, and a message that has only its group")

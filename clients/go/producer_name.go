@@ -165,7 +165,7 @@ func (n *producerName) claim(ctx context.Context, broker pb.BrokerClient, topic 
 		}
 		n.newestEpoch = reply.Epoch
 		if reply.Opened {
-			n.identity = &identity{id: reply.ProducerId, epoch: reply.Epoch, featureLevel: reply.FeatureLevel}
+			n.identity = &identity{id: reply.ProducerId, epoch: reply.Epoch}
 			n.fenced[topic] = true
 		}
 	}

@@ -11,9 +11,8 @@ import (
 )
 
 const (
-	featureLevelOfParts = 10
-	partsMax            = 1024
-	sharedRunBytesMax   = 256 << 10
+	partsMax          = 1024
+	sharedRunBytesMax = 256 << 10
 )
 
 // part is one send of a shared run.
@@ -39,7 +38,7 @@ func isRefusedID(err *Error) bool {
 func (g *group) formSharedRun(messagesMax, bytesMax int) bool {
 	head := g.queue[0].future
 	needsParts := len(g.queue) > 1 && (head.id != "" || head.independent)
-	if !needsParts || g.identity == nil || g.identity.featureLevel < featureLevelOfParts {
+	if !needsParts || g.identity == nil {
 		return false
 	}
 	var parts []*part
@@ -113,7 +112,7 @@ func (p *Producer) shrink(r *request, run sentRun) {
 // mayTryOnePart tells whether a refused run might be stored, and has a part that might pass alone.
 func (g *group) mayTryOnePart(err *Error) bool {
 	switch err.Code {
-	case ErrInvalidMessage, ErrInvalidRequest, ErrMessageTooLarge, ErrBatchTooLarge, ErrUnsupported:
+	case ErrInvalidMessage, ErrInvalidRequest, ErrMessageTooLarge, ErrBatchTooLarge:
 		return g.unknown && (len(g.openParts) > 1 || len(g.deferredParts) > 0 && g.head.independent)
 	default:
 		return false

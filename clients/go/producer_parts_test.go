@@ -10,8 +10,8 @@ import (
 )
 
 // startBusy gives a producer whose group "a" has a request in flight, so that further sends wait.
-func startBusy(t *testing.T, level uint32) (*fakeNode, *Producer, *produceCall) {
-	n := startNode(t, func(n *fakeNode) { n.level = level })
+func startBusy(t *testing.T) (*fakeNode, *Producer, *produceCall) {
+	n := startNode(t)
 	p := n.producer(ProducerConfig{})
 	send(t, p, "a0")
 	return n, p, n.expect("a0")
@@ -43,7 +43,7 @@ func resultOfPart(t *testing.T, f *Future) SendResult {
 }
 
 func TestASharedRunEndsAtAnEqualIDAConditionOrAnotherKindOfSend(t *testing.T) {
-	n, p, busy := startBusy(t, 10)
+	n, p, busy := startBusy(t)
 	sendParts(t, p, 2)
 	plain := send(t, p, "a3", "a4")
 	sendWith(t, p, "a1", WithID("a1"))
@@ -63,17 +63,10 @@ func TestASharedRunEndsAtAnEqualIDAConditionOrAnotherKindOfSend(t *testing.T) {
 	equal(t, n.expect("a8").RunSequences, []uint64{10})
 }
 
-func TestNoRunIsSharedAtLevel9(t *testing.T) {
-	n, p, busy := startBusy(t, 9)
-	sendParts(t, p, 2)
-	busy.store()
-	equal(t, n.expect("a1").RunParts, nil)
-}
-
 func TestNoOrderedPartOvertakesAReusedID(t *testing.T) {
 	for _, outcome := range []Outcome{NotApplied, Unknown} {
 		t.Run(string(outcome), func(t *testing.T) {
-			n, p, busy := startBusy(t, 10)
+			n, p, busy := startBusy(t)
 			sends := sendParts(t, p, 4)
 			busy.store()
 			if outcome == Unknown {
@@ -97,7 +90,7 @@ func TestNoOrderedPartOvertakesAReusedID(t *testing.T) {
 }
 
 func TestIndependentPartsPassAReusedID(t *testing.T) {
-	n, p, busy := startBusy(t, 10)
+	n, p, busy := startBusy(t)
 	sends := sendParts(t, p, 4, Independent())
 	busy.store()
 	n.expect("a1", "a2", "a3", "a4").judge(2, 0)
@@ -107,7 +100,7 @@ func TestIndependentPartsPassAReusedID(t *testing.T) {
 }
 
 func TestThePartsOfARefusedRunTryAlone(t *testing.T) {
-	n, p, busy := startBusy(t, 10)
+	n, p, busy := startBusy(t)
 	sends := sendParts(t, p, 2, Independent())
 	busy.store()
 	n.expect("a1", "a2").refuse(codes.InvalidArgument, ErrInvalidMessage)
@@ -118,7 +111,7 @@ func TestThePartsOfARefusedRunTryAlone(t *testing.T) {
 }
 
 func TestAllPartsFailIfARefusedRunMightBeStored(t *testing.T) {
-	n, p, busy := startBusy(t, 10)
+	n, p, busy := startBusy(t)
 	sends := sendParts(t, p, 2)
 	busy.store()
 	n.expect("a1", "a2").end <- errProxy
@@ -130,7 +123,7 @@ func TestAllPartsFailIfARefusedRunMightBeStored(t *testing.T) {
 
 func TestARunThatMightBeStoredTriesOnePartAtATime(t *testing.T) {
 	begin := func(t *testing.T, options ...SendOption) (*fakeNode, []*Future) {
-		n, p, busy := startBusy(t, 10)
+		n, p, busy := startBusy(t)
 		sends := sendParts(t, p, 3, options...)
 		busy.store()
 		n.expect("a1", "a2", "a3").end <- errProxy
@@ -158,7 +151,7 @@ func TestARunThatMightBeStoredTriesOnePartAtATime(t *testing.T) {
 
 func TestACallThatGivesUpInASharedRun(t *testing.T) {
 	begin := func(t *testing.T, order SendOption) (*fakeNode, *produceCall, *Future) {
-		n, p, busy := startBusy(t, 10)
+		n, p, busy := startBusy(t)
 		options := []SendOption{order}
 		sendParts(t, p, 1, options...)
 		ctx, cancel := context.WithCancel(t.Context())

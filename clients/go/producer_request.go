@@ -3,14 +3,10 @@ package seriatim
 import (
 	"bytes"
 	"context"
-	"slices"
 	"time"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
-
-// From this feature level on, a cluster knows ids, calls and the ages of runs.
-const featureLevelOfIDs = 9
 
 // After a timeout, a request gets the time that its bytes need at this rate. The first attempt does
 // not, because only its timeout shows a frozen node behind a proxy.
@@ -44,7 +40,6 @@ type sentRun struct {
 	sequence     uint64
 	began        time.Time
 	unknown      bool
-	onlyAsks     bool // It expects neverSequence, so it can get a receipt but stores nothing.
 }
 
 func (p *Producer) newRequest(groups []*group) *request {
@@ -102,7 +97,7 @@ func (r *request) attempt(ctx context.Context, l *link) error {
 	}
 	reply, err := broker.InitProducer(ctx, &pb.InitProducerRequest{})
 	if err == nil {
-		r.newIdentity = &identity{id: reply.ProducerId, epoch: reply.Epoch, featureLevel: reply.FeatureLevel}
+		r.newIdentity = &identity{id: reply.ProducerId, epoch: reply.Epoch}
 	}
 	return err
 }
@@ -121,14 +116,6 @@ func (r *request) openGroups(ctx context.Context, broker pb.BrokerClient) error 
 
 // produce sends the runs. If that stores nothing, a partition's error can cause a fail-over too.
 func (r *request) produce(ctx context.Context, broker pb.BrokerClient) error {
-	if err := r.requireIDs(ctx, broker); err != nil {
-		return err
-	}
-	if r.identity.featureLevel < featureLevelOfIDs {
-		if err := r.disarmLateRuns(ctx, broker); err != nil {
-			return err
-		}
-	}
 	reply, err := broker.OrderedProduce(ctx, r.encode())
 	if err != nil {
 		return err
@@ -147,26 +134,6 @@ func (r *request) produce(ctx context.Context, broker pb.BrokerClient) error {
 	return nil
 }
 
-// requireIDs refuses the first run with an id if the cluster can't take it. A node of an earlier
-// release would only say that it can't read the request.
-func (r *request) requireIDs(ctx context.Context, broker pb.BrokerClient) error {
-	at := slices.IndexFunc(r.runs, func(run sentRun) bool { return run.head.id != "" })
-	if at < 0 || r.producer.featureLevel.Load() >= featureLevelOfIDs {
-		return nil
-	}
-	capabilities, err := broker.GetCapabilities(ctx, &pb.GetCapabilitiesRequest{})
-	if err != nil {
-		return asError(err).with(NotApplied)
-	}
-	if capabilities.FeatureLevel >= featureLevelOfIDs {
-		r.producer.featureLevel.Store(capabilities.FeatureLevel)
-		return nil
-	}
-	failure := refusal(ErrUnsupported, "an id needs feature level %d; upgrade the cluster", featureLevelOfIDs)
-	failure.refusedRun = at + 1
-	return failure
-}
-
 func (r *request) encode() *pb.OrderedProduceRequest {
 	count := len(r.runs)
 	out := &pb.OrderedProduceRequest{
@@ -181,9 +148,6 @@ func (r *request) encode() *pb.OrderedProduceRequest {
 		out.RunLengths[i] = uint32(run.length)
 		out.RunSequences[i] = run.sequence
 		out.RunExpectedSequences[i] = run.head.expected
-		if run.onlyAsks {
-			out.RunExpectedSequences[i] = neverSequence
-		}
 		for _, part := range run.parts {
 			out.PartLengths = append(out.PartLengths, uint32(part.length()))
 			out.PartIds = append(out.PartIds, part.send.id)
@@ -193,7 +157,7 @@ func (r *request) encode() *pb.OrderedProduceRequest {
 		} else if run.head.id != "" {
 			setColumn(&out.RunIds, count, i, run.head.id)
 		}
-		if run.unknown && r.identity.featureLevel >= featureLevelOfIDs {
+		if run.unknown {
 			setColumn(&out.RunAgesMs, count, i, uint64(max(1, time.Since(run.began).Milliseconds())))
 		}
 		out.Timers = append(out.Timers, run.head.timers...)

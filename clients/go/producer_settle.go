@@ -86,9 +86,6 @@ func (r *request) errorOf(index int, callErr *Error) *Error {
 	} else if r.opened != nil {
 		err = r.failures[index]
 	}
-	if err != nil && err.Code == ErrSequenceConflict && run.onlyAsks {
-		return refusal(ErrWriterUnknown, "the group might have ended, and forgotten these messages")
-	}
 	return err
 }
 
@@ -118,7 +115,7 @@ func (r *request) beginGroup(index int) {
 // Among many reused ids, a node names none, and only a smaller request gets a first receipt.
 func mayBeOfOneRun(err *Error) bool {
 	isBadInput := status.Code(err) == codes.InvalidArgument || err.Code == ErrInvalidArgument
-	return isBadInput || err.Code == ErrUnsupported || err.Code == ErrIDReused
+	return isBadInput || err.Code == ErrIDReused
 }
 
 // confirm gives a stored run its receipts.
@@ -183,11 +180,6 @@ func (p *Producer) refuse(g *group, err *Error) {
 			g.renewed = true
 			return
 		}
-	case ErrUnsupported:
-		if head.id != "" && !g.unknown {
-			halts = false
-		}
-		p.dropIdentityIfUnknown(g)
 	default:
 		p.dropIdentityIfUnknown(g)
 	}

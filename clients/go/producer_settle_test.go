@@ -22,11 +22,11 @@ func sendWith(t *testing.T, p *Producer, value string, options ...SendOption) *F
 }
 
 func TestARepeatUsesNoProducerSequenceAndAReusedIDHaltsNothing(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	p := n.producer(ProducerConfig{})
 	repeat := sendWith(t, p, "a1", WithID("one"))
-	reused := sendWith(t, p, "a2", WithID("two"))
 	call := n.expect("a1")
+	reused := sendWith(t, p, "a2", WithID("two"))
 	equal(t, call.RunIds, []string{"one"})
 	call.reply.Statuses = []pb.MessageStatus{pb.MessageStatus_MESSAGE_STATUS_REPEAT}
 	call.reply.RouteEpochs = []uint64{7}
@@ -42,16 +42,8 @@ func TestARepeatUsesNoProducerSequenceAndAReusedIDHaltsNothing(t *testing.T) {
 	equal(t, n.expect("a3").RunIds, nil)
 }
 
-func TestAnIDIsUnsupportedBelowLevel9AndFailsOnlyItsSend(t *testing.T) {
+func TestARetryGivesItsAge(t *testing.T) {
 	n := startNode(t)
-	p := n.producer(ProducerConfig{})
-	failsWith(t, errorOf(t, sendWith(t, p, "a1", WithID("one"))), ErrUnsupported, NotApplied)
-	send(t, p, "a2")
-	n.expect("a2")
-}
-
-func TestARetryAtLevel9OnlyGivesItsAge(t *testing.T) {
-	n := startNode(t, atLevel9, func(n *fakeNode) { n.topic.GroupTtlMs, n.topic.RetentionMs = 2, 2 })
 	p := n.producer(ProducerConfig{})
 	send(t, p, "a1")
 	lost := n.expect("a1")
@@ -75,7 +67,7 @@ func TestOnlyTheRunThatTheNodeNamesFails(t *testing.T) {
 }
 
 func TestTypedTimersAndCancelResults(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	topic := NewTopic(n.client(), "t", JSON[int]())
 	for _, bad := range []Timer[int]{
 		{}, {After: time.Second, At: time.Now()}, {After: 1<<63 - 1}, {At: time.UnixMilli(2e9)}, {After: 900},
@@ -104,7 +96,7 @@ func TestTypedTimersAndCancelResults(t *testing.T) {
 
 // startNamed gives a named producer whose first request, with the value "a1", is in flight.
 func startNamed(t *testing.T) (*fakeNode, *Producer, *Future, *produceCall) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	p, err := n.client().NewNamedProducer(t.Context(), "import", ProducerConfig{})
 	must(t, err)
 	f := send(t, p, "a1")
@@ -170,7 +162,7 @@ func TestATimeoutHaltsANamedProducersGroupUntilItsProgressIsCertain(t *testing.T
 }
 
 func TestProgressWithoutGroupsTakesTheNameOver(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	p, err := n.client().NewNamedProducer(t.Context(), "import", ProducerConfig{})
 	must(t, err)
 	progress := inBackground(func() ([]GroupProgress, error) { return p.Progress(t.Context(), "t") })

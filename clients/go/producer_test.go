@@ -101,6 +101,7 @@ func TestARetryHasTheSameRunAndANewConnection(t *testing.T) {
 	second := send(t, p, "a2")
 	lost.end <- errProxy
 	retry := n.expect("a1")
+	retry.RunAgesMs = nil // Only the age differs.
 	equal(t, retry.String(), lost.String())
 	equal(t, retry.connection() == lost.connection(), false)
 	retry.store()
@@ -183,16 +184,6 @@ func TestAForgottenProducerTakesANewIDUnlessTheRunMightBeStored(t *testing.T) {
 	p.ResumeGroup("t", "a")
 	send(t, p, "a3")
 	equal(t, n.expect("a3").ProducerId, again.ProducerId+1)
-}
-
-func TestALateRetryOnlyAsksForTheReceipt(t *testing.T) {
-	n := startNode(t, func(n *fakeNode) { n.topic.GroupTtlMs, n.topic.RetentionMs = 2, 2 })
-	f := send(t, n.producer(ProducerConfig{}), "a1")
-	n.expect("a1").end <- errProxy
-	probe := n.expect("a1")
-	equal(t, probe.RunExpectedSequences, []uint64{neverSequence})
-	probe.store(&pb.PartitionError{Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{0}})
-	failsWith(t, errorOf(t, f), "WRITER_UNKNOWN", Unknown)
 }
 
 // timeOut does what the producer's timer does when the first send of group "a" is too old.
@@ -373,29 +364,6 @@ func TestATimeoutGivesALargeRequestTimeForItsBytes(t *testing.T) {
 	call.refuse(codes.DeadlineExceeded, ErrDeadline)
 	deadline, _ = n.expect(large).ctx.Deadline()
 	equal(t, deadline.Sub(refused) > 14*time.Second, true)
-}
-
-func TestRetentionDecidesWhetherARetryIsLate(t *testing.T) {
-	const day = 86_400_000
-	for name, c := range map[string]struct {
-		topic *pb.TopicInfo
-		want  uint64
-	}{
-		"unlimited":   {&pb.TopicInfo{GroupTtlMs: 1}, 0},
-		"long":        {&pb.TopicInfo{GroupTtlMs: 1, RetentionMs: day}, 0},
-		"half passed": {&pb.TopicInfo{GroupTtlMs: day, RetentionMs: day / 12}, neverSequence},
-		"by size":     {&pb.TopicInfo{GroupTtlMs: day, RetentionMs: day, RetentionBytes: 1}, neverSequence},
-	} {
-		t.Run(name, func(t *testing.T) {
-			n := startNode(t, func(n *fakeNode) { n.topic, c.topic.Name = c.topic, "t" })
-			p := n.producer(ProducerConfig{})
-			send(t, p, "a1")
-			lost := n.expect("a1")
-			backdate(p, time.Hour)
-			lost.end <- errProxy
-			equal(t, append(n.expect("a1").RunExpectedSequences, 0)[0], c.want)
-		})
-	}
 }
 
 func TestAFailedSendThatNobodyWaitsForIsLogged(t *testing.T) {

@@ -90,9 +90,6 @@ func (r *replyWaits) check(ctx context.Context) error {
 	})
 	if err != nil {
 		failure := asError(err).with(NotApplied)
-		if failure.Code == ErrUnsupported {
-			failure.Message = "calls need feature level 9; upgrade the cluster"
-		}
 		failure.Message += "; nothing was sent"
 		return failure
 	}

@@ -30,7 +30,7 @@ func (o *sendOptions) ownRun() bool { return o.expected != 0 || o.timers != nil 
 // ExpectSequence stores all messages of a send if their group has exactly n before them, else none.
 // The messages must be of one group.
 func ExpectSequence(n uint64) SendOption {
-	expected := min(n, neverSequence) + 1
+	expected := min(n, wireNumberMax) + 1
 	return func(f *Future) {
 		f.refuseIf(f.expected != 0 && f.expected != expected, "two expected sequences")
 		f.expected = expected

@@ -19,8 +19,7 @@ func (r rejection) Unwrap() error { return r.error }
 func Reject(reason error) error { return rejection{error: cmp.Or(reason, errors.New("rejected"))} }
 
 // Park is the error of a step whose group can't go on, though its message is not to blame. The
-// group waits for an operator, whatever the poison policy is. Without steps, or with a node of an
-// earlier release, it acts as [Reject].
+// group waits for an operator, whatever the poison policy is. Without steps, it acts as [Reject].
 func Park(reason error) error {
 	return rejection{error: cmp.Or(reason, errors.New("parked")), parks: true}
 }

@@ -81,8 +81,7 @@ func (s *Step[T, S, R]) ClearState() {
 func (s *Step[T, S, R]) SetTimer(name string, timer Timer[T]) { s.setTimer(name, timer, false) }
 
 // SetSharedTimer is like [Step.SetTimer], but the topic's other subscriptions with steps also get
-// the message, and can cancel or replace the timer. If the cluster can't share timers, the step
-// fails with [ErrUnsupported].
+// the message, and can cancel or replace the timer.
 func (s *Step[T, S, R]) SetSharedTimer(name string, timer Timer[T]) { s.setTimer(name, timer, true) }
 
 func (s *Step[T, S, R]) setTimer(name string, timer Timer[T], isShared bool) {

@@ -30,10 +30,10 @@ func TestAStepBecomesEffectsOrTheRightFailure(t *testing.T) {
 	}
 	must(t, steps.Worker(WorkerOptions{}, handle).Start(t.Context()))
 	s := receive(t, n.streams)
-	give := func(value, state string, isNew bool) {
+	give := func(value, state string, isStep bool) {
 		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{{
 			Group: "a", Messages: []*pb.Message{{Value: []byte(value)}}, TimestampsMs: []int64{2e12},
-			State: []byte(state), CanPark: isNew, CanReply: isNew,
+			State: []byte(state), CanPark: isStep,
 		}}}))
 	}
 	give("4", "1", true)
@@ -61,7 +61,7 @@ func answerFirst(call *otherCall, answer *pb.CallAnswer) {
 }
 
 func TestACallOutlastsBrokenWaitsAndItsErrorLetsYouWaitAgain(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	steps := newCounter(n)
 	called := inBackground(func() (float64, error) { return steps.Call(t.Context(), "a", 1) })
 	check, call := next[*pb.AwaitRepliesRequest](n)
@@ -94,7 +94,7 @@ func TestACallOutlastsBrokenWaitsAndItsErrorLetsYouWaitAgain(t *testing.T) {
 }
 
 func TestAWaitThatEndsGivesTheNodesLastReason(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	waited := inBackground(func() (float64, error) {
 		return newCounter(n).AwaitReply(ctx, SendResult{Group: "a"})
@@ -107,16 +107,11 @@ func TestAWaitThatEndsGivesTheNodesLastReason(t *testing.T) {
 }
 
 func TestACallSendsNothingIfNoReplyCanCome(t *testing.T) {
-	n := startNode(t, atLevel9)
+	n := startNode(t)
 	called := inBackground(func() (float64, error) { return newCounter(n).Call(t.Context(), "a", 1) })
 	_, call := next[*pb.AwaitRepliesRequest](n)
 	call.refuse(codes.InvalidArgument, ErrInvalidSubscription)
 	failsWith(t, receive(t, called).err, ErrInvalidSubscription, NotApplied)
-}
-
-func TestACallIsUnsupportedBelowLevel9(t *testing.T) {
-	_, err := newCounter(startNode(t)).Call(t.Context(), "a", 1)
-	failsWith(t, err, ErrUnsupported, NotApplied)
 }
 
 func TestStatesComeFromAllPagesAndABadOneEndsNothing(t *testing.T) {

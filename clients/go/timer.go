@@ -40,7 +40,7 @@ type CancelResult int
 
 // The results of a cancel. In each case, the timer does not fire afterwards.
 const (
-	CancelUnknown    CancelResult = iota // The send was repeated, or the feature level is below 9.
+	CancelUnknown    CancelResult = iota // The send was repeated.
 	CancelRemoved                        // It has removed a pending timer.
 	CancelNotPending                     // There was no such timer, or it had fired.
 )

@@ -1,11 +1,8 @@
 package seriatim
 
 import (
-	"slices"
 	"testing"
-	"time"
 
-	"google.golang.org/grpc/codes"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -39,6 +36,7 @@ func TestASendWithTimersHasItsOwnRunAndARetryRepeatsIt(t *testing.T) {
 	})
 	lost.end <- errProxy
 	retry := n.expect("a3", "a4")
+	retry.RunAgesMs = nil // Only the age differs.
 	equal(t, retry.String(), lost.String())
 	retry.store()
 	placeholder := n.expect("")
@@ -79,29 +77,4 @@ func TestATimerNameThatIsNotUTF8FailsOnlyItsGroup(t *testing.T) {
 	n.expect("b").store()
 	must(t, errorOf(t, good))
 	failsWith(t, errorOf(t, bad), "INVALID_ARGUMENT", NotApplied)
-}
-
-func TestAnUnsupportedRunDoesNotFailTheOtherGroupsOfItsRequest(t *testing.T) {
-	n := startNode(t)
-	n.serve(func(call *produceCall) {
-		if slices.Contains(call.values(), "a") {
-			call.refuse(codes.Unimplemented, "UNSUPPORTED")
-		} else {
-			call.store()
-		}
-	})
-	receipts, _ := n.producer(ProducerConfig{}).SendOrderedMessages(t.Context(), "t", messages("a", "b"))
-	failsWith(t, receipts[0].Err, "UNSUPPORTED", NotApplied)
-	must(t, receipts[1].Err)
-}
-
-func TestTheRetryOfAPlaceholderIsLateEvenWithoutRetention(t *testing.T) {
-	n := startNode(t)
-	p := n.producer(ProducerConfig{})
-	_, err := p.Send("t", []Message{{Group: "a"}}, cancelOnly...)
-	must(t, err)
-	lost := n.expect("")
-	backdate(p, 5*time.Minute)
-	lost.end <- errProxy
-	equal(t, n.expect("").RunExpectedSequences, []uint64{neverSequence})
 }

@@ -19,6 +19,9 @@ const (
 	// After one quick round over its endpoints, a client makes a new connection only this often.
 	failOverInterval = 250 * time.Millisecond
 	failOversSpare   = 3
+
+	// A cluster at a lower level would ignore some fields of this client's requests.
+	featureLevelMin = 10
 )
 
 // transport chooses the endpoint for each attempt, and adds the client's headers.
@@ -141,7 +144,8 @@ func (t *transport) failOver(l *link, failure *Error) bool {
 	return true
 }
 
-// addHeaders adds the token and the cluster's id. The first call asks for that id.
+// addHeaders adds the token and the cluster's id. The first call asks for that id, and checks
+// the feature level. A level never falls, so one check is enough.
 func (t *transport) addHeaders(ctx context.Context, l *link) (context.Context, error) {
 	if t.cluster.Load() == nil {
 		if err := t.identifyCluster(ctx, l); err != nil {
@@ -156,6 +160,9 @@ func (t *transport) identifyCluster(ctx context.Context, l *link) error {
 	if err != nil {
 		return err
 	}
+	if err := checkFeatureLevel(ctx, l); err != nil {
+		return err
+	}
 	reply, err := pb.NewBrokerClient(l).DescribeCluster(ctx, &pb.DescribeClusterRequest{NodesOnly: true})
 	if err != nil {
 		return err
@@ -164,6 +171,20 @@ func (t *transport) identifyCluster(ctx context.Context, l *link) error {
 		return refusal(ErrNotReady, "the node has not joined a cluster yet")
 	}
 	t.cluster.CompareAndSwap(nil, &reply.ClusterId)
+	return nil
+}
+
+func checkFeatureLevel(ctx context.Context, l *link) error {
+	reply, err := pb.NewBrokerClient(l).GetCapabilities(ctx, &pb.GetCapabilitiesRequest{})
+	switch {
+	case err != nil:
+		return err
+	case reply.FeatureLevel == 0:
+		return refusal(ErrNotReady, "the node does not know its feature level yet")
+	case reply.FeatureLevel < featureLevelMin:
+		const text = "the cluster has feature level %d, and this client needs %d; upgrade the nodes first"
+		return refusal(ErrUnsupported, text, reply.FeatureLevel, featureLevelMin)
+	}
 	return nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -32,18 +31,9 @@ func (j *job) attachEffects(ctx context.Context, in *invocation, tracer Tracer) 
 	if in.to-in.from < len(j.task.Messages) && !j.task.CanPark { // The node would not see them.
 		return errors.New("the handler has effects, but the subscription has no steps")
 	}
-	if !j.task.CanReply && len(effects.Replies) > 0 {
+	if !j.task.CanPark && len(effects.Replies) > 0 { // Without steps, nobody waits for a reply.
 		effects = proto.CloneOf(effects) // Handlers might share them.
 		effects.Replies = nil
-	}
-	if !j.task.CanShareTimers && slices.ContainsFunc(effects.Timers, (*pb.TimerChange).GetShared) {
-		if j.task.CanReply {
-			return refusal(ErrUnsupported, "shared timers need feature level 10; upgrade the cluster")
-		}
-		effects = proto.CloneOf(effects)
-		for _, change := range effects.Timers {
-			change.Shared = false // Below level 9, every timer is shared, and nodes refuse the field.
-		}
 	}
 	if err := checkEffects(effects); err != nil {
 		return err
@@ -94,7 +84,7 @@ func withTrace(ctx context.Context, effects *pb.Effects, tracer Tracer) *pb.Effe
 	headers := map[string]string{}
 	tracer.Inject(ctx, headers)
 	effects = proto.CloneOf(effects)
-	const countMax = timerHeadersMax - 1 // An earlier release adds one header.
+	const countMax = timerHeadersMax - 1 // A node of 0.2.0 allows no more in a step's timer.
 	for _, emit := range effects.Emits {
 		if m := emit.GetMessage(); m != nil {
 			addMissingHeaders(m, headers, countMax, emitBytesMax)

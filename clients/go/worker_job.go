@@ -19,10 +19,9 @@ const (
 	aheadTimeMax = 100 * time.Millisecond
 
 	postponeMax = 24 * time.Hour
-	reasonLost  = "the task was lost, or its handler did not return"
 )
 
-var errNoReturn = errors.New(reasonLost)
+var errNoReturn = errors.New("the task was lost, or its handler did not return")
 
 // taskKey names what only one handler may have. Each partition has its own group with the empty
 // name, but other groups can move.
@@ -188,7 +187,7 @@ func (j *job) fail(in *invocation, err error) error {
 	case isRejected:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
 	case isPostponed:
-		err = j.postpone(in, delay, err)
+		err = j.postpone(delay, err)
 	default:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
 	}
@@ -196,23 +195,17 @@ func (j *job) fail(in *invocation, err error) error {
 	return err
 }
 
-// postpone fails the task if the delay is too long, or its node would forget failures or split a step.
-func (j *job) postpone(in *invocation, delay time.Duration, err error) error {
-	task, result := j.task, &j.result
+// postpone fails the task if the delay is too long.
+func (j *job) postpone(delay time.Duration, err error) error {
+	result := &j.result
 	if delay > postponeMax {
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
 		return refusal(ErrInvalidArgument, "a postponement lasts at most a day (%v)", err)
 	}
 	_, forgets := errors.AsType[forgottenFailures](err)
-	losesFailures := !forgets && !task.CanKeepFailures && task.Attempt > 1
-	splitsStep := task.CanPark && !task.CanPostponeWhole && in.to-in.from > 1 // Only a step can park.
-	if losesFailures || splitsStep {
-		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
-		return refusal(ErrUnsupported, "this postponement needs feature level 10; upgrade the cluster (%v)", err)
-	}
 	result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED
 	result.PostponeMs = uint32(max(1, wholeMilliseconds(delay)))
-	result.KeepsFailures = task.CanKeepFailures && !forgets
+	result.KeepsFailures = !forgets
 	result.PostponesWhole = true
 	return err
 }

@@ -166,9 +166,6 @@ func (p *handlerPool) giveBack(j *job) {
 		p.freeGroup(j.key)
 	}
 	j.result.Outcome, j.result.Reason = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, "no handler was free"
-	if !j.stream.hasStatus {
-		j.result.Outcome, j.result.Reason = pb.TaskOutcome_TASK_OUTCOME_FAILED, reasonLost
-	}
 	p.answer(j)
 	p.wakeRunner()
 }

@@ -19,8 +19,7 @@ const (
 	WorkerStopped      WorkerState = "stopped"      // It has ended.
 )
 
-// WorkerStatus describes a worker, for example for a health check. A node of an earlier release
-// does not name missing partitions.
+// WorkerStatus describes a worker, for example for a health check.
 type WorkerStatus struct {
 	State             WorkerState
 	Since             time.Time // When this state began.

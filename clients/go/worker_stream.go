@@ -28,8 +28,8 @@ type taskStream struct {
 	// Guarded by the pool's lock.
 	jobs      map[uint64]*job // Tasks without a result, by their id.
 	results   []*answer       // Not sent yet.
-	hasStatus bool            // The node knows slots, progress, and tasks that have not started.
-	hasSteps  bool            // The node can give steps ahead.
+	hasStatus bool            // The first status has come. Some fields need it: see work.proto.
+	hasSteps  bool            // The status offers steps ahead.
 	mustReply bool            // A heartbeat has no answer yet.
 	sentSlots int
 	sentAhead bool

@@ -233,24 +233,20 @@ func TestAHandlersContextHasNoMetadataOfTheClient(t *testing.T) {
 	equal(t, len(md), 0)
 }
 
-func TestAPostponementKeepsFailuresOrFails(t *testing.T) {
+func TestAPostponementKeepsFailuresByDefault(t *testing.T) {
 	w, s := startWorker(startNode(t), WorkerConfig{})
 	delay := Postpone(time.Second)
 	for id, c := range []struct {
-		err     error
-		can     bool
-		attempt uint32
-		want    string
+		err  error
+		want string
 	}{
-		{delay, true, 2, "POSTPONED 1000 true"},
-		{fmt.Errorf("a: %w", delay.KeepFailures()), true, 2, "POSTPONED 1000 true"},
-		{fmt.Errorf("a: %w", delay.ForgetFailures()), true, 2, "POSTPONED 1000 false"},
-		{errors.Join(delay, Reject(nil)), true, 2, "REJECTED 0 false"},
-		{delay, false, 1, "POSTPONED 1000 false"}, // It has no failures to lose.
-		{delay, false, 2, "FAILED 0 false"},
+		{delay, "POSTPONED 1000 true"},
+		{fmt.Errorf("a: %w", delay.KeepFailures()), "POSTPONED 1000 true"},
+		{fmt.Errorf("a: %w", delay.ForgetFailures()), "POSTPONED 1000 false"},
+		{errors.Join(delay, Reject(nil)), "REJECTED 0 false"},
 	} {
 		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{{
-			Id: uint64(id + 1), Messages: []*pb.Message{{}}, Attempt: c.attempt, CanKeepFailures: c.can,
+			Id: uint64(id + 1), Messages: []*pb.Message{{}}, Attempt: 2,
 		}}}))
 		receive(t, w.calls).end <- func() error { return c.err }
 		r := s.result()

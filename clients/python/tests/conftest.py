@@ -94,7 +94,7 @@ class Stream:
         assert self.next() == work_pb2.WorkRequest()
 
     def status(self, *missing):
-        """Sends a heartbeat of a node that knows slots. Gives the worker's answer."""
+        """Sends a heartbeat with a status. Gives the worker's answer."""
         self.responses.put(work_pb2.WorkResponse(status={"missing_partitions": missing}))
         return self.next()
 
@@ -114,7 +114,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         self.states = {}  # By group: bytes, or a code that refuses the read.
         self.report = {"created": True}  # For the Declare calls.
         self.greeting = {}  # The metadata of the last GetCapabilities.
-        self.feature_level, self.first_of_id = 8, {}
+        self.levels = []  # For the next GetCapabilities calls.
+        self.feature_level, self.first_of_id = link.FEATURE_LEVEL_MIN, {}
         self.verdicts = []  # The responses to the next shared runs.
         self.partition_counts = []  # For the next DescribeTopic calls.
         # For the next Fetch and AwaitReplies calls: lists of responses, and codes that refuse.
@@ -143,7 +144,8 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         if len(self.connections | {context.peer()}) > self.connections_max:
             refuse(context, "LIMIT_EXCEEDED")
         self.connections.add(context.peer())
-        limits = {"request_bytes_max": 4 << 20, "request_messages_max": 100, "feature_level": self.feature_level}
+        level = self.levels.pop(0) if self.levels else self.feature_level
+        limits = {"request_bytes_max": 4 << 20, "request_messages_max": 100, "feature_level": level}
         return api.GetCapabilitiesResponse(message_bytes_max=self.message_bytes_max, **limits)
 
     def ListTopics(self, request, context):
@@ -166,9 +168,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         return self.report
 
     def InitProducer(self, request, context):
-        return api.InitProducerResponse(
-            producer_id=next(self.ids), epoch=1, feature_level=self.feature_level * (self.feature_level >= 9)
-        )
+        return api.InitProducerResponse(producer_id=next(self.ids), epoch=1)
 
     def OpenWriter(self, request, context):
         self.asked.put(request)

@@ -19,8 +19,7 @@ def answer(**fields):
 
 
 @pytest.fixture
-def ledger(node, client):
-    node.feature_level = 9
+def ledger(client):
     return client.topic("t", int).subscription("s", reply=int)
 
 
@@ -85,17 +84,15 @@ def test_a_node_that_gives_no_answer_ends_the_wait_at_its_timeout(node, ledger):
         ledger.wait_for_reply(Receipt(0, 0, 1, group="g"), timeout=0.001)
 
 
-@pytest.mark.parametrize(("level", "code"), [(8, "UNSUPPORTED"), (9, "INVALID_SUBSCRIPTION")])
-def test_stores_nothing_if_no_reply_can_come_and_halts_nothing(node, client, ledger, level, code):
-    node.feature_level, node.reply_check = level, code
-    with pytest.raises(SeriatimError, match=code) as caught:
+def test_stores_nothing_if_no_reply_can_come_and_halts_nothing(node, client, ledger):
+    node.reply_check = "INVALID_SUBSCRIPTION"
+    with pytest.raises(SeriatimError, match="INVALID_SUBSCRIPTION") as caught:
         ledger.call("g", 5)
     assert (type(caught.value), caught.value.outcome) == (SeriatimError, "not-applied")
     assert client.topic("t").send("g", b"a").sequence == 1
 
 
 def test_a_call_that_is_not_independent_keeps_its_place_among_sends(node):
-    node.feature_level = 9
     node.scripts.put([answer(reply=b"ok")])
 
     async def main():
@@ -135,7 +132,6 @@ def test_the_error_of_a_call_has_the_id_that_the_client_has_drawn(node, ledger):
 
 
 def test_a_send_and_a_wait_ask_the_supplier_again(node):
-    node.feature_level = 9
     node.before.append(lambda context: refuse(context, "UNAUTHENTICATED"))
     for script in (["UNAUTHENTICATED"], [answer(reply=b"7")]):
         node.scripts.put(script)

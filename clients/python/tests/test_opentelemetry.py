@@ -29,7 +29,7 @@ def client(node, spans):
 
 @pytest.mark.parametrize("is_async", [False, True])
 def test_one_trace_leads_from_a_call_through_the_step_to_its_emit(node, client, spans, start, is_async):
-    node.feature_level, topic, active = 9, client.topic("t"), []
+    topic, active = client.topic("t"), []
     node.scripts.put([subscription_pb2.AwaitRepliesResponse(places=[0], answers=[{}])])
     topic.subscription("s").call("g", b"a")
 

@@ -28,8 +28,7 @@ def add_call(producer, **options):
 
 
 @pytest.fixture
-def producer(node, client):
-    node.feature_level = 9
+def producer(client):
     return Producer(client)
 
 
@@ -77,13 +76,13 @@ def test_a_refusal_at_the_call_halts_the_group_of_a_named_producer(node, client,
     assert topic.send("g", "b").sequence == 2
 
 
-def test_an_independent_send_has_its_own_run_and_fails_alone(node, producer):
+def test_an_independent_send_shares_no_run_with_ordered_ones_and_fails_alone(node, producer):
     with producer._pipeline._lock:
         _, bad, _, last = [
             producer.submit("t", "g", one, independent=one in ("bad", "b")) for one in ("a", "bad", "b", "c")
         ]
     assert (failure(bad), last.result(WAIT)[0].sequence) == (("INVALID_MESSAGE", "not-applied"), 3)
-    assert [len(request.messages) for request in node.requests] == [1, 1, 1, 1]
+    assert [len(request.messages) for request in node.requests] == [1, 2, 1, 1, 1]
     assert producer.send("t", "g", "d")[0].sequence == 4
 
 

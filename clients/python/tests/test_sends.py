@@ -58,18 +58,17 @@ def test_enqueue_does_not_wait_in_a_callback(node, client):
 
 
 def test_a_repeated_id_uses_no_producer_sequence(node, client):
-    node.feature_level = 9
     topic = client.topic("t")
     receipts = [topic.send("g", b"a", id="x"), topic.send("g", b"a", id="x"), topic.send("g", b"b")]
     assert [(one.sequence, one.duplicate) for one in receipts] == [(1, False), (1, True), (2, False)]
     assert [(request.producer_id, *request.run_sequences) for request in node.requests] == [(1, 1), (1, 2), (1, 2)]
 
 
-@pytest.mark.parametrize(("level", "code"), [(8, "UNSUPPORTED"), (9, "ID_REUSED"), (9, "TOO_MANY_IDS")])
-def test_a_refused_id_does_not_halt_its_group(node, client, level, code):
-    node.feature_level, node.refused["g"] = level, code
+@pytest.mark.parametrize("code", ["ID_REUSED", "TOO_MANY_IDS"])
+def test_a_refused_id_does_not_halt_its_group(node, client, code):
+    node.refused["g"] = code
     assert failure(client.topic("t").enqueue("g", b"a", id="x")) == (code, "not-applied")
-    assert len(node.requests) == (level == 9)
+    assert len(node.requests) == 1
     node.refused.clear()
     assert client.topic("t").send("g", b"b").sequence == 1
 
@@ -80,8 +79,7 @@ def test_a_receipt_is_still_a_tuple_of_three():
     assert repr(receipt) == "Receipt(partition=1, offset=2, sequence=3)"
 
 
-def test_a_retry_gives_its_age_from_level_9_on(node, client):
-    node.feature_level, node.topic.retention_bytes, node.topic.group_ttl_ms = 9, 1, 1
+def test_a_retry_gives_its_age(node, client):
     node.before.append(lose)
     assert client.topic("t").send("g", b"a").sequence == 1
     first, retry = node.requests

@@ -9,8 +9,7 @@ from seriatim.v1 import broker_pb2 as api
 
 
 @pytest.fixture
-def producer(node, client, request):
-    node.feature_level = getattr(request, "param", 10)
+def producer(node, client):
     producer = Producer(client)
     producer.send("t", "other", "gets the identity")
     node.requests.clear()
@@ -56,13 +55,6 @@ def test_a_shared_run_ends_at_an_equal_id_a_condition_or_another_kind_of_send(no
     assert sent(node) == ["abcd", "a", "e", "fg", "h"]
     assert (first.run_ids, first.run_parts, first.part_lengths, first.part_ids) == ([], [3], [1, 1, 2], ["a", "b", ""])
     assert [receipt.sequence for receipt in plain.result()] == [3, 4]
-
-
-@pytest.mark.parametrize("producer", [9], indirect=True)
-def test_no_run_is_shared_at_level_9(node, producer):
-    send_parts(producer, "ab")
-    producer.flush()
-    assert sent(node) == ["a", "b"]
 
 
 @pytest.mark.parametrize("outcome", ["not-applied", "unknown"])

@@ -1,4 +1,4 @@
-"""What a worker does with a node that sends a status."""
+"""What a worker does after the node's first status."""
 
 import asyncio
 import contextvars

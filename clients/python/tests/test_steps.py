@@ -30,9 +30,9 @@ def stream(node, client, start):
     return node.stream()
 
 
-@pytest.mark.parametrize("can_reply", [True, False])
-def test_encodes_the_effects(stream, can_reply):
-    stream.give(1, "g", b"5", state=b'{"cents":2}', can_reply=can_reply)
+@pytest.mark.parametrize("is_step", [True, False])
+def test_encodes_the_effects(stream, is_step):
+    stream.give(1, "g", b"5", state=b'{"cents":2}', can_park=is_step)
     assert stream.result().effects == Effects(
         state=b'{"cents":7}',
         emits=[{"topic": "mails", "message": {"message_group": "ann", "value": b"1970-01-01T00:00:00.001000+00:00"}}],
@@ -40,7 +40,7 @@ def test_encodes_the_effects(stream, can_reply):
             {"name": "fee", "at_ms": 1893456000000, "message": {"value": b"-1", "key": b"k"}},
             {"name": "old", "cancel": True},
         ],
-        replies=[{"sequence": 1, "value": b"booked"}] * can_reply,
+        replies=[{"sequence": 1, "value": b"booked"}] * is_step,
     )
 
 
@@ -89,19 +89,13 @@ def test_a_step_can_mark_its_reply_as_a_refusal(node, client, start):
     start(steps.worker(lambda step: step.reply(b"", refused=step.group == "no")).run)
     stream = node.stream()
     for number, group in enumerate(["yes", "no"], 1):
-        stream.give(number, group, b"a", can_park=True, can_reply=True)
+        stream.give(number, group, b"a", can_park=True)
         assert [reply.refused for reply in stream.result().effects.replies] == [group == "no"]
 
 
-@pytest.mark.parametrize(
-    ("abilities", "shared"),
-    [({"can_share_timers": True, "can_reply": True}, [True]), ({"can_reply": True}, []), ({}, [False])],
-)
-def test_shares_a_timer_as_far_as_the_cluster_can(node, client, start, abilities, shared):
+def test_shares_a_timer(node, client, start):
     steps = client.topic("t").subscription("s", state=bytes)
     start(steps.worker(lambda step: step.set_timer("a", b"", after=1, shared=True)).run)
     stream = node.stream()
-    stream.give(1, "g", b"a", **abilities)
-    result = stream.result()
-    assert [timer.shared for timer in result.effects.timers] == shared
-    assert ("UNSUPPORTED" in result.reason) == (not shared)
+    stream.give(1, "g", b"a", can_park=True)
+    assert [timer.shared for timer in stream.result().effects.timers] == [True]

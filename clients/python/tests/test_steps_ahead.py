@@ -33,7 +33,7 @@ def results_of(stream, count):
     return results
 
 
-def test_asks_no_earlier_node_for_steps_ahead(node, client, start):
+def test_asks_for_steps_ahead_only_if_the_node_offers_them(node, client, start):
     start(Worker(client, "t", "s", Held()).run)
     assert not node.stream().status().takes_steps_ahead
 
@@ -82,5 +82,5 @@ def test_sends_a_result_while_the_next_step_runs(node, client, start):
 def test_stops_after_an_early_timer_or_large_effects(node, client, start, effects, outcome):
     start(Worker(client, "t", "s", lambda task: task.effects.CopyFrom(effects)).run)
     stream = offer(node)
-    stream.give(1, "g", b"a", b"b", can_park=True, can_reply=True, timer_horizon_ms=10)
+    stream.give(1, "g", b"a", b"b", can_park=True, timer_horizon_ms=10)
     assert [one.outcome for one in results_of(stream, 2)] == [DONE, outcome]

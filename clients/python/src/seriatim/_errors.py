@@ -28,8 +28,7 @@ class SeriatimError(Exception):
     first_receipt: Receipt | None = field(default=None, init=False, repr=False)
     """With ID_REUSED: the last message of the first send with that id, for `wait_for_reply`.
 
-    None if that send had only timers, or the node is of an earlier release. Only the send's own
-    error has it, and not that of a flush.
+    None if that send had only timers. Only the send's own error has it, and not that of a flush.
     """
 
     # A plain repeat of the call might store its message again.

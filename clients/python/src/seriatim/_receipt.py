@@ -19,7 +19,7 @@ class Receipt(_Place):
 
     group: str = ""
     route_epoch: int = 0
-    """It rises when the group moves or begins again. 0: the cluster is below feature level 9."""
+    """It rises when the group moves or begins again."""
     duplicate: bool = False
     """An earlier send with the same id has stored the message."""
 

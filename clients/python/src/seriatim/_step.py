@@ -172,21 +172,12 @@ class Step(Delivery[V], Generic[V, S, R]):
         """Sets or replaces a timer, which sends `value` to this group. Give `after` or `at`.
 
         With `shared`, other subscriptions with steps also get the message, and can cancel the
-        timer. A cluster that can't share timers gives UNSUPPORTED.
+        timer.
         """
         timer = Timer(name, value, after=after, at=at, key=key, headers=headers)
         change = change_of(timer, self._codecs.message.encode)
-        if flag_of(shared, "shared"):
-            change.shared = self._must_ask_to_share()
+        change.shared = flag_of(shared, "shared")
         self._task.effects.timers.append(change)
-
-    def _must_ask_to_share(self) -> bool:
-        """A cluster from before replies shares every timer, and refuses the field."""
-        source = self._task._source
-        if source is None or source.can_share_timers:
-            return True
-        require(not source.can_reply, "shared timers need feature level 10; upgrade the cluster", "UNSUPPORTED")
-        return False
 
     def cancel_timer(self, name: str) -> None:
         """Removes a timer, if the group has one of this name."""

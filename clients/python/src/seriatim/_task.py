@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from ._message_id import LazyId, Origin, message_id_of, timer_parts
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
-from .v1 import message_pb2, work_pb2
+from .v1 import message_pb2
 
 # Few handlers use these fields, and making them takes longer than the rest of a task.
 _MADE_AT_FIRST_USE = {"cancelled": threading.Event, "effects": message_pb2.Effects}
@@ -48,14 +48,8 @@ class Message(_HasOrigin):
         return fired_timer_of(self.headers)
 
 
-class _HasSource:
-    """What the node has sent. As a field, it would show in `asdict` and `astuple`."""
-
-    _source: work_pb2.Task | None = None
-
-
 @dataclass(eq=False)
-class Task(_HasSource):
+class Task:
     """The next messages of one group, in order."""
 
     group: str

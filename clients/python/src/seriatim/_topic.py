@@ -50,7 +50,7 @@ class SendOptions(TypedDict, Generic[V], total=False):
     key: Value | None
     headers: Mapping[str, str] | None
     id: str | None
-    """A repeat with the same id stores nothing, and gets the first receipt. Needs level 9."""
+    """A repeat with the same id stores nothing, and gets the first receipt."""
     expected_sequence: int | None
     """The number of messages that the group must have before, or else SEQUENCE_CONFLICT."""
     timers: Sequence[Timer[V] | CancelTimer] | None

@@ -9,9 +9,8 @@ EMIT_BYTES_MAX = 1 << 20
 STEP_BYTES_MAX = 2 << 20
 TIMER_BYTES_MAX = 2 << 10
 GROUP_TIMER_BYTES_MAX = 128 << 10
-# The node adds three headers to a step's timer. One has the subscription's name, and these bytes.
+# The node adds two headers to a step's timer, and a node of 0.2.0 keeps one more place free.
 TIMER_HEADERS_MAX = HEADERS_MAX - 3
-STEP_HEADER_BYTES = 40
 
 
 def parent_only(headers: Mapping[str, str]) -> dict[str, str]:
@@ -20,7 +19,7 @@ def parent_only(headers: Mapping[str, str]) -> dict[str, str]:
 
 
 def add_to_effects(
-    effects: Effects, subscription: str, added: Mapping[str, str], has_trace: Callable[[Mapping[str, str]], object]
+    effects: Effects, added: Mapping[str, str], has_trace: Callable[[Mapping[str, str]], object]
 ) -> None:
     """Adds the headers to the emits and timers that have no trace of their own."""
 
@@ -37,11 +36,10 @@ def add_to_effects(
         return 0
 
     timers = [timer for timer in effects.timers if not timer.cancel]
-    mark_bytes = STEP_HEADER_BYTES + len(subscription)
-    in_step = STEP_BYTES_MAX - effects.ByteSize() - mark_bytes * len(timers)
+    in_step = STEP_BYTES_MAX - effects.ByteSize()
     for emit in effects.emits:
         in_step -= add(emit.message, min(in_step, EMIT_BYTES_MAX - emit.message.ByteSize()), HEADERS_MAX - 2)
-    in_group = min(in_step, GROUP_TIMER_BYTES_MAX - sum(timer.ByteSize() + mark_bytes for timer in timers))
+    in_group = min(in_step, GROUP_TIMER_BYTES_MAX - sum(timer.ByteSize() for timer in timers))
     for timer in timers:
-        in_timer = TIMER_BYTES_MAX - mark_bytes - timer.message.ByteSize()
+        in_timer = TIMER_BYTES_MAX - timer.message.ByteSize()
         in_group -= add(timer.message, min(in_group, in_timer), TIMER_HEADERS_MAX)

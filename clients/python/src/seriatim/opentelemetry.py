@@ -92,7 +92,7 @@ class OpenTelemetry:
 
         def end(error: BaseException | None) -> None:
             if error is None and isinstance(effects := vars(task).get("effects"), Effects):
-                add_to_effects(effects, subscription, _headers_for(inside), _links_to)
+                add_to_effects(effects, _headers_for(inside), _links_to)
             is_postponed = error is not None and isinstance(signal_in(error), Postpone)
             operation.end(span, self._process_seconds, None if is_postponed else error)
 

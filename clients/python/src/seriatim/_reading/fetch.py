@@ -108,8 +108,8 @@ class Fetch:
         """Raises if the read must end."""
         has_begun = self._responses > 0
         may_retry = error.retryable and (seconds < CALL_SECONDS or (self._read.follows and has_begun))
-        if error.code == "INVALID_REQUEST":  # The client has checked all that a node can know.
-            text = f"the node does not know this kind of read; upgrade the nodes ({error.text})"
+        if error.code == "INVALID_REQUEST" and self._request.whole_topic:
+            text = f"a read of a whole topic needs nodes of 0.3.0 ({error.text})"
             raise SeriatimError("UNSUPPORTED", text) from error
         if error.code in ("NEW_CLUSTER", "WRONG_CLUSTER"):
             may_retry &= seconds < OTHER_CLUSTER_SECONDS

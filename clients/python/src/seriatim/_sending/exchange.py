@@ -1,7 +1,6 @@
 """One attempt to store the runs of a batch."""
 
 import functools
-import itertools
 import time
 from collections.abc import Callable, Sequence
 
@@ -12,10 +11,9 @@ from .._transport.link import ATTEMPT_SECONDS_MIN, Link
 from ..v1 import broker_pb2 as api
 from ..v1.message_pb2 import Message
 from .group import Group, Identity, PartsAnswered, Refused, Result, Stored
-from .late_retry import late_retries
 from .producer_name import ProducerName
 from .reply_checks import ReplyChecks
-from .send import SEQUENCE_MAX, Receipts
+from .send import Receipts
 from .shared_run import ID_REFUSED, Verdicts
 
 ATTEMPT_SECONDS_MAX = 30
@@ -49,11 +47,11 @@ class Exchange:
             with self._link.connect() as node:
                 if batch[0].identity is None:
                     results.update(self._identify(node, batch, timeout))
-                results.update(self._check_ids(node, [group for group in batch if group not in results], timeout))
+                results.update(self._check_calls(node, [group for group in batch if group not in results], timeout))
                 runs, withdrawn = self._release([group for group in batch if group not in results])
                 results.update(dict.fromkeys(withdrawn))  # An unknown outcome must not bring them back.
                 if runs:
-                    request = self._request(node, runs, timeout)
+                    request = _request(runs)
                     if any(group.timeouts for group in runs):
                         timeout = min(timeout + request.ByteSize() // SLOW_BYTES_PER_SECOND, ATTEMPT_SECONDS_MAX)
                     sent = runs
@@ -71,7 +69,7 @@ class Exchange:
         """Gives the groups an identity. Returns the refusals of those that got none."""
         if self._name is None:
             fresh = self._link.ask(node, node.broker.InitProducer, api.InitProducerRequest(), timeout)
-            identity = self._adopt(Identity(fresh.producer_id, fresh.epoch, fresh.feature_level))
+            identity = self._adopt(Identity(fresh.producer_id, fresh.epoch))
             for group in batch:
                 group.identity = identity
             return {}
@@ -89,54 +87,14 @@ class Exchange:
             self._link.leave(node, positions[0])
         return refusals
 
-    def _check_ids(self, node: Connection, batch: list[Group], timeout: float) -> dict[Group, Result]:
-        """Refuses the ids that the cluster does not know, and the calls that can get no reply."""
+    def _check_calls(self, node: Connection, batch: list[Group], timeout: float) -> dict[Group, Result]:
+        """Refuses the calls that can get no reply."""
         with_ids = [group for group in batch if (group.shared or group.sends[0].id) and group.unknown_since is None]
         if not with_ids:
             return {}
-        known_level = self._link.limits.feature_level if self._link.limits else 0
-        if known_level < 9 and self._link.capabilities(node, timeout).feature_level < 9:
-            error = SeriatimError("UNSUPPORTED", "ids and calls need feature level 9; upgrade the cluster")
-            return dict.fromkeys(with_ids, Refused(error))
         problem_of = functools.cache(lambda name: self.reply_checks.problem(node, batch[0].key[0], name, timeout))
         calls = ((group, send.subscription) for group in with_ids for send in group.outgoing() if send.subscription)
         return {group: Refused(problem) for group, name in calls if (problem := problem_of(name))}
-
-    def _request(self, node: Connection, runs: list[Group], timeout: float) -> api.OrderedProduceRequest:
-        identity = runs[0].identity
-        assert identity
-        request = api.OrderedProduceRequest(
-            topic=runs[0].key[0], producer_id=identity.producer_id, producer_epoch=identity.epoch
-        )
-        late = set() if identity.feature_level >= 9 else late_retries(self._link, node, runs, timeout)
-        messages: list[Message] = []
-        lengths, expectations, has_ids = [], [], False
-        for group in runs:
-            start, first = len(messages), group.sends[0]
-            for send in group.outgoing():
-                messages += send.messages
-            lengths.append(len(messages) - start)
-            if group in late:
-                expectations.append(SEQUENCE_MAX)  # It stores nothing, but gets a stored receipt.
-            else:
-                expectations.append(0 if first.expected is None else first.expected + 1)
-            if group.shared:
-                request.part_lengths.extend([len(send.messages) for send in group.shared.open_parts])
-                request.part_ids.extend([send.id for send in group.shared.open_parts])
-            elif first.own_run:
-                has_ids |= bool(first.id)
-                request.timers.extend(first.timers)
-        request.messages.extend(messages)
-        request.run_lengths.extend(lengths)
-        request.run_sequences.extend([group.sequence for group in runs])
-        request.run_expected_sequences.extend(expectations)
-        if has_ids:
-            request.run_ids.extend(["" if group.shared else group.sends[0].id for group in runs])
-        if request.part_lengths:
-            request.run_parts.extend([len(group.shared.open_parts) if group.shared else 0 for group in runs])
-        if identity.feature_level >= 9 and any(group.unknown_since for group in runs):
-            request.run_ages_ms.extend(map(_age_ms, runs))
-        return request
 
     def _send(
         self, node: Connection, runs: list[Group], request: api.OrderedProduceRequest, timeout: float
@@ -148,6 +106,39 @@ class Exchange:
         return results
 
 
+def _request(runs: list[Group]) -> api.OrderedProduceRequest:
+    identity = runs[0].identity
+    assert identity
+    request = api.OrderedProduceRequest(
+        topic=runs[0].key[0], producer_id=identity.producer_id, producer_epoch=identity.epoch
+    )
+    messages: list[Message] = []
+    lengths, expectations, has_ids = [], [], False
+    for group in runs:
+        start, first = len(messages), group.sends[0]
+        for send in group.outgoing():
+            messages += send.messages
+        lengths.append(len(messages) - start)
+        expectations.append(0 if first.expected is None else first.expected + 1)
+        if group.shared:
+            request.part_lengths.extend([len(send.messages) for send in group.shared.open_parts])
+            request.part_ids.extend([send.id for send in group.shared.open_parts])
+        elif first.own_run:
+            has_ids |= bool(first.id)
+            request.timers.extend(first.timers)
+    request.messages.extend(messages)
+    request.run_lengths.extend(lengths)
+    request.run_sequences.extend([group.sequence for group in runs])
+    request.run_expected_sequences.extend(expectations)
+    if has_ids:
+        request.run_ids.extend(["" if group.shared else group.sends[0].id for group in runs])
+    if request.part_lengths:
+        request.run_parts.extend([len(group.shared.open_parts) if group.shared else 0 for group in runs])
+    if any(group.unknown_since for group in runs):
+        request.run_ages_ms.extend(map(_age_ms, runs))
+    return request
+
+
 def _age_ms(group: Group) -> int:
     return max(1, round((time.monotonic() - group.unknown_since) * 1000)) if group.unknown_since else 0
 
@@ -156,19 +147,20 @@ def _results(
     runs: list[Group], request: api.OrderedProduceRequest, response: api.OrderedProduceResponse
 ) -> list[Result]:
     refusals = {at: refusal for refusal in response.partition_errors for at in refusal.message_indexes}
-    epochs = response.route_epochs or itertools.repeat(0)
-    stored = receipts_of(zip(response.partitions, response.offsets, response.sequences, strict=False), epochs)
+    stored = receipts_of(
+        zip(response.partitions, response.offsets, response.sequences, strict=False), response.route_epochs
+    )
     statuses = list(response.statuses)
     results: list[Result] = []
     end = timers_end = 0
-    for group, length, expected in zip(runs, request.run_lengths, request.run_expected_sequences, strict=True):
+    for group, length in zip(runs, request.run_lengths, strict=True):
         start, end, first = end, end + length, group.sends[0]
         timers_end += len(first.timers)
         if group.shared and (start not in refusals or refusals[start].code in ID_REFUSED):
             results.append(_answer_of_parts(group, start, stored, statuses, refusals))
             continue
         if start in refusals:
-            results.append(Refused(_error_of(refusals[start], is_late=expected == SEQUENCE_MAX)))
+            results.append(Refused(_error_of(refusals[start])))
             continue
         if first.gives == "cancel_result" and response.cancel_results:
             first.cancel_result = _CANCEL_RESULTS.get(response.cancel_results[timers_end - 1])
@@ -194,7 +186,7 @@ def _answer_of_parts(
     for send in group.outgoing():
         at, end = end, end + len(send.messages)
         if at in refusals:
-            verdicts[send] = error = _error_of(refusals[at], is_late=False)
+            verdicts[send] = error = _error_of(refusals[at])
             if error.first_receipt:
                 error.first_receipt.group = group.key[1]
             continue
@@ -208,9 +200,7 @@ def _answer_of_parts(
     return PartsAnswered(verdicts, 0) if verdicts else PartsAnswered(others, end - start)
 
 
-def _error_of(refusal: api.PartitionError, is_late: bool) -> SeriatimError:
-    if is_late and refusal.code == "SEQUENCE_CONFLICT":
-        return SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True)
+def _error_of(refusal: api.PartitionError) -> SeriatimError:
     error = SeriatimError(refusal.code, refusal.message, not refusal.not_applied, 0, refusal.current_sequence)
     if refusal.HasField("first_receipt"):
         first = refusal.first_receipt

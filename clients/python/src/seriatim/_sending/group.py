@@ -5,13 +5,12 @@ from typing import NamedTuple
 
 from .._errors import SeriatimError
 from .send import Receipts, Send
-from .shared_run import PARTS_LEVEL, SharedRun, Verdicts, shared_run_of
+from .shared_run import SharedRun, Verdicts, shared_run_of
 
 
 class Identity(NamedTuple):
     producer_id: int
     epoch: int
-    feature_level: int  # 0: below 9.
 
 
 class Stored(NamedTuple):
@@ -73,8 +72,7 @@ class Group:
     def _share_run(self, space: int, count: int) -> bool:
         if self.shared and self.shared.verdicts and not self.sends[0].alone:
             return True
-        knows_parts = self.identity and self.identity.feature_level >= PARTS_LEVEL
-        self.shared = shared_run_of(self.sends, space, count) if knows_parts and len(self.sends) > 1 else None
+        self.shared = shared_run_of(self.sends, space, count) if self.identity and len(self.sends) > 1 else None
         if self.shared:
             self.run = len(self.shared.open_parts)
         return self.shared is not None

@@ -21,7 +21,7 @@ REQUEST_BYTES_TARGET = 1 << 20
 REQUEST_GROUPS_MAX = 2048
 # A node refuses a whole request with these codes, although one message might be the cause.
 # Among many reused ids, it names none, and only a smaller request gets a first receipt.
-_ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED|ID_REUSED")
+_ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|ID_REUSED")
 # The broker's record of this producer in the group is missing or different.
 _IDENTITY_LOST = {"WRITER_UNKNOWN", "SEQUENCE_GAP"}
 
@@ -283,10 +283,9 @@ class Groups:
             return
         first = group.sends[0]
         halts = any(send.halts for send in group.sends[: group.run]) if group.shared else first.halts
-        lacks_ids = error.code == "UNSUPPORTED" and first.id and is_certain
         if error.first_receipt:  # Such an error is about one run.
             error.first_receipt.group = group.key[1]
-        if halts and not first.independent and error.code not in CONDITION_FAILED and not lacks_ids:
+        if halts and not first.independent and error.code not in CONDITION_FAILED:
             self.halted[group.key] = error
         if error.code == "PRODUCER_FENCED":
             self._fence = error

@@ -56,7 +56,7 @@ class ProducerName:
             request.previous_epoch = self._newest_epoch
             response = self._link.ask(node, node.broker.OpenWriter, request, timeout)
             if response.opened:
-                return Identity(response.producer_id, response.epoch, response.feature_level)
+                return Identity(response.producer_id, response.epoch)
             self._newest_epoch = response.epoch
         raise SeriatimError("NOT_READY", f"other processes keep opening the producer {self._name!r}")
 

@@ -7,11 +7,10 @@ these a verdict, and the run goes again without them. Decision 067 has the reaso
 from .._errors import SeriatimError
 from .send import Receipts, Send
 
-PARTS_LEVEL = 10
 PARTS_MAX = 1024
 SHARED_RUN_BYTES_MAX = 256 << 10
 ID_REFUSED = {"ID_REUSED", "TOO_MANY_IDS"}
-_CONTENT_REFUSED = {"INVALID_MESSAGE", "INVALID_REQUEST", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE", "UNSUPPORTED"}
+_CONTENT_REFUSED = {"INVALID_MESSAGE", "INVALID_REQUEST", "MESSAGE_TOO_LARGE", "BATCH_TOO_LARGE"}
 
 Verdicts = dict[Send, Receipts | SeriatimError]
 

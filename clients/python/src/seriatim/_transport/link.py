@@ -24,6 +24,8 @@ from .status import error_of, lacks_method
 Out = TypeVar("Out")
 ATTEMPT_SECONDS_MIN = 3
 GREETING_SECONDS = 3
+# A cluster at a lower level would ignore some fields of this client's requests.
+FEATURE_LEVEL_MIN = 10
 AWAITED_CALLS_MAX = 64
 # A node that refuses calls might be cut off. The client leaves it, but not more often than this.
 CONNECTION_SECONDS_MIN = 0.5
@@ -114,7 +116,7 @@ class Link:
                     raise
 
     def capabilities(self, node: Connection, timeout: float) -> api.GetCapabilitiesResponse:
-        """Asks the node, because the feature level can rise while a connection lasts."""
+        """Asks the node, and notes its limits."""
         self.limits = self.ask(node, node.broker.GetCapabilities, api.GetCapabilitiesRequest(), timeout)
         return self.limits
 
@@ -181,13 +183,25 @@ class Link:
     def _greet(self, node: Connection) -> None:
         """Pins the cluster. A dead node fails here, before a request's outcome can be unknown."""
         if not self._cluster:
+            self._check_level(node)
             request = api.DescribeClusterRequest(nodes_only=True)
             found = self.ask(node, node.broker.DescribeCluster, request, GREETING_SECONDS)
             self._cluster = self._cluster or found.cluster_id
-        if not node.is_greeted:
+        elif not node.is_greeted:
             self.capabilities(node, GREETING_SECONDS)
+        if not node.is_greeted:
             node.is_greeted = True
             self.outage.reached(node)
+
+    def _check_level(self, node: Connection) -> None:
+        """A level never falls, so one check is enough."""
+        level = self.capabilities(node, GREETING_SECONDS).feature_level
+        if level == 0:
+            error = SeriatimError("NOT_READY", f"{node.endpoint} does not know its feature level yet")
+            self.leave(node, error)
+            raise error
+        text = f"the cluster has feature level {level}, and this client needs {FEATURE_LEVEL_MIN}"
+        require(level >= FEATURE_LEVEL_MIN, f"{text}; upgrade the nodes first", "UNSUPPORTED")
 
     def _probe(self, endpoint: str) -> None:
         """Makes the cheapest call on a new connection."""

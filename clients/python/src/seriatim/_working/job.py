@@ -177,7 +177,6 @@ class Job:
         task.token = self._token
         task.partition = partition
         task.state = (self._chain or source).state
-        task._source = source
         return task
 
     def _hands_over(self, value: object, context: contextvars.Context) -> bool:
@@ -265,7 +264,7 @@ class Job:
             return self.id
         if self._is_ahead and self._chain is None:  # The node would not see them.
             raise SeriatimError("INVALID_ARGUMENT", "effects need a subscription with steps")
-        return result_with(self.id, task.effects, self._source.can_reply)
+        return result_with(self.id, task.effects, self._source.can_park)
 
     def _failed(self, task: Task | None, error: BaseException) -> api.TaskResult:
         result = api.TaskResult(task=self.id, done_messages=self.done)

@@ -59,7 +59,7 @@ def _strength(signal: Reject | Postpone) -> float:
     return signal.seconds if isinstance(signal.seconds, int | float) else 0
 
 
-def result_with(task_id: int, effects: Effects, can_reply: bool) -> api.TaskResult:
+def result_with(task_id: int, effects: Effects, is_step: bool) -> api.TaskResult:
     """Refuses the effects that would end the stream. The node checks the rest."""
     result = api.TaskResult(task=task_id, outcome=api.TASK_OUTCOME_DONE)
     timers, replies = effects.timers, effects.replies
@@ -71,6 +71,6 @@ def result_with(task_id: int, effects: Effects, can_reply: bool) -> api.TaskResu
     if replies:
         is_valid = len(replies) <= 1024 and all(reply.sequence < 2**53 for reply in replies)
         require(is_valid, "a step has at most one reply for each of its messages")
-        if not can_reply:
+        if not is_step:  # Nobody waits for a reply.
             del result.effects.replies[:]
     return result

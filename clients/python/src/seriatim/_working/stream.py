@@ -18,7 +18,7 @@ class Stream:
         self.endpoint = node.endpoint
         self.jobs: dict[int, Job] = {}  # The tasks that have no result.
         self.slots = slots  # As the node knows them.
-        self.has_status = False  # The node knows slots, NOT_STARTED and tasks ahead.
+        self.has_status = False  # The first status has come. Some fields need it: see work.proto.
         self.responses = 0
         self.extra_wait_seconds = 0.0
         self._outbox: queue.SimpleQueue[Answer | api.WorkRequest | None] = queue.SimpleQueue()
@@ -29,8 +29,7 @@ class Stream:
         self.call = WorkersStub(node.channel).Work(self._requests(), metadata=metadata)
 
     def give_back(self, task_id: int) -> None:
-        outcome = api.TASK_OUTCOME_NOT_STARTED if self.has_status else api.TASK_OUTCOME_FAILED
-        self.put(api.TaskResult(task=task_id, outcome=outcome))
+        self.put(api.TaskResult(task=task_id, outcome=api.TASK_OUTCOME_NOT_STARTED))
 
     def close(self) -> None:
         self.call.cancel()

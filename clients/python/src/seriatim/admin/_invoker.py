@@ -1,7 +1,6 @@
 """Makes the generated admin calls on the client's connection."""
 
 import functools
-import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Concatenate, ParamSpec, TypeVar
@@ -21,8 +20,6 @@ from ._conversion import from_wire, wire_fields
 Out = TypeVar("Out")
 Arguments = ParamSpec("Arguments")
 Fields = Mapping[str, object]
-# How a node of an earlier release refuses what it does not know.
-_UNKNOWN_ARGUMENT = re.compile('unknown field|has no setting "(?:id_window_ms|compress)"')
 
 
 class Invoker:
@@ -41,19 +38,7 @@ class Invoker:
         def attempt(node: Connection, seconds: float) -> object:
             return self.link.ask(node, node.method(service, name), request, seconds)
 
-        try:
-            return self.link.retry(attempt, seconds_of(timeout), repeatable=repeatable)
-        except SeriatimError as error:
-            limits = self.link.limits
-            if (
-                error.code == "INVALID_REQUEST"
-                and _UNKNOWN_ARGUMENT.search(error.text)
-                and limits
-                and limits.feature_level < 9
-            ):
-                text = f"the node does not know an argument of this call; upgrade the nodes ({error.text})"
-                raise SeriatimError("UNSUPPORTED", text, error.unknown) from error
-            raise
+        return self.link.retry(attempt, seconds_of(timeout), repeatable=repeatable)
 
     def stream(self, service: str, name: str, fields: Fields, kind: type[Out], timeout: Duration) -> Reader[Out]:
         feed = self.feed(service, name, fields, timeout, lambda response: [response])

@@ -26,18 +26,10 @@ final class ClientTransport implements Transport {
 
   @Override
   public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, boolean repeatable) {
-    try {
-      return links.connections.call(
-          repeatable,
-          timeoutMs,
-          channel -> ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request));
-    } catch (SeriatimException error) {
-      // Released nodes have no code of its own for this.
-      if (error.is(ErrorCode.INVALID_REQUEST) && error.detail.contains("unknown field")) {
-        throw WireErrors.unsupported("an option of " + method.getBareMethodName(), error);
-      }
-      throw error;
-    }
+    return links.connections.call(
+        repeatable,
+        timeoutMs,
+        channel -> ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request));
   }
 
   @Override

@@ -27,6 +27,9 @@ final class Connections {
   private static final long ATTEMPT_STEP_MS = 3_000;
   static final long ATTEMPT_MS_MAX = 30_000;
 
+  /** A cluster at a lower level would ignore some fields of this client's requests. */
+  static final int FEATURE_LEVEL_MIN = 10;
+
   /** A probe outlives its check: with TLS, a node distrusts an address that hangs up early. */
   private static final long PROBE_LIFE_MS = 20_000;
 
@@ -157,20 +160,32 @@ final class Connections {
   }
 
   /**
-   * Returns a channel that sends the token and the cluster's id. The first use asks for that id.
+   * Returns a channel that sends the token and the cluster's id. The first use asks for that id,
+   * and checks the feature level. A level never falls, so one check is enough.
    */
   private Channel authorize(Link link, long timeoutMs) {
     if (clusterId.get().isEmpty()) {
-      var request = DescribeClusterRequest.newBuilder().setNodesOnly(true).build();
-      String id =
+      var broker =
           BrokerGrpc.newBlockingStub(withHeaders(link))
-              .withDeadlineAfter(Math.min(timeoutMs, ATTEMPT_MS_MAX), TimeUnit.MILLISECONDS)
-              .describeCluster(request)
-              .getClusterId();
+              .withDeadlineAfter(Math.min(timeoutMs, ATTEMPT_MS_MAX), TimeUnit.MILLISECONDS);
+      var capabilities = broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
+      checkFeatureLevel(capabilities.getFeatureLevel());
+      var request = DescribeClusterRequest.newBuilder().setNodesOnly(true).build();
+      String id = broker.describeCluster(request).getClusterId();
       Checks.require(!id.isEmpty(), ErrorCode.NOT_READY, "the node does not know its cluster yet");
       clusterId.compareAndSet("", id);
     }
     return withHeaders(link);
+  }
+
+  private static void checkFeatureLevel(int level) {
+    Checks.require(level > 0, ErrorCode.NOT_READY, "the node does not know its feature level yet");
+    Checks.require(
+        level >= FEATURE_LEVEL_MIN,
+        ErrorCode.UNSUPPORTED,
+        "the cluster has feature level %s, and this client needs %s; upgrade the nodes first",
+        level,
+        FEATURE_LEVEL_MIN);
   }
 
   private Channel withHeaders(Link link) {

@@ -85,14 +85,9 @@ final class Delivery {
     return TaskProgress.newBuilder().setTask(wire.getId()).setDoneMessages(doneMessages).build();
   }
 
-  /** Gives the rest back. A node of an earlier release knows only failures. */
+  /** Gives the rest back. */
   TaskResult notStarted() {
-    return result(
-            outbox.hasStatus()
-                ? TaskOutcome.TASK_OUTCOME_NOT_STARTED
-                : TaskOutcome.TASK_OUTCOME_FAILED,
-            doneMessages)
-        .build();
+    return result(TaskOutcome.TASK_OUTCOME_NOT_STARTED, doneMessages).build();
   }
 
   /**
@@ -162,7 +157,7 @@ final class Delivery {
   }
 
   private void handle(Task task) throws Exception {
-    // Each node that knows calls sets this field, exactly for steps.
+    // Only a step can park.
     if (wire.getCanPark()) {
       RunningStep.handle(settings.handler(), task);
     } else {
@@ -199,11 +194,6 @@ final class Delivery {
   }
 
   private TaskResult postponed(Task task, PostponeException postponement) {
-    // A node with this flag knows both options.
-    if (!wire.getCanKeepFailures()) {
-      String text = "the node is too old for a postponement; upgrade the cluster";
-      return thrown(task, new SeriatimException(ErrorCode.UNSUPPORTED, text));
-    }
     Duration delay = postponement.delay();
     int delayMs = delay.isNegative() ? 1 : (int) Math.max(1, delay.toMillis());
     return notDone(task, TaskOutcome.TASK_OUTCOME_POSTPONED, postponement.getMessage())

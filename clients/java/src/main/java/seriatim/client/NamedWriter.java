@@ -69,8 +69,7 @@ final class NamedWriter {
                   .setPreviousEpoch(previousEpoch)
                   .build());
       if (response.getOpened()) {
-        identity =
-            new Identity(response.getProducerId(), response.getEpoch(), response.getFeatureLevel());
+        identity = new Identity(response.getProducerId(), response.getEpoch());
         noteFence(topic, response);
       } else {
         previousEpoch = response.getEpoch();

@@ -34,7 +34,7 @@ final class Outbox {
     this.toldSlots = slots;
   }
 
-  /** Tells whether the node knows slots, progress and NOT_STARTED. */
+  /** Tells whether the first status has come. Some fields need it: see work.proto. */
   boolean hasStatus() {
     return hasStatus;
   }

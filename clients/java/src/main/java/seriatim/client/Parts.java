@@ -13,11 +13,10 @@ import java.util.regex.Pattern;
  * the run goes again without them. Decision 067 has the reasons.
  */
 final class Parts {
-  private static final int FEATURE_LEVEL = 10;
   private static final int PARTS_MAX = 1_024;
   private static final int BYTES_MAX = 256 << 10;
   private static final Pattern CONTENT_CODES =
-      Pattern.compile("INVALID_(MESSAGE|REQUEST)|(MESSAGE|BATCH)_TOO_LARGE|UNSUPPORTED");
+      Pattern.compile("INVALID_(MESSAGE|REQUEST)|(MESSAGE|BATCH)_TOO_LARGE");
 
   /** The parts of the next attempt. */
   List<PendingSend> open;
@@ -38,7 +37,7 @@ final class Parts {
   static Parts of(GroupQueue group, SendLimits limits) {
     PendingSend first = group.waiting.element();
     boolean needsParts = group.waiting.size() > 1 && first.needsOwnRun();
-    if (!needsParts || group.identity == null || group.identity.featureLevel() < FEATURE_LEVEL) {
+    if (!needsParts || group.identity == null) {
       return null;
     }
     var sends = new ArrayList<PendingSend>();

@@ -129,7 +129,8 @@ final class ReadCursor {
   /** Returns the pause before the next stream, or throws if the read can't go on. */
   long pauseAfter(SeriatimException error) {
     if (error.is(ErrorCode.INVALID_REQUEST) && scope.getWholeTopic()) {
-      throw WireErrors.unsupported("reads of a whole topic", error);
+      String text = "a read of a whole topic needs nodes of 0.3.0 (" + error.detail + ")";
+      throw new SeriatimException(ErrorCode.UNSUPPORTED, text, error.unknown, error);
     }
     if (failures == 0) {
       failingSinceMs = Timing.nowMs();

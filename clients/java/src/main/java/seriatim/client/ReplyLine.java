@@ -41,7 +41,7 @@ final class ReplyLine {
     this.subscription = subscription;
   }
 
-  /** For a request without receipts, the node checks the right, the level and the subscription. */
+  /** For a request without receipts, the node checks the right and the subscription. */
   void check(long timeoutMs) {
     if (Timing.nowMs() < checkedUntilMs) {
       return;

@@ -42,9 +42,6 @@ final class Run {
   /** The run shares no request, because it might be the reason of a refusal. */
   boolean alone;
 
-  /** The attempt only asks for the receipt; see {@link LateRetries}. */
-  boolean late;
-
   Run(GroupQueue group) {
     this.group = group;
   }

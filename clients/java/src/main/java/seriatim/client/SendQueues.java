@@ -29,11 +29,11 @@ final class SendQueues {
   private static final int UNIDENTIFIED_RUNS_MAX = 4_096;
 
   /**
-   * One run can make a node refuse a request with these codes. Older nodes don't say which. Among
-   * many reused ids, no node does, and only a smaller request gets a first receipt.
+   * One run can make a node refuse a request with these codes. Among many reused ids, the node
+   * names none, and only a smaller request gets a first receipt.
    */
   private static final Pattern CODES_OF_ONE_RUN =
-      Pattern.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED|ID_REUSED");
+      Pattern.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|ID_REUSED");
 
   final SendBuffer buffer;
 
@@ -390,11 +390,8 @@ final class SendQueues {
     endRun(group);
   }
 
-  private void refusedOne(Run run, SeriatimException answer) {
+  private void refusedOne(Run run, SeriatimException error) {
     GroupQueue group = run.group;
-    boolean lacksIds = lacksIds(run, answer);
-    SeriatimException error =
-        lacksIds ? WireErrors.unsupported("ids", answer) : LateRetries.explain(run, answer);
     // The retry of a stored run is no conflict, and no attempt fits a group that has passed it.
     boolean passed =
         error.is(ErrorCode.SEQUENCE_CONFLICT) && error.currentSequence >= run.first().firstSequence;
@@ -403,7 +400,7 @@ final class SendQueues {
     boolean forgotten =
         run.identity != null
             && (error.is(ErrorCode.WRITER_UNKNOWN) || error.is(ErrorCode.SEQUENCE_GAP));
-    Verdict verdict = judge(run, error, forgotten, lacksIds);
+    Verdict verdict = judge(run, error, forgotten);
     run.lastError = error;
     if (run.parts != null && run.unknown && run.parts.tryOne(error)) {
       sendOpenParts(run);
@@ -450,9 +447,8 @@ final class SendQueues {
     }
   }
 
-  private static Verdict judge(
-      Run run, SeriatimException error, boolean forgotten, boolean lacksIds) {
-    boolean concernsOnlySend = error.isRefusedCondition() || lacksIds && !run.unknown;
+  private static Verdict judge(Run run, SeriatimException error, boolean forgotten) {
+    boolean concernsOnlySend = error.isRefusedCondition();
     if (run.abandoned && (concernsOnlySend || !run.unknown)) {
       return Verdict.FORGET;
     }
@@ -469,13 +465,6 @@ final class SendQueues {
     if (halted.put(key, error) == null) {
       buffer.hold(SendBuffer.OVERHEAD_BYTES);
     }
-  }
-
-  private static boolean lacksIds(Run run, SeriatimException error) {
-    return !run.id().isEmpty()
-        && run.identity != null
-        && !run.identity.hasLevel9()
-        && (error.is(ErrorCode.UNSUPPORTED) || error.is(ErrorCode.INVALID_REQUEST));
   }
 
   private void dropIdentity(GroupQueue group) {

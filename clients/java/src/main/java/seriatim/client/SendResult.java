@@ -32,7 +32,7 @@ public final class SendResult {
   }
 
   /**
-   * Returns the position of the last message. Below feature level 9, its route epoch is 0.
+   * Returns the position of the last message.
    *
    * @throws NoSuchElementException if the send had no message
    */
@@ -58,7 +58,7 @@ public final class SendResult {
 
   /**
    * Tells whether the cancel of this timer has found it pending. The broker says that only for a
-   * send without messages, and not after a lost answer or below feature level 9.
+   * send without messages, and not after a lost answer.
    */
   public Optional<Boolean> timerCancelled(String name) {
     TimerChanges.requireName(name);

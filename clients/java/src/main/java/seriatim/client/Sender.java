@@ -98,7 +98,7 @@ final class Sender {
             channel ->
                 BrokerGrpc.newBlockingStub(channel)
                     .initProducer(InitProducerRequest.getDefaultInstance()));
-    queues.identified(runs, new Identity(response.getProducerId(), 1, response.getFeatureLevel()));
+    queues.identified(runs, new Identity(response.getProducerId(), 1));
   }
 
   private void open(Link link, long timeoutMs, List<Run> runs) {
@@ -125,13 +125,9 @@ final class Sender {
         connections.attemptShared(
             link,
             timeoutMs,
-            channel -> {
-              var broker = BrokerGrpc.newBlockingStub(channel);
-              if (!runs.get(0).identity.hasLevel9()) {
-                LateRetries.mark(broker, runs);
-              }
-              return new ProduceAnswer(runs, broker.orderedProduce(request(runs)));
-            });
+            channel ->
+                new ProduceAnswer(
+                    runs, BrokerGrpc.newBlockingStub(channel).orderedProduce(request(runs))));
     // A node that stores nothing might be cut off from the others.
     answer.errorsIfNothingIsStored().forEach(error -> connections.leaveAfter(link, error));
     answer.reportTo(queues);
@@ -144,14 +140,12 @@ final class Sender {
             .setTopic(runs.get(0).group.key.topic())
             .setProducerId(identity.id())
             .setProducerEpoch(identity.epoch());
-    // Nodes of earlier releases refuse these columns.
     boolean hasIds = runs.stream().anyMatch(run -> !run.id().isEmpty());
     boolean hasParts = runs.stream().anyMatch(run -> run.parts != null);
-    boolean hasAges = identity.hasLevel9() && runs.stream().anyMatch(run -> run.unknown);
+    boolean hasAges = runs.stream().anyMatch(run -> run.unknown);
     for (Run run : runs) {
       request.addRunLengths(run.messages).addRunSequences(run.sequence);
-      request.addRunExpectedSequences(
-          run.late ? LateRetries.PROBE_SEQUENCE : run.first().firstSequence);
+      request.addRunExpectedSequences(run.first().firstSequence);
       if (hasIds) {
         request.addRunIds(run.id());
       }

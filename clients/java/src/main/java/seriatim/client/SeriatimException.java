@@ -108,8 +108,7 @@ public class SeriatimException extends RuntimeException {
   /**
    * With {@link ErrorCode#ID_REUSED}, returns where the first send with that id has stored its last
    * message. If both sends mean the same request, pass it to {@link Producer#awaitReply}: another
-   * id would store the request twice. It is empty if that send only changed timers, or if the node
-   * is of an earlier release.
+   * id would store the request twice. It is empty if that send only changed timers.
    */
   public Optional<CallReceipt> firstReceipt() {
     if (firstPlace == null || sendKey == null) {

@@ -250,9 +250,6 @@ public final class Task {
   /**
    * Sets a timer whose message also reaches the other subscriptions with steps. They can cancel or
    * replace it too.
-   *
-   * @throws SeriatimException with {@link ErrorCode#UNSUPPORTED} if the cluster needs an upgrade
-   *     for it
    */
   public void setSharedTimer(String name, Duration delay, Message message) {
     share(TimerChanges.after(name, delay, traces.ofTimer(message)));
@@ -282,7 +279,7 @@ public final class Task {
         Reply.newBuilder()
             .setSequence(wire.getSequences(inDelivery(index)))
             .setValue(Values.encode(serializer, value));
-    if (wire.getCanReply()) {
+    if (wire.getCanPark()) {
       recorded().addReplies(reply);
     }
   }
@@ -311,13 +308,8 @@ public final class Task {
     message.getHeadersList().forEach(header -> Checks.requireWellFormed(header.getName()));
   }
 
-  /** A cluster without replies shares every timer, and refuses the field. */
   private void share(TimerChange timer) {
-    Checks.require(
-        wire.getCanShareTimers() || !wire.getCanReply(),
-        ErrorCode.UNSUPPORTED,
-        "shared timers need feature level 10; upgrade the cluster");
-    recorded().addTimers(timer.toBuilder().setShared(wire.getCanShareTimers()));
+    recorded().addTimers(timer.toBuilder().setShared(true));
   }
 
   private boolean isStateChanged() {

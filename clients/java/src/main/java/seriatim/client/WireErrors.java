@@ -59,13 +59,6 @@ final class WireErrors {
     return errors;
   }
 
-  /** A node of an earlier release calls a request invalid if it has a field of a later release. */
-  static SeriatimException unsupported(String feature, SeriatimException refusal) {
-    String text =
-        "the node does not know " + feature + "; upgrade the cluster (" + refusal.detail + ")";
-    return new SeriatimException(ErrorCode.UNSUPPORTED, text, refusal.unknown, refusal);
-  }
-
   static SeriatimException interrupted(boolean unknown) {
     return new SeriatimException(ErrorCode.CANCELLED, "the thread was interrupted", unknown, null);
   }

@@ -36,7 +36,6 @@ class CallTest extends WithFakeNode {
 
   @BeforeEach
   void start() {
-    node.featureLevel = 9;
     producer = client.producer();
   }
 

@@ -42,7 +42,7 @@ class CredentialsTest extends WithFakeNode {
       supplied.admin().listTopics();
     }
     assertEquals(
-        List.of("Bearer token-2", "Bearer token-3", "Bearer token-4"),
+        List.of("Bearer token-2", "Bearer token-2", "Bearer token-3", "Bearer token-4"),
         node.sent(Headers.AUTHORIZATION));
   }
 

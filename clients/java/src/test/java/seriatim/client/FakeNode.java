@@ -71,7 +71,8 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
   final BlockingQueue<Produce> produces = new LinkedBlockingQueue<>();
   final BlockingQueue<Call<?, ?>> calls = new LinkedBlockingQueue<>();
   volatile TopicInfo topic = TopicInfo.newBuilder().setName("t").build();
-  volatile int featureLevel;
+  volatile int featureLevel = Connections.FEATURE_LEVEL_MIN;
+  final Queue<Integer> firstLevels = new ConcurrentLinkedQueue<>();
   volatile int messageBytesMax = 1_000;
   private final BlockingQueue<Work> streams = new LinkedBlockingQueue<>();
   private final AtomicLong producerIds = new AtomicLong();
@@ -97,6 +98,11 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
       Deadline deadline) {
     List<String> values() {
       return request.getMessagesList().stream().map(m -> m.getValue().toStringUtf8()).toList();
+    }
+
+    /** A retry differs from its first attempt only in the ages. */
+    OrderedProduceRequest withoutAges() {
+      return request.toBuilder().clearRunAgesMs().build();
     }
 
     void store() {
@@ -273,6 +279,7 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
             .setRequestBytesMax(4_000_000)
             .setRequestMessagesMax(1_000)
             .setGroupBytesMax(256)
+            .setFeatureLevel(Objects.requireNonNullElse(firstLevels.poll(), featureLevel))
             .build());
   }
 
@@ -288,7 +295,6 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
         InitProducerResponse.newBuilder()
             .setProducerId(producerIds.incrementAndGet())
             .setEpoch(1)
-            .setFeatureLevel(featureLevel)
             .build());
   }
 
@@ -336,7 +342,6 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
 
   static seriatim.proto.v1.Task.Builder task(long id, String group, int messages) {
     var task = seriatim.proto.v1.Task.newBuilder().setId(id).setGroup(group).setAttempt(1);
-    task.setCanKeepFailures(true);
     for (int sequence = 1; sequence <= messages; sequence++) {
       task.addMessages(Message.of("m" + sequence).toWire(group))
           .addSequences(sequence)

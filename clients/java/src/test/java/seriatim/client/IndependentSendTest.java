@@ -20,7 +20,6 @@ class IndependentSendTest extends WithFakeNode {
 
   @BeforeEach
   void start() {
-    node.featureLevel = 9;
     producer = client.producer();
   }
 

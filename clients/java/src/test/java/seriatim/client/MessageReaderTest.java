@@ -254,7 +254,7 @@ class MessageReaderTest extends WithFakeNode {
   }
 
   @Test
-  void saysThatAnOlderNodeCannotReadAWholeTopic() throws Exception {
+  void saysThatANodeCannotReadAWholeTopic() throws Exception {
     var read = readAll(readTopic(1));
     nextFetch().refuse("INVALID_REQUEST");
     assertEquals("UNSUPPORTED NOT_APPLIED", failure(read));

@@ -23,7 +23,7 @@ class PartsTest extends WithFakeNode {
 
   @Test
   void endAtAnEqualIdAConditionOrAnotherKindOfSend() throws Exception {
-    var busy = startBusy(10);
+    var busy = startBusy();
     send("ab", false);
     var plain = producer.trySend(SendRequest.of("t", "g", Message.of("c"), Message.of("d")));
     send("a", false);
@@ -45,17 +45,9 @@ class PartsTest extends WithFakeNode {
   }
 
   @Test
-  void areNotSentAtLevel9() throws Exception {
-    var busy = startBusy(9);
-    send("ab", false);
-    busy.store();
-    assertEquals(0, expect("a").request().getRunPartsCount());
-  }
-
-  @Test
   void overtakeNoReusedId() throws Exception {
     for (String outcome : List.of("NOT_APPLIED", "UNKNOWN")) {
-      var busy = startBusy(10);
+      var busy = startBusy();
       var sends = send("abcdd", false);
       busy.store();
       if (outcome.equals("UNKNOWN")) {
@@ -80,7 +72,7 @@ class PartsTest extends WithFakeNode {
 
   @Test
   void passAReusedIdIfTheyAreIndependent() throws Exception {
-    var busy = startBusy(10);
+    var busy = startBusy();
     var sends = send("abcd", true);
     busy.store();
     judge(expect("abcd"), 2, 0);
@@ -91,7 +83,7 @@ class PartsTest extends WithFakeNode {
 
   @Test
   void tryAloneAfterARefusal() throws Exception {
-    var busy = startBusy(10);
+    var busy = startBusy();
     var sends = send("abac", true);
     busy.store();
     expect("ab").refuse("INVALID_MESSAGE");
@@ -103,7 +95,7 @@ class PartsTest extends WithFakeNode {
 
   @Test
   void allFailIfARefusedRunMightBeStored() throws Exception {
-    var busy = startBusy(10);
+    var busy = startBusy();
     var sends = send("ab", false);
     busy.store();
     expect("ab").loseAnswer();
@@ -153,8 +145,7 @@ class PartsTest extends WithFakeNode {
   }
 
   /** Returns a request in flight, behind which further sends wait. */
-  private FakeNode.Produce startBusy(int featureLevel) throws InterruptedException {
-    node.featureLevel = featureLevel;
+  private FakeNode.Produce startBusy() throws InterruptedException {
     producer = client.producer();
     producer.trySend(request("0"));
     return expect("0");
@@ -162,7 +153,7 @@ class PartsTest extends WithFakeNode {
 
   private List<CompletableFuture<SendResult>> refuseAfterLostAnswer(boolean independent)
       throws InterruptedException {
-    var busy = startBusy(10);
+    var busy = startBusy();
     var sends = send("abc", independent);
     busy.store();
     expect("abc").loseAnswer();
@@ -171,7 +162,7 @@ class PartsTest extends WithFakeNode {
   }
 
   private FakeNode.Produce timeOutCallInFlight() throws InterruptedException {
-    var busy = startBusy(10);
+    var busy = startBusy();
     send("a", true);
     var call = new CompletableFuture<SendResult>();
     var encoder = new SendEncoder(new SendLimits(client.connections, 30_000));

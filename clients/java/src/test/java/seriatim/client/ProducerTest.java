@@ -39,7 +39,7 @@ class ProducerTest extends WithFakeNode {
     var last = send("3");
     first.loseAnswer();
     var retry = node.nextProduce();
-    assertEquals(first.request(), retry.request());
+    assertEquals(first.request(), retry.withoutAges());
     retry.store();
     var next = node.nextProduce();
     assertEquals(List.of("2", "3"), next.values());
@@ -111,27 +111,14 @@ class ProducerTest extends WithFakeNode {
   }
 
   @Test
-  void onlyAsksForTheReceiptWhenTheGroupMightHaveEnded() throws Exception {
-    node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
-    var sent = send("1");
-    node.nextProduce().loseAnswer();
-    var probe = node.nextProduce();
-    assertEquals(List.of((1L << 53) - 1), probe.request().getRunExpectedSequencesList());
-    probe.conflict(0);
-    assertEquals("WRITER_UNKNOWN UNKNOWN", failure(sent));
-    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(send("2")));
-  }
-
-  @Test
   void haltsAGroupWhenTheRetryOfASendThatTimedOutIsTooLate() throws Exception {
-    node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
     producer = client.producerBuilder().sendTimeout(Duration.ofMillis(300)).buildConnected();
     while (!failure(send("1")).equals("DEADLINE UNKNOWN")) {
       Thread.yield();
     }
     node.nextProduce().loseAnswer();
-    node.nextProduce().conflict(0);
-    // On a busy machine, a send can time out before the conflict arrives.
+    node.nextProduce().refuse("WRITER_UNKNOWN");
+    // On a busy machine, a send can time out before the refusal arrives.
     String next = failure(send("2"));
     while (next.equals("DEADLINE NOT_APPLIED")) {
       next = failure(send("2"));
@@ -219,12 +206,11 @@ class ProducerTest extends WithFakeNode {
     var first = node.nextProduce();
     assertEquals("DEADLINE NOT_APPLIED", failure(send("2")));
     first.loseAnswer();
-    assertEquals(first.request(), node.nextProduce().request());
+    assertEquals(first.request(), node.nextProduce().withoutAges());
   }
 
   @Test
   void givesASendWithTimersItsOwnRunAndRepeatsIt() throws Exception {
-    node.topic = node.topic.toBuilder().setGroupTtlMs(600_000).build();
     send("1");
     var first = node.nextProduce();
     send("2");
@@ -238,20 +224,10 @@ class ProducerTest extends WithFakeNode {
     assertEquals("g", lost.request().getTimers(0).getGroup());
     lost.loseAnswer();
     var retry = node.nextProduce();
-    assertEquals(lost.request(), retry.request());
+    assertEquals(lost.request(), retry.withoutAges());
     retry.store();
     assertEquals(List.of(), scheduled.get().receipts());
     assertEquals(List.of(4L), node.nextProduce().request().getRunSequencesList());
-  }
-
-  @Test
-  void knowsThatTheGroupOfAPlaceholderCanEndWithoutRetention() throws Exception {
-    node.topic = node.topic.toBuilder().setGroupTtlMs(1).build();
-    schedule("x");
-    node.nextProduce().loseAnswer();
-    assertEquals(
-        List.of(LateRetries.PROBE_SEQUENCE),
-        node.nextProduce().request().getRunExpectedSequencesList());
   }
 
   @Test
@@ -272,11 +248,6 @@ class ProducerTest extends WithFakeNode {
   @Test
   void failsOnlyTheGroupWithAnInvalidTimer() throws Exception {
     refuseOneOfTwoGroups("INVALID_TIMER");
-  }
-
-  @Test
-  void failsOnlyTheGroupThatNeedsANewerNode() throws Exception {
-    refuseOneOfTwoGroups("UNSUPPORTED");
   }
 
   private void refuseOneOfTwoGroups(String code) throws Exception {

@@ -28,7 +28,6 @@ class SendRequestTest extends WithFakeNode {
 
   @BeforeEach
   void start() {
-    node.featureLevel = 9;
     producer = client.producer();
   }
 
@@ -138,18 +137,7 @@ class SendRequestTest extends WithFakeNode {
   }
 
   @Test
-  void saysThatAnOlderNodeHasNoIds() throws Exception {
-    node.featureLevel = 0;
-    var sent = producer.send(request("1").withId("pay"));
-    node.nextProduce().refuse("INVALID_REQUEST");
-    assertEquals("UNSUPPORTED NOT_APPLIED", failure(sent));
-    producer.send(request("2"));
-    assertEquals(List.of("2"), node.nextProduce().values());
-  }
-
-  @Test
   void leavesTheLateRetryToTheNode() throws Exception {
-    node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
     producer.send(request("1"));
     var first = node.nextProduce();
     assertEquals(0, first.request().getRunAgesMsCount());

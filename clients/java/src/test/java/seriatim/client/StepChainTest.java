@@ -26,7 +26,7 @@ class StepChainTest extends WithFakeNode {
   private static final Serde<Integer> NUMBER = JsonSerde.of(Integer.class);
 
   @Test
-  void asksNoEarlierNodeForStepsAhead() throws Exception {
+  void asksForStepsAheadOnlyIfTheNodeOffersThem() throws Exception {
     client.worker("t", "s").start(task -> {});
     assertFalse(node.nextStream().status().getTakesStepsAhead());
   }

@@ -21,23 +21,19 @@ class StepOptionsTest extends WithFakeNode {
               throw task.group().equals("split") ? later.whole(false) : later;
             });
     var work = node.nextStream();
-    work.give(task(1, "g", 2).setCanPark(true).setCanPostponeWhole(true));
+    work.give(task(1, "g", 2).setCanPark(true));
     assertTrue(work.next().getResults(0).getPostponesWhole());
-    work.give(task(2, "split", 2).setCanPark(true).setCanPostponeWhole(true));
+    work.give(task(2, "split", 2).setCanPark(true));
     assertFalse(work.next().getResults(0).getPostponesWhole());
     work.give(task(3, "g", 2));
     assertTrue(work.next().getResults(0).getPostponesWhole());
   }
 
   @Test
-  void sharesATimerAsTheNodeAllows() throws Exception {
+  void sharesATimer() throws Exception {
     client.worker("t", "s").start(task -> task.setSharedTimer("a", DELAY, Message.of("")));
     var work = node.nextStream();
-    work.give(task(1, "g", 1).setCanReply(true).setCanShareTimers(true));
+    work.give(task(1, "g", 1).setCanPark(true));
     assertTrue(work.next().getResults(0).getEffects().getTimers(0).getShared());
-    work.give(task(2, "g", 1).setCanReply(true));
-    assertTrue(work.next().getResults(0).getReason().contains("upgrade the cluster"));
-    work.give(task(3, "g", 1));
-    assertFalse(work.next().getResults(0).getEffects().getTimers(0).getShared());
   }
 }

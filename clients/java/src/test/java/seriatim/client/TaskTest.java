@@ -88,10 +88,6 @@ class TaskTest extends WithFakeNode {
     assertTrue(work.next().getResults(0).getKeepsFailures());
     work.give(2, "forgets", 1);
     assertFalse(work.next().getResults(0).getKeepsFailures());
-    work.give(task(3, "g", 1).setCanKeepFailures(false));
-    var refused = work.next().getResults(0);
-    assertEquals(TASK_OUTCOME_FAILED, refused.getOutcome());
-    assertTrue(refused.getReason().contains("UNSUPPORTED"));
   }
 
   @Test
@@ -136,12 +132,12 @@ class TaskTest extends WithFakeNode {
   }
 
   @Test
-  void repliesOnlyIfTheNodeCanTakeIt() throws Exception {
+  void repliesOnlyInAStep() throws Exception {
     client.worker("t", "s").start(task -> task.reply(NUMBER, 7));
     var work = node.nextStream();
     work.give(task(1, "g", 1));
     assertFalse(work.next().getResults(0).hasEffects());
-    work.give(task(2, "g", 1).setCanReply(true));
+    work.give(task(2, "g", 1).setCanPark(true));
     assertEquals(
         "7", work.next().getResults(0).getEffects().getReplies(0).getValue().toStringUtf8());
   }

@@ -204,7 +204,7 @@ class WorkerTest extends WithFakeNode {
   }
 
   @Test
-  void endsAtANodeThatIsTooOld() throws Exception {
+  void endsAtAServerThatLacksTheCall() throws Exception {
     var worker = client.worker("t", "s").start(task -> {});
     node.nextStream().responses().onError(io.grpc.Status.UNIMPLEMENTED.asException());
     assertEquals("UNSUPPORTED UNKNOWN", FakeNode.failure(worker.ended()));
