@@ -30,8 +30,9 @@ const OWN_PROCESS = ['packages', 'test/quick', 'test/always/slow']
 
 /** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
 const inProcess: Settings = {
-  // Tests cause these on purpose, also by leaving files open in a crash. Listeners still get them.
-  execArgv: ['--disable-warning=SeriatimWarning', '--disable-warning=Warning'],
+  // Tests cause these on purpose. Listeners still get them.
+  execArgv: ['--disable-warning=SeriatimWarning'],
+  setupFiles: ['test/support/closed-files.ts'],
   maxWorkers: 2,
   testTimeout: 60_000,
   expect: { poll: { timeout: 10_000 } },
@@ -44,7 +45,7 @@ const inProcess: Settings = {
 const sharingModules: Settings = {
   ...inProcess,
   isolate: false,
-  setupFiles: ['test/support/restore-globals.ts'],
+  setupFiles: ['test/support/closed-files.ts', 'test/support/restore-globals.ts'],
 };
 
 /** Real nodes mostly wait for timers, so three files share two cores. */

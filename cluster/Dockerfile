@@ -7,7 +7,7 @@ ARG BUILD_IMAGE
 
 # The defaults are in the FROM lines, because docker-compose 1.29 passes an unset argument as empty.
 # Debian, not Alpine: the prebuilt binary of classic-level needs glibc on arm64.
-FROM ${NODE_IMAGE:-node:24-bookworm-slim} AS base
+FROM ${NODE_IMAGE:-node:26-trixie-slim} AS base
 
 FROM ${BUILD_IMAGE:-base} AS build
 WORKDIR /build

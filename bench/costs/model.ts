@@ -71,11 +71,15 @@ async function flushCost(directory: string, roundMilliseconds: number): Promise<
   const path = join(directory, 'flushes');
   await (await files.create(path)).close();
   const file = await files.open(path, 'durable');
-  await file.preallocate(FRAME_BYTES * FRAMES_PER_FILE);
   const frame = [Buffer.alloc(FRAME_BYTES, 1)];
   let frames = 0;
   const step: Step = () => file.write((frames++ % FRAMES_PER_FILE) * FRAME_BYTES, frame).then(() => 1);
-  return perUnit([process.pid], roundMilliseconds, step).finally(() => file.close());
+  try {
+    await file.preallocate(FRAME_BYTES * FRAMES_PER_FILE);
+    return await perUnit([process.pid], roundMilliseconds, step);
+  } finally {
+    await file.close();
+  }
 }
 
 /** Repeats `step` in rounds. Returns the median cost of one unit. */

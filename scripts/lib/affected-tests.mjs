@@ -5,7 +5,7 @@ import { filesIn } from './test-files.mjs';
 
 /** These decide how every test is installed, compiled or run. */
 const AFFECTS_ALL =
-  /(?:^|\/)(?:package|tsconfig[\w.]*)\.json$|^pnpm-|^vitest\.config\.ts$|^scripts\/(?:lib\/|test\.mjs)|^test\/support\/(?:seed-fast-check|restore-globals|source-files)\.ts$/;
+  /(?:^|\/)(?:package|tsconfig[\w.]*)\.json$|^pnpm-|^vitest\.config\.ts$|^scripts\/(?:lib\/|test\.mjs)|^test\/support\/(?:closed-files|seed-fast-check|restore-globals|source-files)\.ts$/;
 /** A test with one of these can read any file, or start the built programs. */
 const LOOKS_OUTSIDE =
   /'node:(?:fs|fs\/promises|child_process|worker_threads|module)'|\bimport\.meta\b|\bimport\(\s*[^'\s]|Snapshot\(/;

@@ -93,8 +93,8 @@ export async function dockerEngine() {
   return { env, isOffline: true, stop };
 }
 
-const OFFICIAL_IMAGE = 'node:24-bookworm-slim';
-const LOCAL_IMAGE = 'seriatim-local/node-npm:24';
+const OFFICIAL_IMAGE = 'node:26-trixie-slim';
+const LOCAL_IMAGE = 'seriatim-local/node-npm:26';
 
 /**
  * The variables that let this engine build cluster/Dockerfile. An engine that could not pull the
@@ -125,7 +125,7 @@ function withPackages(image, env) {
 }
 
 /**
- * A base image with Node 24: the official one where it can be had, else a local one.
+ * A base image with Node 26: the official one where it can be had, else a local one.
  * @param {NodeJS.ProcessEnv} env
  * @returns {string} its name
  */
@@ -139,7 +139,7 @@ function nodeImage(env) {
 }
 
 /**
- * Builds a base image from debootstrap's Debian, with Node 24 and npm from their npm packages.
+ * Builds a base image from debootstrap's Debian, with Node 26 and npm from their npm packages.
  * @param {NodeJS.ProcessEnv} env
  * @returns {string} its name
  */
@@ -148,11 +148,12 @@ export function buildLocalImage(env) {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-base-'));
   try {
     const tree = join(directory, 'root');
-    if (run('debootstrap', ['--variant=minbase', 'bookworm', tree]) !== 0)
+    // The binary of Node 26 links against libatomic.
+    if (run('debootstrap', ['--variant=minbase', '--include=libatomic1', 'trixie', tree]) !== 0)
       throw new Error('debootstrap failed');
     const cpu = process.arch === 'arm64' ? 'arm64' : 'x64';
-    const install = ['install', '--silent', '--no-save', '--prefix', directory, `node-linux-${cpu}@24`];
-    if (run('npm', install) !== 0) throw new Error('npm could not fetch Node 24');
+    const install = ['install', '--silent', '--no-save', '--prefix', directory, `node-linux-${cpu}@26`];
+    if (run('npm', install) !== 0) throw new Error('npm could not fetch Node 26');
     const binary = join(directory, 'node_modules', `node-linux-${cpu}`, 'bin', 'node');
     run('install', ['-m', '0755', binary, join(tree, 'usr', 'local', 'bin', 'node')]);
     const npm = ['install', '--silent', '--global', '--prefix', join(tree, 'usr', 'local'), 'npm@11'];

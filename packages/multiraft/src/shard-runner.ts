@@ -23,6 +23,7 @@ import { CatchUp } from './catch-up.ts';
 import { raftConfig, ticks } from './host-config.ts';
 import { Inbox } from './inbox.ts';
 import { loadImage } from './load-image.ts';
+import { ownBytes } from './own-bytes.ts';
 import { PlannedTransfer } from './planned-transfer.ts';
 import type { Leadership, NodeId, ShardId } from './ports.ts';
 import { Proposals } from './proposals.ts';
@@ -117,7 +118,8 @@ export class ShardRunner implements Shard {
 
   propose(data: Uint8Array, settle: (fate: Fate) => void, pace?: Pace): ProposeResult {
     this.#host.touched(this);
-    const result = this.#closed ? CLOSED : this.#core.propose(data, pace);
+    // The log keeps the data. A small Buffer would keep a slab of Node's pool: 64 KiB on Node 26.
+    const result = this.#closed ? CLOSED : this.#core.propose(ownBytes(data), pace);
     if (result.type === 'accepted') {
       this.#proposals.add(result.index, result.term, settle);
       this.#host.wake(this);

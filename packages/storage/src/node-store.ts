@@ -9,8 +9,10 @@ import type {
   ShardWrite,
 } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, SnapshotMeta } from '@seriatim/raft';
+import { mayWriteExtracts } from './data-directory/earlier/readable-formats.ts';
 import type { IdentityKeeper } from './data-directory/identity.ts';
 import type { FreeSpaceStatus, FreeSpaceWatch } from './files/free-space.ts';
+import type { OwnedFiles } from './files/owned-files.ts';
 import type { ImageStore } from './images/image-store.ts';
 import { IncomingImages } from './incoming-images.ts';
 import type { Journal, JournalStatistics } from './journal/journal.ts';
@@ -35,8 +37,6 @@ import { StoredShard } from './stored-shard.ts';
  * a start replay more entries.
  */
 const LOG_PER_IMAGE = 5;
-/** The feature level from which no program can start here that does not read extracts. */
-const EXTRACTS_LEVEL = 10;
 
 /** The parts of a {@link NodeStore}. `openNodeStore` puts them together. */
 export interface NodeStoreParts {
@@ -45,6 +45,8 @@ export interface NodeStoreParts {
   readonly random: () => number;
   /** Unlocks the directory for other processes. */
   readonly unlock: () => Promise<void>;
+  /** Journal, segments and images open their files through this. */
+  readonly owned: OwnedFiles;
   readonly images: ImageStore;
   readonly identity: IdentityKeeper;
   readonly shards: Map<ShardId, StoredShard>;
@@ -59,6 +61,8 @@ export interface NodeStoreParts {
   readonly space: FreeSpaceWatch;
   /** Reports the first fault, once. */
   readonly fault: (error: Error) => void;
+  /** Resolves at the first fault. */
+  readonly faulted: Promise<void>;
   readonly newJournal: (onFile: () => void) => Journal;
 }
 
@@ -75,7 +79,7 @@ export interface StorageStatistics {
  * Stores the data of all shards of a node. The journal makes writes durable, segments keep
  * committed entries, and images keep states. `openNodeStore` opens it.
  *
- * After a disk fault no call resolves any more, because the node is ending.
+ * After a disk fault only {@link NodeStore.close} still ends, because the node is ending.
  */
 export class NodeStore implements LogStore {
   /** Reads records by offset, group and time, and removes old ones. */
@@ -342,16 +346,24 @@ export class NodeStore implements LogStore {
     await this.#releaseJournal();
   }
 
-  /** Finishes the writes to the journal and closes all files. Segments are not synced. */
+  /**
+   * Finishes the writes to the journal and closes all files. Segments are not synced. Work on
+   * images that is still under way is abandoned, as in a crash.
+   */
   async close(): Promise<void> {
-    this.#space.close();
-    await this.#scrub.close();
-    await this.#damaged.close();
-    await this.#incoming.settled();
-    const lastFrame = await this.#journal.close();
-    for (const { segments } of this.#shards.values()) await segments.close();
-    if (lastFrame !== null) await this.identity.update({ lastFrame });
-    await this.#parts.unlock();
+    const { owned, faulted, unlock } = this.#parts;
+    try {
+      this.#space.close();
+      // These may wait for a segment's write, which never resolves if it fails.
+      await Promise.race([Promise.all([this.#scrub.close(), this.#damaged.close()]), faulted]);
+      await this.#incoming.settled();
+      const lastFrame = await this.#journal.close();
+      for (const { segments } of this.#shards.values()) await segments.close();
+      if (lastFrame !== null) await this.identity.update({ lastFrame });
+    } finally {
+      await owned.close();
+      await unlock();
+    }
   }
 
   /** Estimates the writes that the store can't refuse. All images may be due at once. */
@@ -407,8 +419,7 @@ export class NodeStore implements LogStore {
   /** True if extracts may take a shard's entries: see StoppedShards.has. */
   #isStopped(shard: ShardId): boolean {
     const stored = this.#shards.get(shard);
-    const { featureLevel = 0 } = this.identity.current;
-    if (stored === undefined || stored.readsJournal || featureLevel < EXTRACTS_LEVEL) return false;
+    if (stored === undefined || stored.readsJournal || !mayWriteExtracts(this.identity.current)) return false;
     return stored.isFaulty || (stored.hasUnread && this.#isOpeningOverdue);
   }
 
@@ -471,8 +482,8 @@ export class NodeStore implements LogStore {
   }
 
   /**
-   * Below {@link EXTRACTS_LEVEL}: makes unread entries ready to be copied, if they fit into the
-   * memory of a segment backlog.
+   * While the node may write no extracts: makes unread entries ready to be copied, if they fit into
+   * the memory of a segment backlog.
    */
   #loadUnread(stored: StoredShard): void {
     const bytes = this.#loadedBytes + stored.bytesIfLoaded;

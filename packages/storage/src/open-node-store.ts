@@ -8,6 +8,7 @@ import { join } from 'node:path/posix';
 import type { Clock, LogPosition, NodeId, RecoveredShard, ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { completeRenames } from './data-directory/atomic-renames.ts';
+import { mayReuseJournalFiles } from './data-directory/earlier/readable-formats.ts';
 import { hasNeverJoined, type Identity, IdentityKeeper, readIdentity } from './data-directory/identity.ts';
 import {
   IMAGES_DIRECTORY,
@@ -15,9 +16,11 @@ import {
   SEGMENTS_DIRECTORY,
   setAside,
 } from './data-directory/set-aside.ts';
+import { convertLevelImages } from './earlier/level-images.ts';
 import type { LockDirectory } from './files/directory-lock.ts';
 import { namesIn } from './files/file-operations.ts';
 import { FreeSpaceWatch } from './files/free-space.ts';
+import { OwnedFiles } from './files/owned-files.ts';
 import { type PooledFiles, poolFiles } from './files/pooled-files.ts';
 import type { FileSystem } from './files/ports.ts';
 import { ImageStore } from './images/image-store.ts';
@@ -28,7 +31,6 @@ import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journ
 import { listJournalFiles } from './journal/journal-scan.ts';
 import { type MissedReset, missedReset } from './journal/missed-reset.ts';
 import type { UnreadEntries } from './journal/unread-entries.ts';
-import { convertLevelImages } from './legacy.ts';
 import { NodeStore } from './node-store.ts';
 import { type StorageConfig, storageConfig } from './runtime/config.ts';
 import { EarlySyncs } from './segments/early-syncs.ts';
@@ -258,6 +260,7 @@ class StoreOpening {
   readonly #keeper: IdentityKeeper;
   readonly #unlock: () => Promise<void>;
   readonly #journals: string;
+  readonly #owned: OwnedFiles;
   readonly #shardFiles: PooledFiles;
   readonly #backlog: WriteBacklog;
   readonly #indexCache = new IndexCache();
@@ -265,16 +268,21 @@ class StoreOpening {
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
   readonly #interrupted = new Map<ShardId, InterruptedTransfer>();
-  #faulted = false;
+  /** Null after the first fault. */
+  #noteFault: (() => void) | null = null;
+  readonly #faulted = new Promise<void>((resolve) => {
+    this.#noteFault = resolve;
+  });
   readonly #space: FreeSpaceWatch;
 
   constructor(options: NodeStoreOptions, keeper: IdentityKeeper, unlock: () => Promise<void>) {
-    this.#options = options;
+    this.#owned = new OwnedFiles(options.files);
+    this.#options = { ...options, files: this.#owned.files };
     this.#config = storageConfig(options.config);
     this.#keeper = keeper;
     this.#unlock = unlock;
     this.#journals = join(options.directory, JOURNAL_DIRECTORY);
-    const { files, directory, clock, descriptorsMax } = options;
+    const { files, directory, clock, descriptorsMax } = this.#options;
     this.#shardFiles =
       descriptorsMax === undefined ? { segments: files, images: files } : poolFiles(files, descriptorsMax);
     this.#backlog = new WriteBacklog(this.#config.segmentBacklogBytesMax);
@@ -284,6 +292,18 @@ class StoreOpening {
 
   /** Opens the store. Returns a text if data is lost. */
   async open(): Promise<Omit<OpenedNodeStore, 'startOver'> | string> {
+    try {
+      const opened = await this.#open();
+      if (typeof opened === 'string') await this.#owned.close();
+      return opened;
+    } catch (error) {
+      this.#space.close();
+      await this.#owned.close();
+      throw error;
+    }
+  }
+
+  async #open(): Promise<Omit<OpenedNodeStore, 'startOver'> | string> {
     const { files, directory } = this.#options;
     const { images, damage } = await ImageStore.open(
       this.#shardFiles.images,
@@ -311,6 +331,7 @@ class StoreOpening {
     const store = new NodeStore({
       config: this.#config,
       unlock: this.#unlock,
+      owned: this.#owned,
       images,
       identity: this.#keeper,
       shards: recovery.shards,
@@ -321,6 +342,7 @@ class StoreOpening {
       segmentOptions: (shard, base) => this.#segmentOptions(shard, directoryName(shard, base)),
       space: this.#space,
       fault: (error) => this.#fault(error),
+      faulted: this.#faulted,
       newJournal: (onFile) => new Journal(this.#journalOptions(replayed, recovery, onFile)),
     });
     await store.start();
@@ -380,10 +402,7 @@ class StoreOpening {
         found.last = reset.entries.at(-1)?.index ?? reset.index;
       }
       const log = await this.#recoverLog(found, base, footer?.segments.endOffset, removesLater);
-      if (typeof log === 'string') {
-        await Promise.all([...recovery.shards.values()].map(({ segments }) => segments.close()));
-        return `shard ${shard}: ${log}`;
-      }
+      if (typeof log === 'string') return `shard ${shard}: ${log}`;
       // A crash may have lost the last commit index, and a quiet shard does not write it again. But
       // an image holds only committed entries.
       found.commit = Math.max(found.commit, base.index) as Index;
@@ -441,7 +460,6 @@ class StoreOpening {
     // The journal drops only committed entries. So entries above the commit index are lost, and
     // this replica may have confirmed them.
     if (log.lostTo !== null && before > found.commit) {
-      await log.opened.close();
       return `the journal lacks entries up to ${before}, and only ${found.commit} is known to be committed`;
     }
     return { ...log, entries: [...log.entries, ...entries] };
@@ -477,8 +495,7 @@ class StoreOpening {
       config: this.#config,
       journal: this.#keeper.current.journal,
       salt: () => Math.floor(random() * 2 ** 32),
-      // The identity has a level only from level 8 on, when no earlier program can start here.
-      mayReuse: () => this.#keeper.current.featureLevel !== undefined,
+      mayReuse: () => mayReuseJournalFiles(this.#keeper.current),
       onFault: (error) => this.#fault(error),
       onSync: this.#options.onSync,
       pause: () => this.#journalPause(),
@@ -499,8 +516,10 @@ class StoreOpening {
   }
 
   #fault(error: Error): void {
-    if (this.#faulted) return;
-    this.#faulted = true;
+    // Work that a close has abandoned fails on its closed files.
+    if (this.#noteFault === null || this.#owned.isClosed) return;
+    this.#noteFault();
+    this.#noteFault = null;
     this.#options.clock.soon(() => this.#options.onFault(error));
   }
 }

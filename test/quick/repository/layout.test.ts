@@ -50,6 +50,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   storage: [
     'conformance',
     '.',
+    'earlier',
     'data-directory images segments',
     'index-store journal tables',
     'files',

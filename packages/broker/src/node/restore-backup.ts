@@ -1,4 +1,5 @@
 /** `seriatim backup restore`: writes the data directory of one node of a new cluster. */
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -152,8 +153,7 @@ async function createStore(config: NodeConfig, fill: Fill): Promise<void> {
       throw new BackupError(`${directory} holds the data of a node; restore into an empty directory`);
     }
     await rm(draft, { recursive: true, force: true });
-    // After a disk fault, no call of the store resolves any more.
-    await new Promise((done, fail) => void fillStore(config, draft, fill, fail).then(done, fail));
+    await fillStore(config, draft, fill);
     for (const name of STORE_NAMES) {
       await rename(join(draft, name), join(directory, name));
       await files.syncDirectory(directory);
@@ -163,12 +163,9 @@ async function createStore(config: NodeConfig, fill: Fill): Promise<void> {
   }
 }
 
-async function fillStore(
-  config: NodeConfig,
-  directory: string,
-  fill: Fill,
-  onFault: (error: Error) => void,
-): Promise<void> {
+async function fillStore(config: NodeConfig, directory: string, fill: Fill): Promise<void> {
+  const fault = new AbortController();
+  const faulted = once(fault.signal, 'abort');
   const opened = await openNodeStore({
     syncsEarly: false,
     directory,
@@ -178,7 +175,7 @@ async function fillStore(
     lock: lockDirectory,
     clock: new BackgroundClock(),
     random: Math.random,
-    onFault,
+    onFault: (error) => fault.abort(error),
     config: {
       segmentBytes: config.storage.segmentBytes,
       freeBytesRefuse: config.freeSpace.produceBytesMin,
@@ -186,10 +183,13 @@ async function fillStore(
     },
   });
   if (opened.type === 'lost') throw new BackupError(`${directory} can't be used: ${opened.reason}`);
-  await fill(opened.store).finally(() => opened.store.close());
+  // After a disk fault, `fill` may never end. The fault also explains a close that fails.
+  await Promise.race([fill(opened.store), faulted])
+    .finally(() => opened.store.close())
+    .finally(() => fault.signal.throwIfAborted());
 }
 
-/** Its timers let the process end, because a store can't be closed after a disk fault. */
+/** Its timers let the process end, also those of a transfer that a disk fault has abandoned. */
 class BackgroundClock extends RealClock {
   override after(milliseconds: number, run: () => void): () => void {
     const timer = setTimeout(run, milliseconds).unref();

@@ -167,7 +167,7 @@ function encodeTimers(message: MessageInput): EncodedTimers {
 
 /**
  * A group's name in UTF-8, with one character for each byte. A lane lives long, and a small Buffer
- * in it would keep 8 KiB of Node's pool in memory.
+ * in it would keep a slab of Node's pool in memory.
  */
 export type EncodedGroup = string & { readonly brand: 'EncodedGroup' };
 

@@ -8,14 +8,12 @@ import { join } from 'node:path/posix';
 import type { NodeId } from '@seriatim/multiraft';
 import type { FileSystem } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
+import { earlierVersionOf, VERSION_WITHOUT_MEMBERSHIP } from './earlier/readable-formats.ts';
 
 const IDENTITY_FILE = 'identity';
 const IDENTITY_VERSION = 5;
-/** These are written until an upgrade is finished, so that earlier programs can still start. */
+/** Written until the upgrade is finished, so that the previous release can still start. */
 const VERSION_AT_LEVEL_10 = 4;
-const VERSION_BELOW_LEVEL_10 = 3;
-const VERSION_WITHOUT_LEVEL = 2;
-const VERSION_WITHOUT_MEMBERSHIP = 1;
 
 /** What a node knows of itself. */
 export interface Identity {
@@ -54,10 +52,7 @@ export interface Identity {
   readonly isConverted?: boolean;
   /** A restore made this directory, and was its first start. */
   readonly isRestored?: boolean;
-  /**
-   * The cluster's feature level, from 8 on. Programs of level 7 must not start here then, so the
-   * journal may reuse its files.
-   */
+  /** The cluster's feature level. It decides which formats the node may write here. */
   readonly featureLevel?: number;
   /** The nodes of the cluster, in the broker's own form. */
   readonly membership?: unknown;
@@ -94,10 +89,10 @@ export function writeIdentity(files: FileSystem, directory: string, identity: Id
   return writeSmallFile(files, join(directory, IDENTITY_FILE), JSON.stringify({ version, ...identity }));
 }
 
-function versionOf({ featureLevel, isConverted, membership }: Identity): number {
-  if (featureLevel === 10) return VERSION_AT_LEVEL_10;
-  if (featureLevel !== undefined) return featureLevel < 10 ? VERSION_BELOW_LEVEL_10 : IDENTITY_VERSION;
-  return membership === undefined && !isConverted ? VERSION_WITHOUT_MEMBERSHIP : VERSION_WITHOUT_LEVEL;
+function versionOf(identity: Identity): number {
+  const { featureLevel = 0 } = identity;
+  if (featureLevel > 10) return IDENTITY_VERSION;
+  return featureLevel === 10 ? VERSION_AT_LEVEL_10 : earlierVersionOf(identity);
 }
 
 /**

@@ -36,10 +36,32 @@ export async function reading<T>(
   path: string,
   read: (file: OpenFile) => Promise<T>,
 ): Promise<T> {
-  const file = await files.open(path, 'read');
+  return withFile(await files.open(path, 'read'), read);
+}
+
+/** Closes `file` after `use`. If both fail, it rejects with the error of `use`. */
+export async function withFile<T>(file: OpenFile, use: (file: OpenFile) => Promise<T>): Promise<T> {
+  let result: T;
   try {
-    return await read(file);
-  } finally {
-    await file.close();
+    result = await use(file);
+  } catch (error) {
+    await file.close().catch(() => {});
+    throw error;
   }
+  await file.close();
+  return result;
+}
+
+/** The same file, which may be closed several times. Calls `onClosed` when the first close ends. */
+export function closingOnce(file: OpenFile, onClosed: () => void): OpenFile {
+  let closed: Promise<void> | undefined;
+  return {
+    write: (position, parts) => file.write(position, parts),
+    read: (position, length, memory) => file.read(position, length, memory),
+    sync: () => file.sync(),
+    size: () => file.size(),
+    truncate: (length) => file.truncate(length),
+    preallocate: (length) => file.preallocate(length),
+    close: () => (closed ??= file.close().finally(onClosed)),
+  };
 }

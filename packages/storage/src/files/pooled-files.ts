@@ -2,6 +2,7 @@
 import { dirname } from 'node:path/posix';
 import { Permits } from '../runtime/permits.ts';
 import { DescriptorPool } from './descriptor-pool.ts';
+import { closingOnce } from './file-operations.ts';
 import { PooledFile } from './pooled-file.ts';
 import type { FileSystem, OpenFile } from './ports.ts';
 
@@ -90,16 +91,7 @@ function withLimitedReads(files: FileSystem, readsMax: number): FileSystem {
       reads.release();
       throw error;
     });
-    let closed: Promise<void> | undefined;
-    return {
-      write: (position, parts) => file.write(position, parts),
-      read: (position, length, memory) => file.read(position, length, memory),
-      sync: () => file.sync(),
-      size: () => file.size(),
-      truncate: (length) => file.truncate(length),
-      preallocate: (length) => file.preallocate(length),
-      close: () => (closed ??= file.close().finally(() => reads.release())),
-    };
+    return closingOnce(file, () => reads.release());
   };
   return {
     ...files,

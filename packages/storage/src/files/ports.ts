@@ -26,6 +26,9 @@ export class StorageError extends Error {
  * A file that is open. Writes are visible to reads at once and survive a crash only after
  * {@link OpenFile.sync}. The caller runs at most one write or sync at a time on a file. Reads may
  * run at the same time.
+ *
+ * Close it on every path, with `withFile` or `OwnedFiles`. Node 26 ends the process when it collects
+ * a file that is still open.
  */
 export interface OpenFile {
   /**

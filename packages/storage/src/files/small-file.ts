@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
-import { ifMissing, readWholeFile, unlinkIfThere } from './file-operations.ts';
+import { ifMissing, readWholeFile, unlinkIfThere, withFile } from './file-operations.ts';
 import type { FileSystem } from './ports.ts';
 
 /** What a small file holds. `damaged`: it is there, but not as it was written. */
@@ -15,10 +15,10 @@ export type SmallFile =
 export async function writeSmallFile(files: FileSystem, path: string, text: string): Promise<void> {
   const temporary = `${path}.new`;
   await unlinkIfThere(files, temporary);
-  const file = await files.create(temporary);
-  await file.write(0, [encodeSmallFile(text)]);
-  await file.sync();
-  await file.close();
+  await withFile(await files.create(temporary), async (file) => {
+    await file.write(0, [encodeSmallFile(text)]);
+    await file.sync();
+  });
   await files.rename(temporary, path);
   await files.syncDirectory(dirname(path));
 }

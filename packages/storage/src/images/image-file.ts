@@ -3,6 +3,7 @@
 import { join } from 'node:path/posix';
 import type { ShardId } from '@seriatim/multiraft';
 import type { ReplicaId, SnapshotMeta } from '@seriatim/raft';
+import { reading } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import { invariant } from '../runtime/invariant.ts';
 import {
@@ -131,13 +132,12 @@ export class ImageFileWriter {
 }
 
 /** The footer of an image's file; null: damaged, or of another image. */
-export async function readFooter(
+export function readFooter(
   files: FileSystem,
   directory: string,
   name: ImageName,
 ): Promise<StoredImage | null> {
-  const file = await files.open(join(directory, imageFileName(name)), 'read');
-  try {
+  return reading(files, join(directory, imageFileName(name)), async (file) => {
     const bytes = await file.size();
     const end = bytes - FOOTER_LENGTH_BYTES;
     if (end < 0) return null;
@@ -147,9 +147,7 @@ export async function readFooter(
     return footer?.shard === name.shard && footer.generation === name.generation
       ? { ...footer, bytes }
       : null;
-  } finally {
-    await file.close();
-  }
+  });
 }
 
 /**

@@ -1,12 +1,12 @@
 /**
  * An extract holds all records that one shard had in a released journal file. It has the head of
- * that file, and one frame. Extracts exist from feature level 10 on.
+ * that file, and one frame.
  */
 import { join } from 'node:path/posix';
 import { PartsWriter } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
-import { readWholeFile, unlinkIfThere } from '../files/file-operations.ts';
+import { readWholeFile, unlinkIfThere, withFile } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import {
   decodeHead,
@@ -59,11 +59,11 @@ export async function writeExtract(
   const extract = { file: head.file, shard, bytes, positions };
   const path = join(directory, extractFileName(extract));
   await unlinkIfThere(files, path);
-  const handle = await files.create(path);
   const first = encodeHead({ ...head, bytes, isReused: false });
-  await handle.write(0, [first, ...encodeFrame(writer.take(), 1, head.salt)]);
-  await handle.sync();
-  await handle.close();
+  await withFile(await files.create(path), async (handle) => {
+    await handle.write(0, [first, ...encodeFrame(writer.take(), 1, head.salt)]);
+    await handle.sync();
+  });
   return extract;
 }
 

@@ -22,7 +22,7 @@ export const ENTRY_HEADER_BYTES = 26;
 
 /** Version of a reused file, and the highest one that this program reads. */
 const JOURNAL_VERSION = 2;
-/** Version of a file that was filled with zeros. Programs before feature level 8 read only this. */
+/** Version of a file that was filled with zeros. */
 const VERSION_WITH_ZEROS = 1;
 const FILE_MAGIC = 0x4e524a53; // "SJRN"
 const FRAME_MAGIC = 0x4d415246; // "FRAM"

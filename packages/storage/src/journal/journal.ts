@@ -2,7 +2,7 @@ import { join } from 'node:path/posix';
 import { PartsWriter } from '@seriatim/bytes';
 import type { Clock, ShardId, ShardWrite } from '@seriatim/multiraft';
 import type { Entry, Index } from '@seriatim/raft';
-import { unlinkIfThere } from '../files/file-operations.ts';
+import { unlinkIfThere, withFile } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
 import { type Extract, Extracts, type StoppedShards } from './extracts.ts';
@@ -29,6 +29,7 @@ const FILE_GROWTH = 2;
 
 /** Options of a journal that continues after a replay. */
 export interface JournalOptions {
+  /** Their owner closes the files that a failure leaves open. */
   readonly files: FileSystem;
   readonly directory: string;
   readonly clock: Clock;
@@ -37,7 +38,7 @@ export interface JournalOptions {
   readonly journal: number;
   /** Returns a random salt for a new file. */
   readonly salt: () => number;
-  /** Whether released files may be reused. Earlier programs can't read a reused file. */
+  /** Whether released files may be reused. */
   readonly mayReuse: () => boolean;
   readonly onFault: (error: Error) => void;
   readonly onSync?: ((milliseconds: number) => void) | undefined;
@@ -386,8 +387,7 @@ export class Journal {
     if (last === undefined) return;
     const { files, directory } = this.#options;
     const handle = await files.open(join(directory, journalFileName(last.file)), 'readWrite');
-    await handle.sync();
-    await handle.close();
+    await withFile(handle, (file) => file.sync());
   }
 
   /**
@@ -406,8 +406,7 @@ export class Journal {
     if (last === undefined) return;
     const { files, directory } = this.#options;
     const handle = await files.open(join(directory, journalFileName(last.file)), 'readWrite');
-    await handle.truncate(last.bytes);
-    await handle.close();
+    await withFile(handle, (file) => file.truncate(last.bytes));
   }
 
   /**

@@ -285,10 +285,6 @@ async function openForAppending({ files, directory }: SegmentPlace, segment: Seg
 }
 
 /** Length of a file; -1: there is none. */
-async function sizeOf(files: FileSystem, path: string): Promise<number> {
-  const file = await files.open(path, 'read').catch(ifMissing(null));
-  if (file === null) return -1;
-  const size = await file.size();
-  await file.close();
-  return size;
+function sizeOf(files: FileSystem, path: string): Promise<number> {
+  return reading(files, path, (file) => file.size()).catch(ifMissing(-1));
 }

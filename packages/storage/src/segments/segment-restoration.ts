@@ -5,7 +5,7 @@
  */
 import { ByteWriter } from '@seriatim/bytes';
 import type { Index } from '@seriatim/raft';
-import { ifUnreadable, unlinkIfThere } from '../files/file-operations.ts';
+import { ifUnreadable, reading, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import type { NotFound } from './other-replicas.ts';
 import type { RecordsFound } from './record-lookup.ts';
@@ -135,13 +135,9 @@ async function recordsAreSound(
 }
 
 async function headIsSound(files: FileSystem, segment: Segment): Promise<boolean> {
-  const file = await files.open(segmentPath(segment, SEGMENT_SUFFIX), 'read');
-  try {
-    const head = decodeSegmentHead(await file.read(0, SEGMENT_HEAD_BYTES));
-    return head?.first === segment.index.head.first && head.previousTerm === segment.index.head.previousTerm;
-  } finally {
-    await file.close();
-  }
+  const path = segmentPath(segment, SEGMENT_SUFFIX);
+  const head = decodeSegmentHead(await reading(files, path, (file) => file.read(0, SEGMENT_HEAD_BYTES)));
+  return head?.first === segment.index.head.first && head.previousTerm === segment.index.head.previousTerm;
 }
 
 async function indexIsSound(files: FileSystem, segment: Segment): Promise<boolean> {

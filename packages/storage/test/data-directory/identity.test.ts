@@ -42,7 +42,6 @@ describe('IdentityKeeper', () => {
   });
 
   test.each([
-    [9, 3],
     [10, 4],
     [11, 5],
   ])('at feature level %i, the file has version %i', async (featureLevel, version) => {

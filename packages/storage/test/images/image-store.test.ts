@@ -4,6 +4,7 @@ import type { ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
 import { nodeFileSystem } from '../../src/files/node-file-system.ts';
+import { OwnedFiles } from '../../src/files/owned-files.ts';
 import { StorageError } from '../../src/files/ports.ts';
 import { ImageStore } from '../../src/images/image-store.ts';
 import { configuration, REPLICA, SHARD, temporaryDirectory } from '../support/fixture.ts';
@@ -49,11 +50,13 @@ describe('ImageStore', () => {
 
   test('an image broken off at any point leaves the one before, and no rest of itself', async () => {
     const directory = temporaryDirectory();
-    const { images } = await ImageStore.open(files, directory);
+    const killed = new OwnedFiles(files);
+    const { images } = await ImageStore.open(killed.files, directory);
     await put(images, 5, ['old']);
     const writer = images.write({ shard: SHARD, replica: REPLICA, meta: meta(9) });
     const big = Buffer.alloc(64 * 1024);
     for (let i = 0; i < 20; i++) await writer.add(big);
+    await killed.close();
     expect(readdirSync(directory)).toEqual(['7.1.image', '7.2.image.new']);
     const { images: again, damage } = await ImageStore.open(files, directory);
     expect(damage).toEqual([]);

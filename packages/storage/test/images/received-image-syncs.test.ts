@@ -54,4 +54,6 @@ test('an image and its records are synced, each part of them, before they are co
   expect([...unsynced]).not.toEqual([]);
   await writer.complete();
   expect([...unsynced]).toEqual([]);
+  await leader.close();
+  await store.close();
 });

@@ -218,7 +218,7 @@ export const journalReuseMistakes: readonly Mistake[] = [
     mutants: [
       {
         file: 'open-node-store.ts',
-        find: 'this.#keeper.current.featureLevel !== undefined',
+        find: 'mayReuseJournalFiles(this.#keeper.current)',
         replace: 'true',
       },
     ],

@@ -59,19 +59,22 @@ export class Machine {
 
   /** Opens the store, which may be lost. */
   tryOpen(change: Partial<NodeStoreOptions> = {}): Promise<OpenedNodeStore | LostNodeStore> {
-    return this.wait(
-      this.#library.openNodeStore({
-        directory: DIRECTORY,
-        node: 1 as NodeId,
-        files: this.files,
-        lock: async () => async () => {},
-        clock: this.#process.clock,
-        random: () => this.#random.next(),
-        onFault: (error) => expect(error).toBeUndefined(),
-        config: smallConfig,
-        ...change,
-      }),
-    );
+    return this.wait(this.#library.openNodeStore(this.options(change)));
+  }
+
+  /** The options of a store on this machine. */
+  options(change: Partial<NodeStoreOptions> = {}): NodeStoreOptions {
+    return {
+      directory: DIRECTORY,
+      node: 1 as NodeId,
+      files: this.files,
+      lock: async () => async () => {},
+      clock: this.#process.clock,
+      random: () => this.#random.next(),
+      onFault: (error) => expect(error).toBeUndefined(),
+      config: smallConfig,
+      ...change,
+    };
   }
 
   /** The disk as the process that runs now sees it. */

@@ -58,7 +58,9 @@ describe('data that may not be used any more', () => {
     expect(await listSetAside(files, directory)).toMatchObject([{ number: 1, identity: { bootNumber: 3 } }]);
     await restoreSetAside(files, directory, 1);
     expect(await picture(directory)).toBe(before);
-    expect((await openWhole(directory)).identity.bootNumber).toBe(5);
+    const { store, identity } = await openWhole(directory);
+    await store.close();
+    expect(identity.bootNumber).toBe(5);
   });
 
   test('is set aside at the start after the cluster gave this node new replicas, and only then', async () => {

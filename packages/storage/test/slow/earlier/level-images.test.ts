@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Level } from 'level';
 import { describe, expect, test } from 'vitest';
-import type { LockDirectory } from '../../src/files/directory-lock.ts';
-import { nodeFileSystem } from '../../src/files/node-file-system.ts';
-import type { FileSystem, OpenFile } from '../../src/files/ports.ts';
-import { chunkKey, encodeFooter } from '../../src/images/image-format.ts';
-import { ImageStore } from '../../src/images/image-store.ts';
+import type { LockDirectory } from '../../../src/files/directory-lock.ts';
+import { nodeFileSystem } from '../../../src/files/node-file-system.ts';
+import type { FileSystem, OpenFile } from '../../../src/files/ports.ts';
+import { chunkKey, encodeFooter } from '../../../src/images/image-format.ts';
+import { ImageStore } from '../../../src/images/image-store.ts';
 import {
   describeEntry,
   entries,
@@ -16,8 +16,8 @@ import {
   SHARD,
   temporaryDirectory,
   write,
-} from '../support/fixture.ts';
-import { chunksOf, imageText, indexes, meta } from '../support/reading.ts';
+} from '../../support/fixture.ts';
+import { chunksOf, imageText, indexes, meta } from '../../support/reading.ts';
 
 /** A directory as the version before wrote it: images in LevelDB, no last frame in the identity. */
 async function oldDirectory(): Promise<string> {

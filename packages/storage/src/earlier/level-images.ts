@@ -6,13 +6,14 @@ import { join } from 'node:path/posix';
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Level } from 'level';
-import { renameTogether } from './data-directory/atomic-renames.ts';
-import type { IdentityKeeper } from './data-directory/identity.ts';
-import { beginSetAside, IMAGES_DIRECTORY } from './data-directory/set-aside.ts';
-import { namesIn } from './files/file-operations.ts';
-import { type FileSystem, StorageError } from './files/ports.ts';
-import { ImageFileWriter, imageNameOf } from './images/image-file.ts';
-import { chunkKey, decodeFooter, type ImageFooter } from './images/image-format.ts';
+import { renameTogether } from '../data-directory/atomic-renames.ts';
+import type { IdentityKeeper } from '../data-directory/identity.ts';
+import { beginSetAside, IMAGES_DIRECTORY } from '../data-directory/set-aside.ts';
+import { namesIn } from '../files/file-operations.ts';
+import { OwnedFiles } from '../files/owned-files.ts';
+import { type FileSystem, StorageError } from '../files/ports.ts';
+import { ImageFileWriter, imageNameOf } from '../images/image-file.ts';
+import { chunkKey, decodeFooter, type ImageFooter } from '../images/image-format.ts';
 
 type Store = Level<Uint8Array, Uint8Array>;
 
@@ -56,13 +57,14 @@ async function copyImages(from: string, files: FileSystem, to: string): Promise<
   const store: Store = new level.Level<Uint8Array, Uint8Array>(from, encodings);
   const damage: string[] = [];
   const copied = new Set<ShardId>();
+  const owned = new OwnedFiles(files);
   try {
     await store.open();
     // The newest generation of a shard comes first.
     for await (const value of store.values(FOOTERS)) {
       const footer = decodeFooter(value);
       if (footer !== null && copied.has(footer.shard)) continue;
-      if (footer !== null && (await copyImage(store, footer, files, to))) copied.add(footer.shard);
+      if (footer !== null && (await copyImage(store, footer, owned.files, to))) copied.add(footer.shard);
       else
         damage.push(
           `${from}: an image of ${footer === null ? 'a shard' : `shard ${footer.shard}`} is damaged`,
@@ -71,6 +73,7 @@ async function copyImages(from: string, files: FileSystem, to: string): Promise<
   } catch (error) {
     damage.push(`${from}: ${damageOf(error, from)}`);
   } finally {
+    await owned.close();
     await store.close();
   }
   return damage;
