@@ -9,7 +9,7 @@ type Settings = NonNullable<TestProjectInlineConfiguration['test']> & { setupFil
 
 // A file's folder decides its tier.
 const SMOKE = ['test/quick/smoke/**/*.test.ts'];
-const SLOW = ['packages/*/test/slow/**/*.test.ts', 'test/always/slow/**/*.test.ts'];
+const SLOW = ['packages/*/test/slow/**/*.test.ts', 'test/slow/**/*.test.ts'];
 const LONG_UNIT = ['packages/*/test/long/**/*.test.ts'];
 const MUTANTS = ['packages/*/test/**/*{mutants,mistakes}.proof.ts'];
 /** These need tools. Beside a compiler, their programs and nodes would miss their deadlines. */
@@ -19,7 +19,7 @@ const TOOLS_ALONE = ['test/long/conformance/*.proof.ts', 'test/always/manual/*.p
 const SHARED_CLUSTER = testsThatImport('test/support/shared-cluster.ts');
 const NEED_TOOLS = testsThatImport('test/support/tools.ts');
 /** These fake globals or modules, or count warnings, which the product gives once per process. */
-const OWN_PROCESS = ['packages', 'test/quick', 'test/always/slow']
+const OWN_PROCESS = ['packages', 'test/quick', 'test/slow']
   .flatMap((folder) => sourceFiles(folder, ['.test.ts']))
   .filter(({ text }) =>
     /'emitWarning'|process\.(?:on|once)\('warning'|vi\.(?:useFakeTimers|stubGlobal|mock|doMock|resetModules)\(/.test(

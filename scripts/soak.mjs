@@ -25,7 +25,7 @@ const PROGRAMS = {
   dependencies: 'test/long/dependencies/run.ts',
   failover: 'test/long/failover/run.ts',
   floods: 'test/long/aging/floods/run.ts',
-  fuzz: 'test/always/slow/fuzz/run.ts',
+  fuzz: 'test/slow/fuzz/run.ts',
   'index-damage': 'test/long/damage/index-main.ts',
   ledger: 'test/long/ledger/steps/run.ts',
   outbox: 'test/long/postgres/run.ts',

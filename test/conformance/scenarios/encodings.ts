@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
-import { delimited, type Encoding, encodingsOf } from '../../always/slow/fuzz/message-encodings.ts';
+import { delimited, type Encoding, encodingsOf } from '../../slow/fuzz/message-encodings.ts';
 import { Handlers } from '../runner/handlers.ts';
 import type { PlainScenario } from '../runner/scenario.ts';
 import type { Trial } from '../runner/trial.ts';

@@ -1,4 +1,4 @@
-/** The plain routes over a scripted API, in virtual time. test/always/http has them on real nodes. */
+/** The plain routes over a scripted API, in virtual time. test/long/http has them on real nodes. */
 import { once } from 'node:events';
 import { get, type IncomingMessage, request, Server } from 'node:http';
 import { connect } from 'node:net';

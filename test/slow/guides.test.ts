@@ -6,7 +6,7 @@ import { DEFAULT_TOPIC_SETTINGS, timeOption } from '@seriatim/protocol';
 import { TestBroker } from '@seriatim/testing';
 import ts from 'typescript-oldest';
 import { describe, expect, it } from 'vitest';
-import { repository, sourceFiles } from '../../support/source-files.ts';
+import { repository, sourceFiles } from '../support/source-files.ts';
 
 const GUIDES = [
   'README.md',

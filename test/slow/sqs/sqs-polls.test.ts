@@ -5,8 +5,8 @@ import type { Message } from '@aws-sdk/client-sqs';
 import { encodeGroupField, messageSize } from '@seriatim/protocol';
 import { startSqsEndpoint } from '@seriatim/sqs';
 import { describe, expect, it } from 'vitest';
-import { TestBroker } from '../../../../packages/testing/src/index.ts';
-import { bodies, sqsClient, TestQueue } from '../../../support/sqs-client.ts';
+import { TestBroker } from '../../../packages/testing/src/index.ts';
+import { bodies, sqsClient, TestQueue } from '../../support/sqs-client.ts';
 
 const MEBIBYTE = 1024 * 1024;
 

@@ -2,7 +2,7 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { DecodeError } from '@seriatim/bytes';
 import { type MethodName, RefusalError, requestFromJson } from '@seriatim/protocol';
-import { OpeningReader } from '../../../../packages/broker/src/server/opening-reader.ts';
+import { OpeningReader } from '../../../packages/broker/src/server/opening-reader.ts';
 import { REFUSED, type Target, target } from './target.ts';
 
 const REQUESTS: readonly (readonly [MethodName, object])[] = [

@@ -3,27 +3,27 @@ import { deepStrictEqual } from 'node:assert';
 import { ByteWriter, crc32, DecodeError, PartsWriter } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
-import { decodeHeartbeat, encodeHeartbeat } from '../../../../packages/multiraft/src/heartbeat-codec.ts';
-import { decodeImageFrame, encodeImageFrame } from '../../../../packages/multiraft/src/image-codec.ts';
+import { decodeHeartbeat, encodeHeartbeat } from '../../../packages/multiraft/src/heartbeat-codec.ts';
+import { decodeImageFrame, encodeImageFrame } from '../../../packages/multiraft/src/image-codec.ts';
 import {
   beginRaftFrame,
   decodeRaftFrame,
   encodeMessage,
   type RaftFrame,
-} from '../../../../packages/multiraft/src/message-codec.ts';
-import { Quiescence } from '../../../../packages/multiraft/src/quiescence.ts';
-import { StorageError } from '../../../../packages/storage/src/files/ports.ts';
+} from '../../../packages/multiraft/src/message-codec.ts';
+import { Quiescence } from '../../../packages/multiraft/src/quiescence.ts';
+import { StorageError } from '../../../packages/storage/src/files/ports.ts';
 import {
   decodeAnswer,
   decodeQuestion,
   encodeAnswer,
   encodeQuestion,
-} from '../../../../packages/storage/src/segments/record-exchange.ts';
-import { decodePiece, type RecordPiece } from '../../../../packages/storage/src/segments/segment-copy.ts';
+} from '../../../packages/storage/src/segments/record-exchange.ts';
+import { decodePiece, type RecordPiece } from '../../../packages/storage/src/segments/segment-copy.ts';
 import {
   encodeSegmentHead,
   encodeSegmentRecord,
-} from '../../../../packages/storage/src/segments/segment-format.ts';
+} from '../../../packages/storage/src/segments/segment-format.ts';
 import { FakeLink, PEER } from './fake-link.ts';
 import { roundTrip, type Target, target } from './target.ts';
 

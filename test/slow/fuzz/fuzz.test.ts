@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import { describe, expect, it } from 'vitest';
-import { TEST_SEED } from '../../../../scripts/lib/test-seed.mjs';
+import { TEST_SEED } from '../../../scripts/lib/test-seed.mjs';
 import { fuzz } from './fuzz.ts';
 import { Mutator } from './mutator.ts';
 import { roundTrip, type Target } from './target.ts';

@@ -5,8 +5,8 @@ import type { Cluster, StandardSchema, TypedStep } from '@seriatim/client';
 import { TestBroker } from '@seriatim/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { repository } from '../../support/source-files.ts';
-import { asynchronous } from '../../support/typed-state.ts';
+import { repository } from '../support/source-files.ts';
+import { asynchronous } from '../support/typed-state.ts';
 
 const Account = z.object({ cents: z.number() });
 const WithCurrency = Account.extend({ currency: z.string() });

@@ -2,13 +2,13 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { DecodeError } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
-import type { PeerCalls, TopicId } from '../../../../packages/broker/src/contracts/cluster.ts';
-import * as meta from '../../../../packages/broker/src/meta/command-codec.ts';
-import { ADMINISTRATION } from '../../../../packages/broker/src/partition-calls/administration.ts';
-import * as append from '../../../../packages/broker/src/partition-calls/append-codec.ts';
-import { CALL_KINDS, servePeer } from '../../../../packages/broker/src/peer/call.ts';
-import { MetaFormatError } from '../../../../packages/broker/src/runtime/json.ts';
-import { SAMPLE_CALLS } from '../../../../packages/broker/test/peer/sample-calls.ts';
+import type { PeerCalls, TopicId } from '../../../packages/broker/src/contracts/cluster.ts';
+import * as meta from '../../../packages/broker/src/meta/command-codec.ts';
+import { ADMINISTRATION } from '../../../packages/broker/src/partition-calls/administration.ts';
+import * as append from '../../../packages/broker/src/partition-calls/append-codec.ts';
+import { CALL_KINDS, servePeer } from '../../../packages/broker/src/peer/call.ts';
+import { MetaFormatError } from '../../../packages/broker/src/runtime/json.ts';
+import { SAMPLE_CALLS } from '../../../packages/broker/test/peer/sample-calls.ts';
 import { PEER } from './fake-link.ts';
 import { roundTrip, type Target, target } from './target.ts';
 

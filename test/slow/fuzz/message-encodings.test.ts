@@ -6,14 +6,14 @@ import * as protocol from '@seriatim/protocol';
 import { startSqsEndpoint } from '@seriatim/sqs';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { lineOf } from '../../../../packages/cli/src/output/message-line.ts';
-import { TestBroker } from '../../../../packages/testing/src/index.ts';
+import { lineOf } from '../../../packages/cli/src/output/message-line.ts';
+import { TestBroker } from '../../../packages/testing/src/index.ts';
 import {
   NAMES,
   type WorkScene,
   withWorkScene,
-} from '../../../../packages/testkit/test/slow/work/simulated-worker.ts';
-import { sqsClient, TestQueue } from '../../../support/sqs-client.ts';
+} from '../../../packages/testkit/test/slow/work/simulated-worker.ts';
+import { sqsClient, TestQueue } from '../../support/sqs-client.ts';
 import { base64, type Content, delimited, type Encoding, encodings } from './message-encodings.ts';
 
 const SAMPLE = fc.sample(encodings, 160);

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import * as v from 'valibot';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { afterStep, asynchronous, watchWarnings } from '../../support/typed-state.ts';
+import { afterStep, asynchronous, watchWarnings } from '../support/typed-state.ts';
 
 beforeEach(() => void watchWarnings());
 afterEach(() => vi.restoreAllMocks());

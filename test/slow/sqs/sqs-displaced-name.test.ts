@@ -2,10 +2,10 @@
 import { OrderedProducer } from '@seriatim/client';
 import { TestBroker } from '@seriatim/testing';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { WINDOW_MILLISECONDS } from '../../../../packages/sqs/src/deduplication-window.ts';
-import { DEDUPLICATION_HEADER } from '../../../../packages/sqs/src/message-format.ts';
-import type { QueueDefinition } from '../../../../packages/sqs/src/queue-catalog.ts';
-import { QueueWriter } from '../../../../packages/sqs/src/queue-writer.ts';
+import { WINDOW_MILLISECONDS } from '../../../packages/sqs/src/deduplication-window.ts';
+import { DEDUPLICATION_HEADER } from '../../../packages/sqs/src/message-format.ts';
+import type { QueueDefinition } from '../../../packages/sqs/src/queue-catalog.ts';
+import { QueueWriter } from '../../../packages/sqs/src/queue-writer.ts';
 
 const { send } = OrderedProducer.prototype;
 afterEach(() => void vi.restoreAllMocks());

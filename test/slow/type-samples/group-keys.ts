@@ -1,13 +1,13 @@
 /** Mixing a group's number, its key and a plain number does not compile. Nothing here runs. */
 import { expectTypeOf } from 'vitest';
-import type { SubscriptionDispatcher } from '../../../../packages/broker/src/partition/leader/dispatch/subscription-dispatcher.ts';
+import type { SubscriptionDispatcher } from '../../../packages/broker/src/partition/leader/dispatch/subscription-dispatcher.ts';
 import {
   type GroupKey,
   type GroupNumber,
   groupOfKey,
   keyOfGroup,
-} from '../../../../packages/broker/src/partition/state/group-key.ts';
-import type { PartitionState } from '../../../../packages/broker/src/partition/state/partition-state.ts';
+} from '../../../packages/broker/src/partition/state/group-key.ts';
+import type { PartitionState } from '../../../packages/broker/src/partition/state/partition-state.ts';
 
 declare const state: PartitionState;
 declare const dispatcher: SubscriptionDispatcher;

@@ -1,7 +1,7 @@
 /** Readers of chunked streams. Each must agree with a plain loop over the whole stream. */
 import { deepStrictEqual, strictEqual } from 'node:assert';
-import { FrameReader, framed } from '../../../../packages/broker/src/peer/frame-reader.ts';
-import { MessageBytes } from '../../../../packages/broker/src/server/arriving-requests.ts';
+import { FrameReader, framed } from '../../../packages/broker/src/peer/frame-reader.ts';
+import { MessageBytes } from '../../../packages/broker/src/server/arriving-requests.ts';
 import { REFUSED, type Target } from './target.ts';
 
 const FRAME_BYTES_MAX = 300;

@@ -7,22 +7,19 @@ import type { ReplicaId } from '@seriatim/raft';
 import {
   decodeFormationAnswer,
   encodeFormationAnswer,
-} from '../../../../packages/broker/src/control/member/forming.ts';
-import type { Membership } from '../../../../packages/broker/src/meta/membership.ts';
-import * as handshake from '../../../../packages/broker/src/peer/handshake.ts';
-import {
-  FRAME_LEADERS,
-  SharedLeaderDirectory,
-} from '../../../../packages/broker/src/peer/leader-directory.ts';
-import * as pathFrames from '../../../../packages/broker/src/peer/path-frames.ts';
+} from '../../../packages/broker/src/control/member/forming.ts';
+import type { Membership } from '../../../packages/broker/src/meta/membership.ts';
+import * as handshake from '../../../packages/broker/src/peer/handshake.ts';
+import { FRAME_LEADERS, SharedLeaderDirectory } from '../../../packages/broker/src/peer/leader-directory.ts';
+import * as pathFrames from '../../../packages/broker/src/peer/path-frames.ts';
 import {
   defaultPeerCallLimits,
   FRAME_CALL,
   FRAME_REPLY,
   FramedPeerCalls,
-} from '../../../../packages/broker/src/peer/peer-calls.ts';
-import { FRAME_TIME, PeerClocks } from '../../../../packages/broker/src/peer/peer-clocks.ts';
-import { MetaFormatError } from '../../../../packages/broker/src/runtime/json.ts';
+} from '../../../packages/broker/src/peer/peer-calls.ts';
+import { FRAME_TIME, PeerClocks } from '../../../packages/broker/src/peer/peer-clocks.ts';
+import { MetaFormatError } from '../../../packages/broker/src/runtime/json.ts';
 import { FakeLink, PEER } from './fake-link.ts';
 import { REFUSED, type Target, target } from './target.ts';
 

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { repository, sourceFiles } from '../../support/source-files.ts';
+import { repository, sourceFiles } from '../support/source-files.ts';
 
 const ASSERTS_A_TYPE = /^\s*(expectTypeOf|assertType)\b/m;
 const BRAND = / & \{ readonly \[brand\].*\}|^declare const brand.*/gm;
@@ -17,7 +17,7 @@ it('all assertions about types hold, and a wrong one is found', () => {
     .flatMap((top) => sourceFiles(top, ['.ts']))
     .filter(({ path, text }) => /(^|\/)test\//.test(path) && ASSERTS_A_TYPE.test(text))
     .map(({ path }) => join(repository, path));
-  expect(samples).toContain(join(repository, 'test/always/slow/type-samples/typed-topics.ts'));
+  expect(samples).toContain(join(repository, 'test/slow/type-samples/typed-topics.ts'));
 
   // Inside the clone, where the compiler finds vitest and Node's types.
   const directory = mkdtempSync(join(repository, 'node_modules', '.types-'));
@@ -32,7 +32,7 @@ it('only their brands keep group numbers and group keys apart', () => {
   // A copy of the broker, in a place where the compiler finds the broker's dependencies.
   const directory = mkdtempSync(join(repository, 'packages', 'broker', 'node_modules', '.types-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const sample = 'test/always/slow/type-samples/group-keys.ts';
+  const sample = 'test/slow/type-samples/group-keys.ts';
   for (const path of [sample, 'packages/broker/src', 'packages/broker/package.json', 'package.json']) {
     cpSync(join(repository, path), join(directory, path), { recursive: true });
   }

@@ -1,6 +1,6 @@
 /** `npm run soak -- fuzz [--inputs N] [--seed S] [--target NAME]`; N counts for each target. */
 import { parseArgs } from 'node:util';
-import { TEST_SEED } from '../../../../scripts/lib/test-seed.mjs';
+import { TEST_SEED } from '../../../scripts/lib/test-seed.mjs';
 import { fuzz } from './fuzz.ts';
 import { TARGETS } from './targets.ts';
 

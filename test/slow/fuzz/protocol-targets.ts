@@ -2,14 +2,14 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
 import { isUtf8 } from 'node:buffer';
 import * as protocol from '@seriatim/protocol';
-import { methodOf } from '../../../../packages/protocol/src/message-types.ts';
-import { strictDecoder } from '../../../../packages/protocol/src/strict-decode.ts';
+import { methodOf } from '../../../packages/protocol/src/message-types.ts';
+import { strictDecoder } from '../../../packages/protocol/src/strict-decode.ts';
 import {
   filledMessage,
   type Plain,
   referenceDecode,
   referenceEncode,
-} from '../../../../packages/protocol/test/reference-codec.ts';
+} from '../../../packages/protocol/test/reference-codec.ts';
 import { REFUSED, roundTrip, type Target, target } from './target.ts';
 
 const { RefusalError } = protocol;

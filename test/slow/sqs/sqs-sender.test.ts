@@ -1,8 +1,8 @@
 /** Where the sender of the SQS endpoint learns a message's route epoch. */
 import { TestBroker } from '@seriatim/testing';
 import { expect, it, vi } from 'vitest';
-import type { QueueDefinition } from '../../../../packages/sqs/src/queue-catalog.ts';
-import { Sender } from '../../../../packages/sqs/src/sender.ts';
+import type { QueueDefinition } from '../../../packages/sqs/src/queue-catalog.ts';
+import { Sender } from '../../../packages/sqs/src/sender.ts';
 
 const outgoing = {
   message: { group: 'g', value: 'v' },
