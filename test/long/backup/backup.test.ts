@@ -15,7 +15,7 @@ import { type Cluster, type ConsumedMessage, OrderedProducer, RejectMessage } fr
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { PartitionCopy } from '../../../packages/broker/src/backup/backup-directory.ts';
 import { openBackup } from '../../../packages/broker/src/backup/open-backup.ts';
-import { writeSingleBackup } from '../../../packages/broker/test/backup/single-backup.ts';
+import { writeSingleBackup } from '../../../packages/broker/test/backup/earlier/single-backup.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';

@@ -4,10 +4,8 @@ import type { Attempt } from '@seriatim/protocol/attempts';
 import type { ConfirmWaiting } from '../contracts/confirm-waiting.ts';
 import { laterStage } from '../control/admin/later-stage.ts';
 import { attemptId, givenUpIds, type Stamp, stampOf } from '../meta/fence-table.ts';
-import { FENCES_LEVEL } from '../meta/model.ts';
 import { confirmingActions } from '../partition-calls/administration.ts';
 import type { ApiContext } from './context.ts';
-import { hasFeatureLevel } from './feature-level.ts';
 
 /** What a transport knows of the caller of an action. */
 export interface ActionControls {
@@ -26,8 +24,6 @@ export async function runAction<Answer>(
 ): Promise<Answer> {
   const { fences } = context;
   const { attempt, confirmWaiting } = controls;
-  // A node that has missed the upgrade would neither check fences nor write them.
-  if (attempt !== undefined) await hasFeatureLevel(context, FENCES_LEVEL, deadline);
   await requireWanted(context, controls);
   const own = fences.newId();
   const { attempts, fences: givenUp } = stampOf(own, attempt);

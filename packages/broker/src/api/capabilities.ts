@@ -1,5 +1,5 @@
 import { REQUEST_TYPES } from '@seriatim/protocol';
-import { FEATURE_LEVEL } from '../meta/model.ts';
+import { FEATURE_LEVEL } from '../meta/levels.ts';
 import { VERSION } from '../runtime/version.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
 import type { Handlers } from './context.ts';

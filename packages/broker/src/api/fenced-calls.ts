@@ -41,7 +41,7 @@ const STAMPED_KINDS: Readonly<Record<number, PeerCall<never, never>['kind']>> = 
   [CALL_KINDS.cancelTimer]: CALL_KINDS.fencedCancelTimer,
 };
 
-/** The call with a version byte and a stamp ahead of its request. Needs feature level 10. */
+/** The call with a version byte and a stamp ahead of its request. */
 export function stamped<Request extends ShardRequest, Answer>(
   call: PeerCall<Request, Answer>,
 ): PeerCall<Stamped<Request>, Answer> {
@@ -79,12 +79,10 @@ export class FencedCalls {
     this.#serve(CANCEL_TIMER);
   }
 
-  /** Takes the place of `askLeader` for these attempts. Below feature level 10 it adds nothing. */
+  /** Takes the place of `askLeader` for these attempts. */
   asking(stamp: Stamp): AskLeader {
     return (call, request, deadline) =>
-      this.#ports.fences.isEnabled
-        ? askLeader(this.#ports, this.#fenced(call), { shard: request.shard, request, ...stamp }, deadline)
-        : askLeader(this.#ports, call, request, deadline);
+      askLeader(this.#ports, this.#fenced(call), { shard: request.shard, request, ...stamp }, deadline);
   }
 
   #serve<Request extends ShardRequest, Answer>(call: LeaderCall<Request, Answer>): void {

@@ -46,7 +46,7 @@ interface ForwardedProduce {
 }
 
 const ATTEMPT = record<Attempt>({ client: text, number: varint, givenUp: list(varint) });
-/** It comes last, where a node of an earlier release neither writes nor reads it. */
+/** It comes last, so a request without an attempt ends before it. */
 const trailingAttempt: Field<Attempt | undefined> = {
   write: (writer, attempt) => attempt && ATTEMPT.write(writer, attempt),
   read: (reader) => (reader.done ? undefined : ATTEMPT.read(reader)),
@@ -78,8 +78,7 @@ export function forwardingTarget({ fitness, leaders, node }: NodeContext): NodeI
 
 /**
  * Resolves with the other node's response. Resolves with null if that node can't serve the call
- * now and has changed nothing, as a node of an earlier release does. Rejects with a final refusal,
- * and if the outcome is unknown.
+ * now and has changed nothing. Rejects with a final refusal, and if the outcome is unknown.
  */
 export async function forward<Request, Response>(
   { calls }: NodeContext,
@@ -105,8 +104,7 @@ export async function forwardProduce(
   deadline: number,
 ): Promise<Buffer | null> {
   const { fences } = context;
-  if (request.attempt !== undefined || !fences.isEnabled)
-    return forward(context, to, FORWARDED_PRODUCE, request, deadline);
+  if (request.attempt !== undefined) return forward(context, to, FORWARDED_PRODUCE, request, deadline);
   const attempt = { client: fences.newId(), number: 1, givenUp: [] };
   try {
     return await forward(context, to, FORWARDED_PRODUCE, { ...request, attempt }, deadline);

@@ -16,7 +16,7 @@ export const STREAMS_MIN = 1_024;
 /** A node that does not answer within this time is assumed to have space. */
 const ANSWER_MILLISECONDS = 250;
 
-/** Asks a node for the percentage of its heap that is in use. Earlier releases refuse this. */
+/** Asks a node for the percentage of its heap that is in use. */
 export const HEAP_USE: PeerCall<null, number> = {
   kind: CALL_KINDS.heapUse,
   request: empty,

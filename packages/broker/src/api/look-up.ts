@@ -3,15 +3,14 @@ import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { Guard, MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
 import type { AwakeGroups } from '../control/awake-groups.ts';
-import { GUARDS_LEVEL, IDS_LEVEL, RUN_PARTS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 
 /**
  * This node's copy of the meta state does not have what a request names. The copy may be behind, so
  * the answer is final only after {@link confirmAbsence}.
  */
 export class AbsentError extends RefusalError {
-  constructor(code: ErrorCode, message: string, refusedRun?: number) {
-    super(code, message, { refusedRun });
+  constructor(code: ErrorCode, message: string) {
+    super(code, message);
     this.name = 'AbsentError';
   }
 }
@@ -123,24 +122,6 @@ export function requireProducer(state: MetaView, producerId: number): void {
   );
 }
 
-/** Gives the first run of a produce request that needs the feature. */
-type FindRun = () => number | undefined;
-
-/** Like {@link requireTimers}, for sends with ids. */
-export function requireIds(state: MetaView, findRun?: FindRun): void {
-  requireLevel(state, IDS_LEVEL, 'ids', findRun);
-}
-
-/** Like {@link requireTimers}, for `run_parts`. */
-export function requireParts(state: MetaView): void {
-  requireLevel(state, RUN_PARTS_LEVEL, 'parts');
-}
-
-/** Throws UNSUPPORTED below the feature level of guards. */
-export function requireGuards(state: MetaView): void {
-  requireLevel(state, GUARDS_LEVEL, 'guards');
-}
-
 /** An unknown guard may be from a replaced cluster. Like a fenced one, it must open again. */
 export function requireNamedGuard(state: MetaView, { producerId }: Guard): void {
   if (state.writerById(producerId) !== undefined) return;
@@ -156,35 +137,6 @@ export function guardRefusal(state: MetaView, { producerId, epoch }: Guard): Ref
   if (newest <= epoch) return null;
   const message = `producer ${producerId} was opened with epoch ${newest}, the guard's is ${epoch}: another instance took over`;
   return new RefusalError('PRODUCER_FENCED', message);
-}
-
-/** Like {@link requireTimers}, for `run_ages_ms`. */
-export function requireRunAges(state: MetaView, ages: readonly number[]): void {
-  requireLevel(state, IDS_LEVEL, 'run ages', () => {
-    const run = ages.findIndex((age) => age > 0);
-    return run < 0 ? undefined : run;
-  });
-}
-
-/** Throws UNSUPPORTED until the upgrade is finished, and NOT_READY while a new cluster forms. */
-export function requireTimers(state: MetaView, findRun?: FindRun): void {
-  requireLevel(state, TIMERS_LEVEL, 'timers', findRun);
-}
-
-function requireLevel(
-  { featureLevel }: MetaView,
-  level: number,
-  what: 'guards' | 'ids' | 'parts' | 'run ages' | 'timers',
-  findRun?: FindRun,
-): void {
-  if (featureLevel >= level) return;
-  if (featureLevel === 0)
-    throw new RefusalError('NOT_READY', `${what} work when every node has started once`);
-  throw new AbsentError(
-    'UNSUPPORTED',
-    `${what} need feature level ${level}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
-    findRun?.(),
-  );
 }
 
 /** Where clients reach a node, or the empty string. */

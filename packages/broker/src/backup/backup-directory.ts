@@ -64,7 +64,7 @@ export interface Manifest {
   readonly timeMs: number;
   /** The image of the meta shard. */
   readonly meta: BackupFile;
-  /** Repeats what `meta` says, in case that gets damaged. Programs of feature level 7 omit it. */
+  /** Repeats what `meta` says, in case that gets damaged. Earlier releases wrote none. */
   readonly metaPosition?: MetaPosition | undefined;
   readonly partitions: readonly PartitionCopy[];
 }

@@ -3,21 +3,18 @@ import { randomUUID } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { decodeSmallFile, encodeSmallFile } from '@seriatim/storage';
 import { MetaState } from '../meta/state.ts';
-import { adoptFiles } from './adoption.ts';
 import {
   BackupDamage,
   type BackupDirectory,
   BackupError,
-  bytesOf,
   type Manifest,
   nullIfDamaged,
-  sha256,
 } from './backup-directory.ts';
+import { adoptFiles } from './earlier/adoption.ts';
+import { entryOfSingle, isInHistory, SINGLE_VERSION } from './earlier/single-backup.ts';
 import { manifestKey, numberOf, type RunId, runOfManifest } from './file-names.ts';
 import type { BackupStore } from './store.ts';
 
-/** The version of a directory with a single backup, which earlier releases wrote. */
-const SINGLE_VERSION = 1;
 /** A program that knows only single backups refuses this version, and so removes no file. */
 const CATALOG_VERSION = 2;
 
@@ -86,19 +83,12 @@ export async function readCatalog(directory: BackupDirectory): Promise<Catalog> 
   if (backups !== undefined) return { entries: backups, single: null, stored, damage: null };
   // An interrupted run may have begun a history, and may have moved this backup into it.
   const entries = await scanHistory(store);
-  const hash = sha256(JSON.stringify(manifest)).slice(0, 16);
-  if (entries.some(({ run }) => run.endsWith(hash))) return { entries, single: null, stored, damage: null };
-  const entry: CatalogEntry = {
-    run: `${nextNumber(entries)}-${hash}`,
-    parent: null,
-    timeMs: manifest.timeMs,
-    commandTimeMs: manifest.timeMs,
+  if (isInHistory(manifest, entries)) return { entries, single: null, stored, damage: null };
+  const entry = entryOfSingle(manifest, {
+    number: nextNumber(entries),
     keepMs: lastOf(entries, manifest.clusterId)?.keepMs ?? null,
-    clusterId: manifest.clusterId,
     topics: (await readMeta(directory, manifest).catch(nullIfDamaged))?.topics().length ?? 0,
-    bytes: bytesOf(manifest),
-    droppedTopics: [],
-  };
+  });
   return { entries: [...entries, entry], single: { entry, manifest }, stored, damage: null };
 }
 
@@ -134,7 +124,7 @@ export async function commitCatalog(
   let kept = added;
   if (single !== null) {
     const renamed = await adoptFiles(store, single.manifest, single.entry.run);
-    // This makes the new names durable, and keeps older programs away.
+    // This makes the new names durable, and raises the file's version.
     expected = await replaceCatalog(store, single.manifest, expected);
     await writeKept(store, { ...single, manifest: renamed(single.manifest) });
     kept = { ...added, manifest: renamed(added.manifest) };

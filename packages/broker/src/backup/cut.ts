@@ -45,7 +45,7 @@ export async function takeCut(options: CutOptions): Promise<readonly ShardPositi
   for (const [shard, name] of shards) {
     if (positions.has(shard) || isDeleted(shard)) continue;
     const advice = options.adviceFor?.(shard) ?? '';
-    throw new RefusalError('NO_LEADER', `${name} has no leader, or its node is too old for backups${advice}`);
+    throw new RefusalError('NO_LEADER', `${name} has no leader${advice}`);
   }
   const answering = { ...options, nodes };
   const cut = await untilStill(answering);

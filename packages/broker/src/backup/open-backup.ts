@@ -1,10 +1,9 @@
 /** Finds the backups of a location, for the commands that only read. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { BackupAbsent, BackupDirectory, BackupError, type Manifest } from './backup-directory.ts';
 import { type CatalogEntry, type ListedBackup, manifestOf, readCatalog } from './catalog.ts';
 import { type ChosenBackup, explainDamage } from './damage-advice.ts';
-import { type BackupLocation, isBucket, openStore } from './location.ts';
+import { readOrMisread } from './earlier/misread-bucket.ts';
+import { type BackupLocation, openStore } from './location.ts';
 
 /** If the two times of a backup differ by more, one of the clocks was wrong. */
 const CLOCK_DIFFERENCE_MILLISECONDS_MAX = 60_000;
@@ -63,28 +62,8 @@ function entryAt(entries: readonly CatalogEntry[], atMs: number, { onNote }: Bac
   return found;
 }
 
-/**
- * Released programs took `s3://bucket/shop` for the directory `./s3:/bucket/shop`. The bucket comes
- * first, because the same schedule now writes there.
- */
-async function findBackups(location: BackupLocation, choice: BackupChoice) {
-  if (typeof location !== 'string' || !isBucket(location) || !existsSync(join(location, 'manifest')))
-    return readBackups(location, choice);
-  const local = `./${join(location)}`;
-  try {
-    const found = await readBackups(location, choice);
-    choice.onNote?.(`This reads the bucket. The local directory ${local} has a backup too.`);
-    return found;
-  } catch (error) {
-    const { message } = error as Error;
-    if (!(error instanceof BackupAbsent)) {
-      const advice = `A local directory has a backup, which may be older. To read that one, name ${local}`;
-      throw new BackupError(`${message}. ${advice}`, { cause: error });
-    }
-    choice.onNote?.(`This reads the local directory ${local}, not the bucket: ${message}`);
-    return readBackups(local, choice);
-  }
-}
+const findBackups = (location: BackupLocation, choice: BackupChoice) =>
+  readOrMisread(location, (one) => readBackups(one, choice), choice.onNote);
 
 async function readBackups(location: BackupLocation, { onNote, onProgress }: BackupChoice) {
   const directory = new BackupDirectory(await openStore(location), { onProgress });

@@ -22,7 +22,7 @@ export interface BackupStore {
    * whether it did. With true, this write and all earlier ones are durable.
    */
   replace(key: string, bytes: Uint8Array, expected: Uint8Array | null): Promise<boolean>;
-  /** Gives an object a second key, if it exists. Only for stores that released commands can open. */
+  /** Gives an object a second key, if it exists. Only for stores that can hold a single backup. */
   link?(key: string, newKey: string): Promise<void>;
   /** All objects directly in a folder such as `shards`, in any order. */
   list(folder: string): Promise<readonly StoredObject[]>;

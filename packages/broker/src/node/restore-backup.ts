@@ -13,9 +13,9 @@ import {
   openNodeStore,
   type RecordPiece,
 } from '@seriatim/storage';
-import { identityOf } from '../backup/adoption.ts';
 import { BackupError } from '../backup/backup-directory.ts';
 import { explainDamage } from '../backup/damage-advice.ts';
+import { identityOf } from '../backup/manifest-names.ts';
 import { type OpenBackup, openBackup } from '../backup/open-backup.ts';
 import { readPartition } from '../backup/partition-reading.ts';
 import { EPOCHS_SKIPPED, restoredMeta } from '../backup/restored-meta.ts';

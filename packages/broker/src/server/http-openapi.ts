@@ -38,7 +38,6 @@ const SEND_REFUSALS: Readonly<Record<number, string>> = {
   411: 'The request has neither a Content-Length nor chunks.',
   413: 'The message is too large.',
   415: 'The body is compressed, or a page of another site could have sent it.',
-  501: 'The cluster offers no ids and calls until its upgrade is finished.',
 };
 
 const refusals = (table: Readonly<Record<number, string>>): object => ({

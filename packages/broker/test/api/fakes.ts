@@ -297,8 +297,8 @@ export class FakeCluster {
       token: () => 'token',
       // Fences need a meta log, so whole nodes test them.
       fences: {
-        isEnabled: false,
         newId: () => 'own',
+        refusalOf: () => null,
         add: () => {},
         addAndAwaitPeer: async () => {},
         commit: async () => {},
@@ -397,7 +397,7 @@ export class FakeCluster {
     };
   }
 
-  /** For a test of an earlier level than the newest. */
+  /** For a test of a cluster whose upgrade is not finished. */
   setLevel(featureLevel: number): void {
     Object.assign(this.client.context.state, { featureLevel });
   }

@@ -19,8 +19,8 @@ function forwardWith(refusal: RefusalError): Promise<Buffer | null> {
   );
 }
 
-test('a node keeps a request that a node of an earlier release refuses', async () => {
-  expect(await forwardWith(new RefusalError('NOT_READY', 'the kind is not known'))).toBeNull();
+test('a node keeps a request that the other node cannot serve now', async () => {
+  expect(await forwardWith(new RefusalError('NOT_READY', 'the node still starts'))).toBeNull();
 });
 
 test('a forwarded request without an answer has an unknown outcome', async () => {

@@ -56,7 +56,7 @@ test.each([
   ['OK', [0.74, 0.74]],
   ['OVERLOADED', [0.75, 0.1]],
   ['OVERLOADED', [0.1, 0.75]],
-  // The second node does not know the question.
+  // The second node does not answer.
   ['OK', [0.1]],
 ])('new partitions and subscriptions get %s with the heaps %j', async (code, heaps) => {
   expect(await setUp(...heaps).grow()).toEqual([code, code, code]);

@@ -16,6 +16,7 @@ import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { RouteAssigner } from '../../src/control/route-assigner.ts';
 import { Router } from '../../src/control/router.ts';
+import { FEATURE_LEVEL } from '../../src/meta/levels.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand } from '../meta/fakes.ts';
 import { type ApiClient, apiClient } from './api-client.ts';
 import { FakeCluster, FakePartition, node } from './fakes.ts';
@@ -27,6 +28,7 @@ function newClient(): { readonly client: ApiClient; readonly deadline: () => num
   const clock = new ManualClock(REAL_TURNS);
   const meta = new FakeMetaShard(1);
   registerNodes(meta, 1);
+  meta.apply({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL });
   meta.apply(topicCommand('orders', 1, 1, GROUPS_MAX));
   const state = meta.state(1);
   for (const { id } of state.operations()) meta.apply({ type: 'endOperation', operation: id, time: 1 });

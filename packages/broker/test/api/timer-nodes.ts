@@ -1,16 +1,14 @@
 import { decodeOrderedProduceResponse, type SmallCalls } from '@seriatim/protocol';
 import { encodeRequest } from '../../../protocol/test/request-bytes.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 import { leading, tick } from '../partition/leader/append/timing.ts';
 import { FakeCluster } from './fakes.ts';
 
 /** Two nodes with a real partition each. Group a is on the node that is called, b on the other. */
-export async function timerNodes(featureLevel = FEATURE_LEVEL) {
+export async function timerNodes() {
   const cluster = new FakeCluster(2, 2);
   const setups = [await leading(), await leading()] as const;
   for (const [at, { partition }] of setups.entries())
     Object.assign(cluster.partitions[at] ?? {}, { asPartition: () => partition });
-  cluster.setLevel(featureLevel);
   cluster.addRoute('a', 0);
   cluster.addRoute('b', 1);
 

@@ -13,11 +13,11 @@ import { join } from 'node:path';
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import type { Index } from '@seriatim/raft';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { identityOf } from '../../src/backup/adoption.ts';
 import { BackupDirectory } from '../../src/backup/backup-directory.ts';
 import { manifestOf, readCatalog, readMeta } from '../../src/backup/catalog.ts';
 import { createBackup } from '../../src/backup/create.ts';
 import { DirectoryStore } from '../../src/backup/directory-store.ts';
+import { identityOf } from '../../src/backup/manifest-names.ts';
 import { listBackups, openBackup } from '../../src/backup/open-backup.ts';
 import { joinParts } from '../../src/backup/parts.ts';
 import { restoredMeta } from '../../src/backup/restored-meta.ts';
@@ -25,7 +25,7 @@ import type { BackupSource } from '../../src/backup/shard-copier.ts';
 import { verifyBackup } from '../../src/backup/verify.ts';
 import { writeImage } from '../../src/meta/image.ts';
 import { MetaTables } from '../../src/meta/meta-tables.ts';
-import { writeSingleBackup } from './single-backup.ts';
+import { writeSingleBackup } from './earlier/single-backup.ts';
 
 vi.mock('node:fs/promises', { spy: true });
 

@@ -43,7 +43,7 @@ export async function importBackup(cluster: Cluster, order: ImportOrder): Promis
   refuseTooLarge(messages, limits);
   refuseInterrupted(signal);
   // The groups get other partitions, so the old limit of size could remove messages at once.
-  const settings = { ...source.settingsAt(limits.featureLevel), retentionBytes: 0 };
+  const settings = { ...source.settings, retentionBytes: 0 };
   const { partitions, replicas } = source;
   const topic = await createMarked(topics, { name, partitions, replicas, ...settings }, call);
   let sent = 0;

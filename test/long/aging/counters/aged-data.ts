@@ -22,7 +22,7 @@ import {
 } from '../../../../packages/broker/src/internal.ts';
 import { readImage, writeImage } from '../../../../packages/broker/src/meta/image.ts';
 import type { GroupNumber } from '../../../../packages/broker/src/partition/state/group-key.ts';
-import { writeSingleBackup } from '../../../../packages/broker/test/backup/single-backup.ts';
+import { writeSingleBackup } from '../../../../packages/broker/test/backup/earlier/single-backup.ts';
 import type { ProcessCluster } from '../../../support/process-cluster.ts';
 
 /** How far below its boundary each counter starts. The load needs some seconds for that. */

@@ -1,9 +1,7 @@
 /** The calls of the service BackupWatch. */
 import { type BackupWatchMethod, RefusalError } from '@seriatim/protocol';
 import { isExpected } from '../../meta/backup-record.ts';
-import { BACKUP_WATCH_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 
 const LOCATION_LENGTH_MAX = 1_024;
 
@@ -28,6 +26,5 @@ async function submit(
     const message = `a location must have 1 to ${LOCATION_LENGTH_MAX} characters, and no control character`;
     throw new RefusalError('INVALID_REQUEST', message);
   }
-  await requireFeatureLevel(context, BACKUP_WATCH_LEVEL, 'watching backups', deadline);
   await context.submitChecked({ type: 'noteBackup', ...news, time: context.clock.wallTime() }, deadline);
 }

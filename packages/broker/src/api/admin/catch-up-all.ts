@@ -6,7 +6,7 @@ import type { ApiContext } from '../context.ts';
 /** A node that takes longer may be frozen. */
 const ANSWER_MILLISECONDS = 1_000;
 
-/** Answered when the node has all that the meta shard has acknowledged. Needs feature level 9. */
+/** Answered when the node has all that the meta shard has acknowledged. */
 export const CATCH_UP: PeerCall<null, null> = { kind: CALL_KINDS.catchUp, request: empty, answer: empty };
 
 export const serveCatchUp = ({ calls, catchUp }: ApiContext): void =>

@@ -101,7 +101,7 @@ function secretFindings(reports: readonly Report[], nodes: readonly number[]): F
     return [finding(33, 'All nodes accept the next cluster secret.', advice)];
   }
   const problem = `The next cluster secret of node ${first.node} is not confirmed by ${lacking}.`;
-  const advice = "Don't rename it yet. All nodes must run, be upgraded, and have the same .next file.";
+  const advice = "Don't rename it yet. All nodes must run, and have the same .next file.";
   return [finding(33, problem, advice)];
 }
 

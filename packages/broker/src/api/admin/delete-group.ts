@@ -5,7 +5,6 @@ import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { DELETE_GROUP_LEVEL, FORGET_REASONS_LEVEL } from '../../meta/model.ts';
 import { isOnlyFor, withoutFailuresOf } from '../../meta/repair.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pause } from '../../runtime/deadline.ts';
@@ -59,7 +58,7 @@ async function forgetFailures(
   });
   if (deletion.hasLostTopic) return;
   const repairs = [...state.repairs.values()].filter((repair) => repair.topic === topic);
-  const hasOwn = state.featureLevel >= FORGET_REASONS_LEVEL && repairs.some((one) => isOnlyFor(one, group));
+  const hasOwn = repairs.some((one) => isOnlyFor(one, group));
   if (hasOwn || repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
     await submitChecked({ type: 'forgetFailures', topic, group }, deadline);
 }
@@ -97,7 +96,7 @@ class StayByStay {
   async forgetReasons(): Promise<void> {
     const { state, submitChecked } = this.#context;
     const { group } = this.#request;
-    if (state.featureLevel < FORGET_REASONS_LEVEL || this.hasLostTopic) return;
+    if (this.hasLostTopic) return;
     const { id, partitions } = this.#topic();
     if ([...state.subscriptions(id)].length === 0) return;
     const shards = partitions.flatMap(({ replicas, shard }) => (replicas.length === 0 ? [] : shard));
@@ -139,14 +138,9 @@ class StayByStay {
   }
 
   async #presentStay(): Promise<GroupStay | undefined> {
-    const { catchUp, state } = this.#context;
     const { group } = this.#request;
     // A node that is behind could miss the route, and deny that the group exists.
-    await catchUp(this.#deadline);
-    if (state.featureLevel < DELETE_GROUP_LEVEL) {
-      const message = `deleting a group needs feature level ${DELETE_GROUP_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
-      throw new RefusalError('UNSUPPORTED', message);
-    }
+    await this.#context.catchUp(this.#deadline);
     const { id } = this.#topic();
     return placeOfGroup(this.#context, id, group, this.#deadline, { mustBeSure: true });
   }

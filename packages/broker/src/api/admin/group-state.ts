@@ -22,7 +22,7 @@ import { requireSubscription } from './subscription-requests.ts';
 const FULL_DISK_ADVICE =
   'On a nearly full disk, backlogs take turns. Start the workers of all subscriptions with steps. If no backlog shrinks, add disk space (runbook 2).';
 
-export const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
+const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
 const WAITS_FOR_OUTBOX = {
   state: GROUP_STATE_MOVING,
   next: 'It continues in its new partition when the targets have the unsent messages of this one.',

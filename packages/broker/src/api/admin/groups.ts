@@ -2,16 +2,13 @@ import type { ShardId } from '@seriatim/multiraft';
 import {
   decodeMessage,
   type ExplainGroupRequest,
-  encodeStoredState,
   type ListParkedGroupsRequest,
   type ListParkedGroupsResponse,
   type ParkedGroup,
   type PendingTimer,
   RefusalError,
   STATE_BYTES_MAX,
-  toRefusal,
 } from '@seriatim/protocol';
-import { causeOf, selects } from '../../contracts/causes.ts';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import {
   type GroupAction,
@@ -22,14 +19,12 @@ import {
   type SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { RETRY_FOR_LEVEL, SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requireGroupName, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpIfPossible } from './catch-up-if-possible.ts';
-import { committedState, NO_STATE, requireSteps, withSteps } from './group-state.ts';
+import { committedState, requireSteps, withSteps } from './group-state.ts';
 import { findStuckSend } from './stuck-send.ts';
 import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
@@ -71,27 +66,12 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
     const asked = timersOf(context, request, deadline).catch(() => null);
-    // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, before
-    // level 9 neither `headSequence` nor `memory`, and before level 10 no `failingSinceMs`.
-    const {
-      headMessage = new Uint8Array(0),
-      headReplaced = false,
-      postponed = false,
-      headSequence = 0,
-      memory = null,
-      failingSinceMs = 0,
-      ...explanation
-    } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
-    const head = {
-      headSequence: headSequence || explanation.settledSequence + 1,
-      headValue: beginningOf(headMessage),
-      headReplaced,
-      failingSinceMs,
-    };
+    const leader = context.administration.at(shard);
+    const { headMessage, ...explanation } = await leader.explain(subscription.id, request.group, deadline);
     const timers = await asked;
-    const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
+    const waits = { timers: timers ?? [], timersUnknown: timers === null };
     const place = { group: request.group, partition: number };
-    const answer = { ...explanation, ...head, ...waits, ...place, memory, steps: null };
+    const answer = { ...explanation, ...waits, ...place, headValue: beginningOf(headMessage), steps: null };
     return subscription.steps ? withSteps(context, request, { shard, hasMoved }, answer, deadline) : answer;
   },
 
@@ -100,51 +80,25 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
   },
 
   async SetState(context, request, deadline) {
-    const { group, state } = request;
+    const { headSequence, state } = request;
     if (state.length > STATE_BYTES_MAX) {
       const message = `the state has ${state.length} bytes, the limit is ${STATE_BYTES_MAX}`;
       throw new RefusalError('INVALID_REQUEST', message);
     }
-    const actor = actorOf(request);
-    if (context.state.featureLevel >= WAITING_GROUPS_LEVEL) {
-      requireSteps(requireSubscription(context.state, request.topic, request.name).subscription);
-      const action = { type: 'correct-state', stored: state, headSequence: request.headSequence } as const;
-      await actOnGroup(context, request, { ...action, ...actor }, deadline);
-      return {};
-    }
-    const { subscription, partition } = await placeOf(context, request, deadline);
-    // A leader's administration serves one term, so each call looks it up.
-    const leader = () => context.administration.at(partition.shard);
-    // The list of timers is kept. Naming the head makes sure that no step changes it meanwhile.
-    const headSequence =
-      request.headSequence ||
-      (await leader().explain(subscription.id, group, deadline).catch(throwNotApplied)).settledSequence + 1;
-    const old = await committedState(context, request, deadline).catch((error: unknown) =>
-      toRefusal(error).code === 'RECORDS_DAMAGED' ? NO_STATE : throwNotApplied(error),
-    );
-    const stored = encodeStoredState({ ...old, state });
-    await leader().act(
-      subscription.id,
-      group,
-      { type: 'set-state', stored, headSequence, ...actor },
-      deadline,
-    );
+    const action = { type: 'correct-state', stored: state, headSequence, ...actorOf(request) } as const;
+    requireSteps(requireSubscription(context.state, request.topic, request.name).subscription);
+    await actOnGroup(context, request, action, deadline);
     return {};
   },
 
   async ResolveGroup(context, request, deadline) {
     const action = { ...resolutionOf(context.limits, request), headSequence: request.headSequence };
-    const takesAny = request.anyWaiting === true && context.state.featureLevel >= WAITING_GROUPS_LEVEL;
-    const withRetrying = request.withRetrying === true && context.state.featureLevel >= RETRY_FOR_LEVEL;
-    const widest = {
-      ...action,
-      ...(takesAny && { anyWaiting: true }),
-      ...(withRetrying && { withRetrying }),
-    };
+    const { anyWaiting = false, withRetrying = false } = request;
+    const widest = { ...action, ...(anyWaiting && { anyWaiting }), ...(withRetrying && { withRetrying }) };
     // Several partitions can have the same head, so parked messages without a group come first.
     const result = await (request.group === ''
       ? actWithoutGroup(context, request, action, deadline).catch((error: unknown) => {
-          if (!(takesAny || withRetrying) || weight(error) >= OF_ALL) throw error;
+          if (!(anyWaiting || withRetrying) || weight(error) >= OF_ALL) throw error;
           return actWithoutGroup(context, request, widest, deadline);
         })
       : actOnGroup(context, request, widest, deadline));
@@ -153,7 +107,6 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
 
   async DiscardSends(context, request, deadline) {
     const action = { type: 'discard-sends', ...actorOf(request) } as const;
-    await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'discarding sends', deadline);
     if (request.group === '')
       return { discarded: (await actWithoutGroup(context, request, action, deadline)).settled };
     const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
@@ -170,7 +123,6 @@ async function timersOf(
   deadline: number,
 ): Promise<readonly PendingTimer[]> {
   const { clock, state } = context;
-  if (state.featureLevel < TIMERS_LEVEL) return [];
   const until = clock.now() + Math.min(TIMERS_WAIT_MILLISECONDS_MAX, (deadline - clock.now()) / 2);
   const asked = groupTimers(context, requireTopic(state, named.topic), named.group, until);
   return before(clock, until, asked, () => new RefusalError('DEADLINE', 'the timers did not come in time'));
@@ -203,26 +155,22 @@ export async function* parkedGroups(
  * A short page need not be the last, since groups that are resolved meanwhile are left out.
  */
 async function* parkedIn(
-  { administration, state }: ApiContext,
+  { administration }: ApiContext,
   shard: ShardId,
   subscription: SubscriptionId,
   { cause, prefix, after, limit }: ListParkedGroupsRequest,
   deadline: () => number,
 ): AsyncGenerator<readonly ParkedGroupStatus[]> {
-  const filter = { cause, prefix, after };
-  // A leader of an earlier release can't filter. This node then reads all groups, and filters them.
-  const isByName = state.featureLevel >= SAFEGUARDS_LEVEL && (limit > 0 || cause + prefix + after !== '');
-  let missing = isByName && limit > 0 ? limit : Number.POSITIVE_INFINITY;
+  const isByName = limit > 0 || cause + prefix + after !== '';
+  let missing = limit || Number.POSITIVE_INFINITY;
   for (let last: string | null = null; missing > 0; ) {
     const leader = administration.at(shard);
     // Ask for one more group, because the nameless group comes first and does not count.
     const size = Math.min(missing + 1, PARKED_PAGE_MAX);
     const page: readonly ParkedGroupStatus[] = await (isByName
-      ? leader.parkedByName(subscription, { ...filter, after: last ?? after }, size, deadline())
+      ? leader.parkedByName(subscription, { cause, prefix, after: last ?? after }, size, deadline())
       : leader.parked(subscription, last, deadline()));
-    yield isByName
-      ? page
-      : page.filter(({ group, reason }) => selects(filter, group, () => causeOf(reason, group).id));
+    yield page;
     last = page.at(-1)?.group ?? null;
     // An empty `after` would begin the list again.
     if (last === null || (isByName && last === '')) return;

@@ -35,19 +35,14 @@ export interface NodeHealth {
   readonly segmentsToRepair: number;
   /** Milliseconds since 1970; null without TLS. */
   readonly certificateExpiresAt: number | null;
-  /** Nodes without TLS, and those of earlier releases, do not report it. */
+  /** Absent without TLS. */
   readonly authorityExpiresAt?: number | undefined;
-  /** Nodes of earlier releases do not report it. */
   readonly credentials?: CredentialReport | undefined;
-  /** Nodes of earlier releases do not report it. */
   readonly clock?: ClockHealth;
-  /** Nodes of earlier releases do not report it. */
   readonly isDiskStalled?: boolean;
-  /** Nodes of earlier releases do not report it. */
   readonly memory?: MemoryReport | undefined;
-  /** Leaves out peers whose state has just changed. Nodes of earlier releases do not report it. */
+  /** Leaves out peers whose state has just changed. */
   readonly paths?: readonly PathReport[];
-  /** Nodes of earlier releases do not report them. */
   readonly stalls?: readonly RecentStalls[] | undefined;
 }
 
@@ -57,20 +52,16 @@ export interface NodeReport extends NodeHealth {
   readonly partitions: readonly {
     readonly shard: number;
     readonly messages: number;
-    /** Nodes of earlier releases do not report it. */
-    readonly sleepingGroups?: number;
-    /** Nodes of earlier releases do not report them. */
-    readonly outboxes?: readonly OutboxFigures[];
-    /** Nodes of earlier releases do not report them. */
-    readonly idHolders?: readonly IdHolder[];
-    /** Nodes of earlier releases do not report it. */
-    readonly timerOverdueMs?: number;
+    readonly sleepingGroups: number;
+    readonly outboxes: readonly OutboxFigures[];
+    readonly idHolders: readonly IdHolder[];
+    readonly timerOverdueMs: number;
     /** Nodes whose replica is not in sync. */
     readonly behind: readonly number[];
   }[];
   readonly subscriptions: readonly SubscriptionFigures[];
-  /** From followers too, because they serve look-ups. Earlier releases do not report it. */
-  readonly sleepDamage?: readonly (SleepDamage & { readonly shard: number })[];
+  /** From followers too, because they serve look-ups. */
+  readonly sleepDamage: readonly (SleepDamage & { readonly shard: number })[];
 }
 
 /** Asks a node for {@link reportOf}. */
@@ -140,10 +131,6 @@ export function sumFigures(
   return sums;
 }
 
-/** Older nodes report one age for all states. With parked groups, it says nothing of the others. */
-export const oldestOf = ({ groupsParked, oldest, oldestUnsettledMs }: SubscriptionFigures): OldestMessages =>
-  oldest ?? (groupsParked === 0 ? { ready: oldestUnsettledMs } : {});
-
 function add(a: SubscriptionFigures, b: SubscriptionFigures, plus: Plus): SubscriptionFigures {
   return {
     id: a.id,
@@ -156,7 +143,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures, plus: Plus): Subscr
     groupsRunning: plus(a.groupsRunning ?? 0, b.groupsRunning ?? 0),
     parkedMessages: plus(a.parkedMessages, b.parkedMessages),
     oldestUnsettledMs: Math.max(a.oldestUnsettledMs, b.oldestUnsettledMs),
-    oldest: addOldest(oldestOf(a), oldestOf(b)),
+    oldest: addOldest(a.oldest, b.oldest),
     failuresMax: Math.max(a.failuresMax ?? 0, b.failuresMax ?? 0),
     // Each consumer is attached to all partitions.
     consumers: Math.max(a.consumers, b.consumers),
@@ -172,7 +159,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures, plus: Plus): Subscr
   };
 }
 
-function addOldest(a: OldestMessages, b: OldestMessages): OldestMessages {
+function addOldest(a: OldestMessages = {}, b: OldestMessages = {}): OldestMessages {
   const oldest = { ...a };
   for (const state of BACKLOG_STATES) {
     const age = b[state];

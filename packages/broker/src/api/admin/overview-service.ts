@@ -10,7 +10,6 @@ import {
 import { allows } from '@seriatim/protocol/grants';
 import type { Identity } from '../../access/identity.ts';
 import type { NodeView } from '../../contracts/cluster.ts';
-import { FORGET_REASONS_LEVEL } from '../../meta/model.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.ts';
 import { empty } from '../../peer/codec.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
@@ -34,7 +33,7 @@ const ITEMS_MAX = 200;
 /** A renewal waits no longer for a node. What that node shares soon ends by itself. */
 const RENEW_MILLISECONDS = 100;
 
-/** Makes a node drop its shared report and overviews. Since feature level 10. */
+/** Makes a node drop its shared report and overviews. */
 export const RENEW_OVERVIEW: PeerCall<null, null> = {
   kind: CALL_KINDS.renewOverview,
   request: empty,
@@ -132,8 +131,7 @@ export class OverviewService {
   async renew(deadline: number): Promise<void> {
     const { alive, calls, clock, node, state } = this.#context;
     const end = Math.min(deadline, clock.now() + RENEW_MILLISECONDS);
-    const nodes = state.featureLevel < FORGET_REASONS_LEVEL ? [] : state.nodes();
-    const others = nodes.filter(({ id }) => id !== node && alive(id));
+    const others = state.nodes().filter(({ id }) => id !== node && alive(id));
     // During the first round, a new overview can still get an old report.
     for (let round = 0; round < 2 && clock.now() < end; round++) {
       this.#renewals++;

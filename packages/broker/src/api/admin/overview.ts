@@ -140,7 +140,7 @@ export function overviewOf(
   }
   findings.push(...reports.flatMap((report) => memoryFindings(report, state)));
   findings.push(...backupFindings(state.backups, timeMs));
-  const holders = [...led.values()].flatMap(({ idHolders = [] }) => idHolders);
+  const holders = [...led.values()].flatMap(({ idHolders }) => idHolders);
   findings.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
   const credentials = credentialFindings(
     reports,

@@ -8,7 +8,6 @@ import {
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import { pause as sleep } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
 import { catchUpAll } from './catch-up-all.ts';
@@ -31,7 +30,6 @@ export async function pauseSubscription(
   const { clock, state } = context;
   const { subscription } = requireSubscription(state, request.topic, request.name);
   const partitions = await store(context, request, deadline);
-  if (state.featureLevel < WAITING_GROUPS_LEVEL) return { hint: '' };
   const group = request.group || null;
   const end = clock.now() + Math.min(RECALL_MILLISECONDS, (deadline - clock.now()) / 2);
   const recalls = partitions.map((one) => recallAt(context, one, subscription.id, group, end, deadline));

@@ -2,10 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { RefusalError, type RepairInfo } from '@seriatim/protocol';
 import type { PlannedGroup } from '../../contracts/repair.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { REPAIRS_LEVEL, RETRY_FOR_LEVEL } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { Handlers } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 import { requireTopic, throwNotApplied } from '../look-up.ts';
 import { requireSubscription, resolutionOf } from './subscription-requests.ts';
 
@@ -22,12 +20,7 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
   async StartRepair(context, request, deadline) {
     const { administration, clock, limits, state, submitChecked } = context;
     const { cause, resolution, trial, retrying = false } = request;
-    if (retrying)
-      await requireFeatureLevel(context, RETRY_FOR_LEVEL, 'a repair of retrying groups', deadline).catch(
-        throwNotApplied,
-      );
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
-    requireLevel(state);
     const groupsPerSecond = request.groupsPerSecond || GROUPS_PER_SECOND_DEFAULT;
     if (trial > TRIAL_MAX || groupsPerSecond > GROUPS_PER_SECOND_MAX) {
       const message = `a trial has at most ${TRIAL_MAX} groups, and the rate is at most ${GROUPS_PER_SECOND_MAX} a second`;
@@ -51,10 +44,7 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
       .filter(({ group }) => group !== '' || action.type !== 'discard');
     const plan = planOf(found, groupsMax, trial);
     if (plan.length === 0) {
-      const hint =
-        retrying || state.featureLevel < RETRY_FOR_LEVEL
-          ? ''
-          : '. It takes retrying groups only with `retrying`, or --retrying';
+      const hint = retrying ? '' : '. It takes retrying groups only with `retrying`, or --retrying';
       const message = `no ${retrying ? 'retrying' : 'parked'} group has the cause ${cause}. A repair leaves out paused groups, and discards no messages without a group${hint}`;
       throw new RefusalError('GROUP_NOT_PARKED', message);
     }
@@ -86,7 +76,6 @@ export const REPAIR_HANDLERS: Handlers<'StartRepair' | 'ControlRepair'> = {
     if (wanted !== 'running' && wanted !== 'paused' && wanted !== 'cancelled') {
       throw new RefusalError('INVALID_REQUEST', 'state must be running, paused or cancelled');
     }
-    requireLevel(state);
     await submitChecked(
       { type: 'controlRepair', id, topic, state: wanted, ...actorOf(request), time: clock.wallTime() },
       deadline,
@@ -118,11 +107,3 @@ export const listRepairs = ({ repairs }: MetaState): RepairInfo[] =>
       pending: progress.pending.length,
     }))
     .sort((a, b) => b.id - a.id);
-
-function requireLevel({ featureLevel }: MetaState): void {
-  if (featureLevel >= REPAIRS_LEVEL) return;
-  throw new RefusalError(
-    'NOT_READY',
-    `repairs need feature level ${REPAIRS_LEVEL}: start and upgrade every node`,
-  );
-}

@@ -5,7 +5,6 @@ import {
   RefusalError,
 } from '@seriatim/protocol';
 import type { RetentionChange, RetentionPreview } from '../../contracts/partition.ts';
-import { SAFEGUARDS_LEVEL } from '../../meta/model.ts';
 import {
   askLeader,
   type LeaderCall,
@@ -19,7 +18,7 @@ import type { ApiContext } from '../context.ts';
 import { requireTopic } from '../look-up.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
-/** {@link Partition.previewRetention}. Needs feature level 8. */
+/** {@link Partition.previewRetention}. */
 export const RETENTION_PREVIEW: LeaderCall<RetentionChange & ShardRequest, RetentionPreview> = {
   kind: CALL_KINDS.retentionPreview,
   request: json('a change of retention'),
@@ -36,10 +35,6 @@ export async function previewRetention(
   const { state } = context;
   const topic = requireTopic(state, name);
   const subscription = released === '' ? 0 : requireSubscription(state, name, released).subscription.id;
-  if (state.featureLevel < SAFEGUARDS_LEVEL) {
-    const message = `a preview of retention needs feature level ${SAFEGUARDS_LEVEL}; finish the upgrade`;
-    throw new RefusalError('UNSUPPORTED', message);
-  }
   const asked = topic.partitions.map(({ shard }) =>
     askLeader(context, RETENTION_PREVIEW, { ...change, subscription, shard }, deadline),
   );

@@ -12,7 +12,7 @@ export function* sleepFindings(
   { name, partitions }: TopicView,
   reports: readonly NodeReport[],
 ): Generator<Finding> {
-  const all = reports.flatMap(({ sleepDamage = [] }) => sleepDamage);
+  const all = reports.flatMap(({ sleepDamage }) => sleepDamage);
   for (const [partition, { shard }] of partitions.entries()) {
     const replicas = all.filter((one) => one.shard === shard);
     const place = `partition ${partition} of topic ${name}`;

@@ -9,10 +9,8 @@ import {
   STATES_PAGE_MAX,
 } from '@seriatim/protocol';
 import type { StatePage } from '../../contracts/steps.ts';
-import { STATE_LIST_LEVEL } from '../../meta/model.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requirePartition } from '../look-up.ts';
 import { requireSteps } from './group-state.ts';
 import { firstCursor, readCursor, type StateCursor, unlessMoved, writeCursor } from './state-cursor.ts';
@@ -30,7 +28,6 @@ export async function listStates(
 ): Promise<ListStatesResponse> {
   const { clock } = context;
   const limit = limitOf(request);
-  await requireFeatureLevel(context, STATE_LIST_LEVEL, 'the list of states', deadline);
   const walk = new StateWalk(context, request, deadline);
   const end = Math.min(clock.now() + PAGE_MILLISECONDS, (clock.now() + deadline) / 2);
   const slices = timeSlices(clock);
@@ -46,7 +43,7 @@ export async function listStates(
     for (const { group, stored, isDamaged } of found ?? []) {
       const { state } = decodeStoredState(stored);
       bytes += stored.length;
-      // An earlier release stores a group's timers beside its state, which may be empty.
+      // Earlier releases stored a group's timers beside its state, which may be empty.
       if (state.length > 0 || isDamaged)
         states.push({ group, state, code: isDamaged ? 'RECORDS_DAMAGED' : '' });
     }

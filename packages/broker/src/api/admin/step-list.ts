@@ -4,10 +4,8 @@ import type { Caller } from '../../access/caller.ts';
 import type { TopicView } from '../../contracts/cluster.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { type SearchPlace, STEP_LIST_MESSAGES_MAX } from '../../contracts/step-list.ts';
-import { STEP_LIST_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import type { ApiContext } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 import { requireGroupName, requirePartition } from '../look-up.ts';
 import { requireSteps } from './group-state.ts';
 import { type EmitReader, withReadableEmits } from './readable-emits.ts';
@@ -38,7 +36,6 @@ export async function listSteps(
   requireGroupName(limits, group);
   requireRange(request);
   const cursor = readCursor(request.cursor);
-  await requireFeatureLevel(context, STEP_LIST_LEVEL, 'the list of steps', deadline);
   // A node that is behind could miss the group's newest stay.
   await context.catchUp(deadline);
   const { topic, subscription } = requireSubscription(state, request.topic, request.name);

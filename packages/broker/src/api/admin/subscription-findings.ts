@@ -3,7 +3,6 @@ import type { Finding, SubscriptionSummary } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
 import type { CauseFigures, SubscriptionFigures } from '../../contracts/repair.ts';
 import { finding } from './findings.ts';
-import { oldestOf } from './node-report.ts';
 
 /** As in cluster/prometheus/alerts.yml. */
 const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
@@ -77,7 +76,7 @@ function* backlogFindings(one: ReportedSubscription): Generator<Finding> {
   const waiting = one.unsettled - one.parkedMessages;
   if (waiting <= 0) return;
   const backlog = has(one, waiting, 'waiting message');
-  const { ready = 0, running = 0 } = oldestOf(one);
+  const { ready = 0, running = 0 } = one.oldest ?? {};
   const age = Math.max(ready, running);
   if (one.paused) {
     const advice = `To go on: npx seriatim subscription resume ${one.topic} ${one.name}`;

@@ -12,7 +12,6 @@ import {
 import type { PositionChange } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { deletedMeanwhile } from '../../control/admin/subscriptions.ts';
-import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpIfPossible } from './catch-up-if-possible.ts';
@@ -71,7 +70,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
       throw new RefusalError('INVALID_REQUEST', `top_groups is ${topGroups}, the limit is ${TOP_GROUPS_MAX}`);
     }
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
-    const method = request.quick && state.featureLevel >= REPAIRS_LEVEL ? 'quickLag' : 'lag';
+    const method = request.quick ? 'quickLag' : 'lag';
     const groups: GroupLag[] = [];
     const partitions = await Promise.all(
       topic.partitions.map(async ({ partition, shard }): Promise<PartitionLag> => {

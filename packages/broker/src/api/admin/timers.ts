@@ -3,13 +3,11 @@ import { GROUP_TIMERS_MAX, LISTED_TIMERS_MAX, type PendingTimer, RefusalError } 
 import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
 import type { Timer } from '../../contracts/timers.ts';
-import { TIMER_MESSAGES_LEVEL } from '../../meta/model.ts';
 import { askLeader, type ShardRequest } from '../../partition-calls/leader-call.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS, TIMER_MESSAGES } from '../../partition-calls/timers.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
-import { requirePartition, requireTimers, requireTopic, throwNotApplied } from '../look-up.ts';
+import { requirePartition, requireTopic, throwNotApplied } from '../look-up.ts';
 
 export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'CancelTimer'> = {
   async ListTimers(context, { topic: name, group, limit: wanted }, deadline) {
@@ -31,7 +29,6 @@ export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'Cance
   async GetTimerMessages(context, { topic, group }, deadline) {
     if (group === '')
       throw new RefusalError('INVALID_REQUEST', 'give the group whose timers you want to read');
-    await requireFeatureLevel(context, TIMER_MESSAGES_LEVEL, "reading a timer's message", deadline);
     const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
     return { timers: place === undefined ? [] : await askLeader(context, TIMER_MESSAGES, place, deadline) };
   },
@@ -40,13 +37,6 @@ export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'Cance
       throw new RefusalError('INVALID_REQUEST', 'give a group and the name of a timer');
     if (subscription !== '' && dueMs === 0)
       throw new RefusalError('INVALID_REQUEST', "with a subscription, also give the timer's due time");
-    if (dueMs > 0)
-      await requireFeatureLevel(
-        context,
-        TIMER_MESSAGES_LEVEL,
-        'cancelling a timer by its due time',
-        deadline,
-      );
     const only = dueMs > 0 ? { only: { dueMs, subscription } } : {};
     const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
     await context.confirmWaiting?.();
@@ -59,7 +49,7 @@ export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'Cance
   },
 };
 
-/** All timers of a group. Needs feature level 8, and rejects with a RefusalError. */
+/** All timers of a group. Rejects with a RefusalError. */
 export async function groupTimers(
   context: ApiContext,
   topic: TopicView,
@@ -91,7 +81,6 @@ async function currentTopic(
   deadline: number,
 ): Promise<TopicView> {
   await catchUp(deadline);
-  requireTimers(state);
   return requireTopic(state, name);
 }
 

@@ -1,9 +1,8 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
-import { STUCK_SENDS_LEVEL, type TopicRecord } from '../../meta/model.ts';
+import type { TopicRecord } from '../../meta/model.ts';
 import { hasUsedSteps } from '../../meta/sending-topic.ts';
 import type { ApiContext, Handlers } from '../context.ts';
-import { AbsentError } from '../look-up.ts';
 
 /** A deletion waits at most this long for the partitions to count their unsent emits. */
 const COUNT_MILLISECONDS_MAX = 500;
@@ -12,10 +11,6 @@ const COUNT_MILLISECONDS_MAX = 500;
 export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> = {
   async DeleteTopic(context, { name, discardEmits = false }, deadline) {
     const { admin, clock, state } = context;
-    if (state.featureLevel < STUCK_SENDS_LEVEL) {
-      await admin.deleteTopic(name, deadline, { discardsEmits: discardEmits });
-      return { unsentEmits: 0, uncountedPartitions: 0 };
-    }
     const topic = state.topic(name);
     const asked = topic === undefined ? [] : withPossibleOutbox(context, topic);
     const until = clock.now() + Math.min(COUNT_MILLISECONDS_MAX, (deadline - clock.now()) / 2);
@@ -27,11 +22,7 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
     return { unsentEmits, uncountedPartitions };
   },
 
-  async DiscardEmits({ admin, state }, { name }, deadline) {
-    if (state.featureLevel < STUCK_SENDS_LEVEL) {
-      const message = `discarding emits needs feature level ${STUCK_SENDS_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
-      throw new AbsentError('UNSUPPORTED', message);
-    }
+  async DiscardEmits({ admin }, { name }, deadline) {
     await admin.discardEmits(name, deadline);
     return {};
   },

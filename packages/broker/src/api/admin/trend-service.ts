@@ -24,7 +24,7 @@ interface TrendQuestion {
   readonly firstSlot: number;
 }
 
-/** Asks a node for {@link TrendRecorder.sums}. A node of an earlier release refuses. */
+/** Asks a node for {@link TrendRecorder.sums}. */
 export const TREND: PeerCall<TrendQuestion, readonly TrendSample[]> = {
   kind: CALL_KINDS.trend,
   request: binary(record<TrendQuestion>({ subscriptions: list(varint), firstSlot: varint })),

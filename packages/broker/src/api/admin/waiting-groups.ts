@@ -9,9 +9,7 @@ import { reasonInOneLine } from '@seriatim/protocol/words';
 import { byGroupName } from '../../contracts/causes.ts';
 import type { MetaView } from '../../contracts/cluster.ts';
 import { PARKED_PAGE_MAX, type WaitingGroupStatus } from '../../contracts/subscription.ts';
-import { RETRY_FOR_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
 /** One page of the groups that are parked, paused, postponed, blocked or retrying. */
@@ -21,15 +19,11 @@ export async function listWaitingGroups(
   deadline: number,
 ): Promise<ListWaitingGroupsResponse> {
   const { administration, state } = context;
-  const { kind, cause = '' } = filter;
+  const { kind } = filter;
   requirePageLimit(limit);
   if (kind > WAIT_KIND_RETRYING)
     throw new RefusalError('INVALID_REQUEST', `kind is ${kind}; known are 0 to ${WAIT_KIND_RETRYING}`);
   const { topic, subscription } = requireSubscription(state, topicName, name);
-  await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'the list of waiting groups', deadline);
-  // A leader of an earlier release would ignore the cause, and find no retrying group.
-  if (kind === WAIT_KIND_RETRYING || cause !== '')
-    await requireFeatureLevel(context, RETRY_FOR_LEVEL, 'this filter of waiting groups', deadline);
   const size = limit || PARKED_PAGE_MAX;
   const pages = topic.partitions.map(async ({ partition, shard }) => {
     // Ask for one more group, because the nameless group comes first and does not count.

@@ -15,12 +15,10 @@ import type { Caller } from '../../access/caller.ts';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { type MessagePlace, type ReplySink, unreplied, withOwnBytes } from '../../contracts/replies.ts';
 import type { SubscriptionView } from '../../contracts/subscription.ts';
-import { REPLIES_LEVEL } from '../../meta/model.ts';
 import { pause, pauseUnless } from '../../runtime/deadline.ts';
 import { maySee } from '../admin/overview-service.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
-import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requireGroupName } from '../look-up.ts';
 import { encodeSend, receiptOf } from './call-send.ts';
 import { GatheredAnswers, STREAM_REPLY_BYTES_MAX } from './gathered-answers.ts';
@@ -106,7 +104,7 @@ export class CallHandler {
     const until = Math.min(start + timeoutOf(request), deadline - margin);
     if (message === null) throw new RefusalError('INVALID_REQUEST', 'CallRequest: the message is missing');
     requireGroupName(limits, message.messageGroup);
-    const { subscription } = await this.#target(request, deadline);
+    const { subscription } = this.#target(request);
     requireStart(subscription);
     const send = encodeSend(request.topic, id || token(), message);
     this.#admit(1, send.length);
@@ -141,7 +139,7 @@ export class CallHandler {
       throw new RefusalError('INVALID_REQUEST', message);
     }
     const deadline = clock.now() + CATCH_UP_MILLISECONDS;
-    const { subscription, topic } = await this.#target(request, deadline);
+    const { subscription, topic } = this.#target(request);
     // A client asks in this way before it sends the message of a call.
     if (receipts.length === 0) return requireStart(subscription);
     // The topic may have got partitions that this node has not heard of.
@@ -205,8 +203,7 @@ export class CallHandler {
     this.answered.set(code, (this.answered.get(code) ?? 0) + 1);
   }
 
-  async #target({ topic, name }: CallRequest | AwaitRepliesRequest, deadline: number): Promise<Target> {
-    await requireFeatureLevel(this.#context, REPLIES_LEVEL, 'a call', deadline);
+  #target({ topic, name }: CallRequest | AwaitRepliesRequest): Target {
     const target = requireSubscription(this.#context.state, topic, name);
     if (target.subscription.steps) return target;
     throw new AbsentError(

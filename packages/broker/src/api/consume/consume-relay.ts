@@ -1,7 +1,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { decodeConsumeRequest, RefusalError } from '@seriatim/protocol';
 import type { Caller, Origin } from '../../access/caller.ts';
-import { RELAY_LEVEL } from '../../meta/model.ts';
 import { servePeer } from '../../peer/call.ts';
 import { RELAY, RelayLink } from '../../peer/relay-link.ts';
 import type { RelayStream } from '../../peer/relay-stream.ts';
@@ -72,10 +71,6 @@ export class ConsumeRelay {
 
   #openTo(target: NodeId, origin: Origin): RelayStream {
     const { alive, node, state, token } = this.#context;
-    if (state.featureLevel < RELAY_LEVEL) {
-      const message = `the relay needs feature level ${RELAY_LEVEL}, and the cluster has ${state.featureLevel}; connect to node ${target} itself, or upgrade all nodes and run: seriatim cluster upgrade --finish`;
-      throw new RefusalError('NOT_READY', message);
-    }
     if (alive(target)) return this.#linkTo(target).open(`${node}-${token()}`, Buffer.from(toJson(origin)));
     const what = state.node(target) === undefined ? 'does not know' : "can't reach";
     throw new RefusalError('PEER_UNREACHABLE', `node ${node} ${what} node ${target}`);

@@ -13,7 +13,7 @@ import {
 import type { ConsumerEvent, Delivery } from '../../contracts/consume.ts';
 import { SettlementAnswers } from './settlement-answers.ts';
 
-/** What the feature level allows a step to do. */
+/** What a step may do. */
 type StepAbilities = Partial<Pick<ConsumeResponse, 'canReply' | 'canRefuse' | 'canShareTimers'>>;
 
 /** The connection to a consumer. */

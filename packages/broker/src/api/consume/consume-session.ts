@@ -10,7 +10,6 @@ import {
   decodeConsumeRequest,
   type ErrorCode,
   hasSettleReason,
-  postpones,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   TOPIC_NAME,
@@ -24,7 +23,6 @@ import type {
   Lease,
   ResumedLease,
 } from '../../contracts/consume.ts';
-import { TIMERS_LEVEL } from '../../meta/model.ts';
 import { pause } from '../../runtime/deadline.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
@@ -161,12 +159,9 @@ export class ConsumeSession implements ConsumerStream {
 
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
-    this.#steps?.learnFrom(delivery);
-    const abilities = {
-      canReply: this.#steps?.takesReplies === true,
-      canRefuse: this.#steps?.takesRefusals === true,
-      canShareTimers: this.#steps?.sharesTimers === true,
-    };
+    const hasSteps = this.#steps !== null;
+    const canRefuse = this.#steps?.takesRefusals === true;
+    const abilities = { canReply: hasSteps, canRefuse, canShareTimers: hasSteps };
     const generationOffset = this.#context.state.generationOffset ?? 0;
     this.#responses.deliver(partition, delivery, generationOffset, abilities);
   }
@@ -380,10 +375,6 @@ export class ConsumeSession implements ConsumerStream {
       const consumer = this.#consumers.get(partition);
       if (consumer === undefined || !consumer.isAttached) {
         this.#responses.answers.refuseNext('NOT_LEADER');
-        continue;
-      }
-      if (postpones(kind) && this.#context.state.featureLevel < TIMERS_LEVEL) {
-        this.#responses.answers.refuseNext('UNSUPPORTED');
         continue;
       }
       consumer.add(

@@ -1,4 +1,4 @@
-import { countRetries, type ErrorCode, type RefusalError, withReachableGroups } from '@seriatim/protocol';
+import { countRetries, type ErrorCode, type RefusalError } from '@seriatim/protocol';
 import type {
   Attachment,
   ConsumerEvent,
@@ -14,9 +14,6 @@ import type {
 import type { Partition } from '../../contracts/partition.ts';
 import type { CheckedStep } from '../../contracts/steps.ts';
 import type { ConsumeCredit, CreditTaker } from './consume-credit.ts';
-
-/** A delivery's parts are joined if their average size is at most this. */
-const SMALL_PART_BYTES_MAX = 256;
 
 /** The stream of a {@link PartitionConsumer}, which hears what happens at the partition. */
 export interface ConsumerStream {
@@ -204,10 +201,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   }
 
   deliver(delivery: Delivery): void {
-    const sent = forAllReleases(withSmallPartsJoined(delivery));
-    this.#stream.credit.spend(this, sent.messages, sent.bodyBytes);
-    this.#stream.credit.spendRetries(this, countRetries(sent));
-    this.#stream.deliver(this.#partition.partition, sent);
+    this.#stream.credit.spend(this, delivery.messages, delivery.bodyBytes);
+    this.#stream.credit.spendRetries(this, countRetries(delivery));
+    this.#stream.deliver(this.#partition.partition, delivery);
   }
 
   settled(row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -237,21 +233,4 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     this.#stream.credit.join(this);
     this.#stream.attached(this.#partition.partition, attachment.awaitsResume);
   }
-}
-
-/** Gives the delivery in a form that the consumers of earlier releases can read too. */
-function forAllReleases(delivery: Delivery): Delivery {
-  const body = delivery.body.map(withReachableGroups);
-  if (body.every((part, index) => part === delivery.body[index])) return delivery;
-  return { ...delivery, body, bodyBytes: body.reduce((sum, { length }) => sum + length, 0) };
-}
-
-/**
- * The parts of a body are scattered in memory, so `forAllReleases` would wait for one cache miss
- * after another. For small parts, it is faster to copy them first.
- */
-function withSmallPartsJoined(delivery: Delivery): Delivery {
-  const { body, bodyBytes } = delivery;
-  if (body.length <= 1 || bodyBytes > body.length * SMALL_PART_BYTES_MAX) return delivery;
-  return { ...delivery, body: [Buffer.concat(body)] };
 }

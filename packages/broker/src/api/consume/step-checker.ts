@@ -14,20 +14,17 @@ import {
   STEP_SENDS_MAX,
   STEP_TIMER_BYTES_MAX,
   type Step,
-  TIMER_KEEPING_CONSUMER,
   TIMER_MILLISECONDS_MAX,
   TIMER_NAME_BYTES_MAX,
   type TimerChange,
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
-import type { Delivery } from '../../contracts/consume.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
-import { setsSharedTimer } from '../../contracts/timers.ts';
-import { REFUSALS_LEVEL, REPLIES_LEVEL, SHARED_TIMERS_LEVEL } from '../../meta/model.ts';
+import { REFUSALS_LEVEL } from '../../meta/levels.ts';
 import type { ApiContext } from '../context.ts';
 
-/** The most that a StoredState needs besides the application's state. */
+/** Earlier releases stored a list of timers beside the state. A step writes the rest of it back. */
 const TIMER_LIST_BYTES_MAX = LIVE_TIMERS_MAX * (TIMER_NAME_BYTES_MAX + 32);
 const NONE: readonly Reply[] = [];
 
@@ -43,8 +40,6 @@ export class StepChecker {
   readonly #caller: Caller;
   /** The grants of an identity never change, so each list is checked once. */
   #allowedTargets: SubscriptionView['emitsTo'];
-  /** A partition can know of feature level 9 before this node's meta state does. */
-  #hasDeliveryShownLevel = false;
 
   constructor(context: Context, subscription: SubscriptionId, caller: Caller) {
     this.paidAt = caller.stepsPaidAt;
@@ -64,29 +59,14 @@ export class StepChecker {
     this.#allowedTargets = emitsTo;
   }
 
-  /** False below feature level 9, where no caller can wait and a step with replies is refused. */
-  get takesReplies(): boolean {
-    return this.#hasDeliveryShownLevel || this.#context.state.featureLevel >= REPLIES_LEVEL;
-  }
-
   /** False below feature level 11, where some replicas could not read the mark. */
   get takesRefusals(): boolean {
     return this.#context.state.featureLevel >= REFUSALS_LEVEL;
   }
 
-  /** False at feature level 9. Below it, every timer is shared. */
-  get sharesTimers(): boolean {
-    return this.#context.state.featureLevel >= SHARED_TIMERS_LEVEL || !this.takesReplies;
-  }
-
-  /** Replies begin at the level at which the broker keeps the timers of handlers. */
-  learnFrom({ timerKeeping }: Delivery): void {
-    this.#hasDeliveryShownLevel ||= timerKeeping !== TIMER_KEEPING_CONSUMER;
-  }
-
   /**
    * `last` is the sequence that the step acknowledges. Throws if the step or a right is missing, if
-   * the subscription is deleted, or if this node can't take the step's replies yet.
+   * the subscription is deleted, or if this node can't take the step's refusals yet.
    */
   check(step: Step | undefined, last: number): CheckedStep {
     const view = this.#context.state.subscriptionById(this.#subscription);
@@ -97,29 +77,16 @@ export class StepChecker {
     const { firstSequence, checksum, effects, listsNoTimers = false } = step;
     const given = effects?.replies ?? NONE;
     // Another node has delivered the message. The consumer sends the step again on its next stream.
-    if (given.length > 0 && !this.takesReplies) throw unheardOf('a reply', REPLIES_LEVEL);
-    if (!this.takesRefusals && given.some(({ refused }) => refused))
-      throw unheardOf('a refusal', REFUSALS_LEVEL);
+    if (!this.takesRefusals && given.some(({ refused }) => refused)) {
+      const message = `a refusal needs feature level ${REFUSALS_LEVEL}, which this node has not heard of; try again`;
+      throw new RefusalError('NOT_READY', message);
+    }
     try {
       const sends = effects === null ? [] : this.#sends(view, effects);
       const stored = effects && storedOf(effects);
       const timers = effects?.timers ?? [];
       const replies = given.length > 0 ? repliesOf(given, firstSequence, last) : NONE;
-      const needsListedTimers =
-        this.#context.state.featureLevel < SHARED_TIMERS_LEVEL && timers.some(setsSharedTimer);
-      if (needsListedTimers && listsNoTimers)
-        throw new RangeError(`a shared timer needs feature level ${SHARED_TIMERS_LEVEL}`);
-      return {
-        firstSequence,
-        checksum,
-        stored,
-        sends,
-        timers,
-        replies,
-        listsNoTimers,
-        needsListedTimers,
-        problem: '',
-      };
+      return { firstSequence, checksum, stored, sends, timers, replies, listsNoTimers, problem: '' };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
       const problem = error.message;
@@ -173,12 +140,6 @@ export class StepChecker {
     atMost(bytes, 'bytes of new timers', GROUP_TIMER_BYTES_MAX);
   }
 }
-
-const unheardOf = (what: string, level: number): RefusalError =>
-  new RefusalError(
-    'NOT_READY',
-    `${what} needs feature level ${level}, which this node has not heard of; try again`,
-  );
 
 function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
   if (stored.length === 0) return clearsState ? stored : null;

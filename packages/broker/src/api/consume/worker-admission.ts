@@ -1,7 +1,6 @@
 import type { ShardId } from '@seriatim/multiraft';
-import { RefusalError, type WorkOpen } from '@seriatim/protocol';
+import type { WorkOpen } from '@seriatim/protocol';
 import type { Admission } from '@seriatim/work';
-import { RELAY_LEVEL } from '../../meta/model.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
 import type { ApiContext } from '../context.ts';
 import { AbsentError, confirmAbsence } from '../look-up.ts';
@@ -12,10 +11,6 @@ const CATCH_UP_MILLISECONDS = 4_000;
 /** Rejects if a worker can't start now. */
 export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<Admission> {
   const { state, clock, catchUp } = context;
-  if (state.featureLevel < RELAY_LEVEL) {
-    const message = `Work needs feature level ${RELAY_LEVEL}, but the cluster has ${state.featureLevel}; finish the upgrade`;
-    throw new RefusalError('NOT_READY', message);
-  }
   const find = async () => {
     const { subscription } = requireSubscription(state, open.topic, open.subscription);
     if (subscription.ready) return subscription;

@@ -8,7 +8,7 @@ import type { ApiContext } from '../context.ts';
 const HEADER_VALUE = /^([A-Za-z0-9-]{16,64})\/([1-9]\d{0,14})$/;
 const ANSWER_MILLISECONDS = 5_000;
 
-/** Tells a node that a worker has opened this stream. Earlier releases refuse this. */
+/** Tells a node that a worker has opened this stream. */
 export const LATER_STREAM: PeerCall<WorkerStream, null> = {
   kind: CALL_KINDS.laterStream,
   request: binary(record<WorkerStream>({ worker: text, number: varint })),

@@ -1,4 +1,4 @@
-import { encodeFetchResponse, type FetchRequest, type FetchResponse, RefusalError } from '@seriatim/protocol';
+import { encodeFetchResponse, type FetchRequest, type FetchResponse } from '@seriatim/protocol';
 import { type PartitionView, routeOf } from '../../contracts/cluster.ts';
 import type { GroupStay, RecordRange } from '../../contracts/partition.ts';
 import type { ReadAnswer, ReadFrom, ReadRequest } from '../../partition-calls/range-codec.ts';
@@ -7,9 +7,6 @@ import type { ApiContext } from '../context.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
 import type { Followers } from './followers.ts';
 import { untilLed } from './until-led.ts';
-
-/** A leader of an earlier release refuses the read of a stay if retention overtakes it twice. */
-const OVERTAKEN_REPEATS_MAX = 4;
 
 /** One call of Fetch, and what it needs of its node. */
 export interface FetchStream {
@@ -64,13 +61,7 @@ export async function readLed(
   const read = () => readFromLeader(context, partition, { ...question, group }, signal);
   const takesTurns = group !== '' && question.waitMilliseconds === 0;
   const ask = takesTurns ? () => followers.inTurn(partition.shard, read, signal) : read;
-  for (let left = question.routeEpoch === 0 ? 0 : OVERTAKEN_REPEATS_MAX; ; left--) {
-    try {
-      return await untilLed<ReadAnswer | null>(context, partition, ask, signal);
-    } catch (error) {
-      if (left === 0 || !(error instanceof RefusalError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error;
-    }
-  }
+  return untilLed<ReadAnswer | null>(context, partition, ask, signal);
 }
 
 /** Asks the leader for the status of a stay. Null: the stream's signal aborted. */

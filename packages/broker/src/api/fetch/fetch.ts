@@ -48,11 +48,10 @@ export async function* fetchRecords(
   let end = Number.POSITIVE_INFINITY;
   let lastSequence = 0;
   let confirm = untilEnd || from === 'latest';
-  let watch: GroupWatch | null = null;
+  const watch = group === '' || untilEnd ? null : followers.watch(watched, signal);
   try {
     for (let first = true; !signal.aborted && offset < end; first = false) {
       if (slices.over) await slices.next();
-      if (group !== '' && !untilEnd) watch ??= followers.watch(watched, signal);
       watch?.reset();
       const reportedEnd = followers.reportedEnd(shard);
       // Answer at once, if need be without messages. So the reader knows that it was heard. If the
@@ -125,8 +124,8 @@ async function untilChanged(
 
 function firstRouteEpochOf(stay: StayStatus | null, routeEpoch: number): number | undefined {
   // Without a record of the stay, the list of earlier stays is empty even if the group has moved.
-  // Only `lastSequence` shows that the record exists. A leader of an earlier release omits it.
-  if (stay?.lastSequence === undefined) return stay?.earlier[0]?.routeEpoch;
+  // Only `lastSequence` shows that the record exists.
+  if (stay?.lastSequence === undefined) return undefined;
   return stay.earlier[0]?.routeEpoch ?? routeEpoch;
 }
 

@@ -4,14 +4,14 @@ import { type FetchStream, partitionOf, readLed } from './fetch-stream.ts';
 /**
  * Has the leader find where a stay's stored messages from `sequence` on begin. If there are none,
  * the offset is the end of the partition. Null: the leader can't search (see `Partition.search`),
- * or it is of an earlier release, or the stream's signal aborted.
+ * or the stream's signal aborted.
  */
 export async function findSequence(
   stream: FetchStream,
   { partition, routeEpoch }: GroupStay,
   sequence: number,
 ): Promise<{ readonly offset: number; readonly isFound: boolean } | null> {
-  // A leader that ignores the search reads nothing for this question.
+  // The leader reads no messages for this question.
   const question = { from: 'latest', offset: 0, bytesMax: 1, waitMilliseconds: 0, confirm: false } as const;
   let search = newSearch(sequence);
   while (search.outcome === 'open') {

@@ -1,7 +1,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { hashOfGroup } from '../../contracts/changes.ts';
 import type { TopicId } from '../../contracts/cluster.ts';
-import { FOLLOWING_LEVEL, type GroupColumns } from '../../meta/model.ts';
+import type { GroupColumns } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { GroupWatch, WatchTable } from './group-watch.ts';
@@ -28,10 +28,8 @@ export class Followers {
     this.#context = context;
   }
 
-  /** Close the watch after use. Null: not all nodes report changes yet, so the reader must poll. */
-  watch({ group, shard, topic }: WatchedGroup, signal: AbortSignal): GroupWatch | null {
-    const canWatch = this.#context.state.featureLevel >= FOLLOWING_LEVEL;
-    if (!canWatch) return null;
+  /** Close the watch after use. */
+  watch({ group, shard, topic }: WatchedGroup, signal: AbortSignal): GroupWatch {
     const watch = new GroupWatch(hashOfGroup(Buffer.from(group, 'utf8')), signal);
     if (shard !== null) this.#watchChanges(shard, watch);
     if (topic !== null) this.#watchRoutes(topic, watch);

@@ -17,7 +17,6 @@ import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpT
 import { firstOffsetOf } from './find-sequence.ts';
 import { GapCounter } from './gap-counter.ts';
 import { findStart, type GroupStart } from './group-start.ts';
-import type { GroupWatch } from './group-watch.ts';
 
 /** Time to bring the route table up to date, milliseconds. */
 export const CATCH_UP_MILLISECONDS = 5_000;
@@ -133,20 +132,19 @@ async function newerRoute(stream: FetchStream, after: number): Promise<GroupStay
     return (await newer()) ?? context.catchUp(clock.now() + CATCH_UP_MILLISECONDS).then(newer);
   }
   const watched = { group: request.group, shard: null, topic: requireTopic(state, request.topic).id };
-  let watch: GroupWatch | null = null;
+  const watch = followers.watch(watched, signal);
   try {
     while (!signal.aborted) {
-      watch ??= followers.watch(watched, signal);
-      watch?.reset();
+      watch.reset();
       // An old route goes away or changes soon. That wakes no watch.
       const hasRoute = routedStay(stream) !== undefined;
       const route = await newer();
       if (route !== null) return route;
-      await (watch === null || hasRoute ? pauseUnless(clock, ROUTE_MILLISECONDS, signal) : watch.changed());
+      await (hasRoute ? pauseUnless(clock, ROUTE_MILLISECONDS, signal) : watch.changed());
     }
     return null;
   } finally {
-    watch?.close();
+    watch.close();
   }
 }
 

@@ -113,8 +113,8 @@ export async function lastSequenceOf(
   // The group is being moved, or has had no message yet.
   const recorded = (await askAboutStay(stream, present))?.stay?.lastSequence;
   if (recorded !== undefined) return recorded;
-  // The stay has no record, or its leader is of an earlier release. Retention may have removed
-  // later messages than those found here, and the reader may have seen them.
+  // The stay has no record. Retention may have removed later messages than those found here, and
+  // the reader may have seen them.
   const isOfThisLife = stays.some(({ routeEpoch }) => routeEpoch === request.routeEpoch);
   const seen = isOfThisLife ? (request.afterSequence ?? 0) : 0;
   for (const stay of stays.toReversed()) {
@@ -213,7 +213,7 @@ export async function firstMessage(
     });
     if (answer === null) return { message: null, highWatermark: 0 };
     const { range, highWatermark } = answer;
-    // A new leader of an earlier release answers before it has applied all committed entries.
+    // A leader trusts its clock to tell whether it was replaced. A lower end shows that it is behind.
     confirm = !confirm && highWatermark < knownEnd;
     knownEnd = Math.max(knownEnd, highWatermark);
     if (confirm) continue;

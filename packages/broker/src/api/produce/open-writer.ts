@@ -12,7 +12,6 @@ import {
   WRITER_INSTANCE_BYTES_MAX,
 } from '@seriatim/protocol';
 import type { OpenedWriter, PartitionView, TopicView, WriterPosition } from '../../contracts/cluster.ts';
-import { ACCESS_LEVEL } from '../../meta/model.ts';
 import { askLeader } from '../../partition-calls/leader-call.ts';
 import { OPEN_WRITER } from '../../partition-calls/open-writer.ts';
 import type { ApiContext } from '../context.ts';
@@ -125,9 +124,8 @@ async function instance(
   if (epoch === 0) {
     // This node can't check who owns a name that it does not know yet, so it fences nobody.
     const previous = newest === undefined && previousEpoch > 0 ? NO_EPOCH : previousEpoch;
-    const owner = context.state.featureLevel >= ACCESS_LEVEL ? { topic: request.topic } : {};
     return context.admin.openWriter(
-      { name, previousEpoch: previous, instance: request.instance, ...owner },
+      { name, previousEpoch: previous, instance: request.instance, topic: request.topic },
       deadline,
     );
   }

@@ -3,12 +3,10 @@ import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_NOT_PENDING,
   CANCEL_RESULT_UNKNOWN,
-  decodeOrderedProduceResponse,
   ERRORS,
   type ErrorCode,
   encodeOrderedProduceResponse,
   type FirstReceipt,
-  isErrorCode,
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_NOT_APPLIED,
   MESSAGE_STATUS_REPEAT,
@@ -66,7 +64,6 @@ export class ProduceAnswer {
   readonly #partitions: Uint32Array;
   readonly #offsets: Float64Array;
   readonly #sequences: Float64Array;
-  /** Empty below feature level 9. */
   readonly #routeEpochs: Float64Array;
   /** The CancelResult of each cancel that has one. */
   #cancelResults: Map<WantedChange, number> | null = null;
@@ -74,19 +71,14 @@ export class ProduceAnswer {
   /** A status has no room for the verdicts of parts. */
   #hasVerdicts = false;
 
-  constructor(
-    messages: number,
-    runs: RequestRuns,
-    leaderAddress: (node: number) => string,
-    withRouteEpochs: boolean,
-  ) {
+  constructor(messages: number, runs: RequestRuns, leaderAddress: (node: number) => string) {
     this.#runs = runs;
     this.#leaderAddress = leaderAddress;
     this.#statuses = new Uint8Array(messages).fill(MESSAGE_STATUS_NOT_APPLIED);
     this.#partitions = new Uint32Array(messages).fill(NO_PARTITION);
     this.#offsets = new Float64Array(messages);
     this.#sequences = new Float64Array(messages);
-    this.#routeEpochs = new Float64Array(withRouteEpochs ? messages : 0);
+    this.#routeEpochs = new Float64Array(messages);
   }
 
   /** Adds the answer to one partition's batch. `probes` are the runs that this node made probes. */
@@ -164,7 +156,6 @@ export class ProduceAnswer {
     const partition = planned.partition.partition;
     const { start, order } = this.#runs;
     const elsewhere = receipt.elsewhere && new Map(receipt.elsewhere.map((one) => [one.run, one]));
-    const withRouteEpochs = this.#routeEpochs.length > 0;
     let messages = 0;
     let baseOffset = Number.POSITIVE_INFINITY;
     planned.runs.forEach((run, row) => {
@@ -184,7 +175,7 @@ export class ProduceAnswer {
         if (sequence === 0) continue;
         this.#offsets[message] = offset + at - first;
         this.#sequences[message] = sequence + at - first;
-        if (withRouteEpochs) this.#routeEpochs[message] = routeEpoch;
+        this.#routeEpochs[message] = routeEpoch;
       }
       this.#successful += end - first;
       if (earlier !== undefined) return;
@@ -294,16 +285,6 @@ function firstReceiptOf(
     sequence,
     routeEpoch: stay.routeEpoch ?? 0,
   };
-}
-
-/** Sets `retryable` in the errors of a response. Nodes of earlier releases leave it false. */
-export function withRetryable(bytes: Buffer): Buffer {
-  const response = decodeOrderedProduceResponse(bytes);
-  if (response.partitionErrors.length === 0) return bytes;
-  const partitionErrors = response.partitionErrors.map((error) =>
-    isErrorCode(error.code) ? { ...error, retryable: ERRORS[error.code].retryable } : error,
-  );
-  return encodeOrderedProduceResponse({ ...response, partitionErrors });
 }
 
 /**

@@ -21,7 +21,6 @@ import {
 import type { Adder } from '../../contracts/memory.ts';
 import { attemptId, sendId, stampOf } from '../../meta/fence-table.ts';
 import { hasVotersOfMeta } from '../../meta/membership.ts';
-import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import type { NextRoute } from '../../meta/next-route.ts';
 import { type Appended, appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { SIZES } from '../../runtime/sizes.ts';
@@ -33,25 +32,19 @@ import {
   guardRefusal,
   leaderAddress,
   readyTopic,
-  requireGuards,
-  requireIds,
   requireNamedGuard,
   requirePartition,
-  requireParts,
   requireProducer,
-  requireRunAges,
-  requireTimers,
   withoutRoute,
 } from '../look-up.ts';
 import { Admission } from './admission.ts';
 import { assignRoutes } from './assign-routes.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { type ProbeMiss, probesOf, type Retries, retriesOf, withProbes } from './late-retries.ts';
-import { ProduceAnswer, withRetryable } from './produce-answer.ts';
+import { ProduceAnswer } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
 import { slicesOf } from './request-slices.ts';
-import { runOfGroup, timersOfRuns } from './request-timers.ts';
-import { firstRunWithId } from './run-ids.ts';
+import { timersOfRuns } from './request-timers.ts';
 import { UrgentProducers } from './urgent-producers.ts';
 
 /** A request gives way at most this long, and at most for this part of the time that it has left. */
@@ -115,19 +108,15 @@ export class ProduceHandler {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
     if (walked.stopWaiting) return this.#stopWaiting(walked, deadline, origin);
-    // Check these before forwarding, because the other node may be of an earlier release.
-    if (walked.runAgesMs !== undefined) requireRunAges(this.#context.state, walked.runAgesMs);
-    if (walked.guard !== undefined) requireGuards(this.#context.state);
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
     const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
     if (target !== undefined && origin !== undefined) {
       const forwarded = { origin, request: bytes, attempt };
       const response = await forwardProduce(this.#context, target, forwarded, deadline);
-      if (response !== null) return withRetryable(response);
+      if (response !== null) return response;
     }
     requireProducer(this.#context.state, walked.producerId);
     if (walked.guard !== undefined) requireNamedGuard(this.#context.state, walked.guard);
-    this.#requireFeatures(walked);
     const list = walked.runAgesMs === undefined ? null : retriesOf(walked, arrivedAt);
     // The topic's settings decide about a retry, and this node may have missed a change of them.
     const retries = list?.length
@@ -140,21 +129,8 @@ export class ProduceHandler {
     const runs =
       walked.timers === undefined
         ? plain
-        : {
-            ...plain,
-            timers: timersOfRuns(
-              walked,
-              plain,
-              this.#context.clock.wallTime(),
-              this.#context.state.featureLevel >= HANDLER_TIMERS_LEVEL,
-            ),
-          };
-    const answer = new ProduceAnswer(
-      walked.count,
-      runs,
-      (node) => leaderAddress(this.#context.state, node),
-      this.#context.state.featureLevel >= IDS_LEVEL,
-    );
+        : { ...plain, timers: timersOfRuns(walked, plain, this.#context.clock.wallTime()) };
+    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node));
     const routed: number[] = [];
     const unrouted: number[] = [];
     for (let run = 0; run < runs.count; run++) {
@@ -223,7 +199,7 @@ export class ProduceHandler {
     const { fencedCalls, fences, leaders, node } = this.#context;
     const isPlain =
       batch.producerId !== 0 && !attempt?.givenUp.length && leaders.leader(batch.shard)?.node === node;
-    if (isPlain || !fences.isEnabled) return appendToLeader(this.#context, batch, deadline);
+    if (isPlain) return appendToLeader(this.#context, batch, deadline);
     const own = fences.newId();
     const stamp = stampOf(own, attempt);
     const askFenced = fencedCalls.asking({
@@ -237,14 +213,6 @@ export class ProduceHandler {
       else await fences.commit([sendId(own)], deadline, 'send');
       return appended;
     });
-  }
-
-  #requireFeatures(walked: WalkedOrderedProduce): void {
-    const { runIdBounds, timers } = walked;
-    const { state } = this.#context;
-    if (timers !== undefined) requireTimers(state, () => runOfGroup(walked, timers[0]?.group ?? ''));
-    if (walked.parts !== undefined) requireParts(state);
-    if (runIdBounds !== undefined) requireIds(state, () => firstRunWithId(runIdBounds));
   }
 
   /**

@@ -5,14 +5,12 @@ import type { RequestRuns } from './request-runs.ts';
 
 /**
  * Gives each run of a request the timer changes of its group, or null. `time` is in milliseconds
- * since 1970. With `withPlaces`, each change says which message of its run it belongs to. Throws
- * INVALID_TIMER.
+ * since 1970. Each change says which message of its run it belongs to. Throws INVALID_TIMER.
  */
 export function timersOfRuns(
   walked: WalkedOrderedProduce,
   runs: RequestRuns,
   time: number,
-  withPlaces = false,
 ): (RunTimers | null)[] {
   const { buffer, groupEnds, groupStarts, timers = [], timerPlaces = [] } = walked;
   const invalid = (group: string, problem: string): WalkError =>
@@ -42,7 +40,7 @@ export function timersOfRuns(
     const messages = runs.order.subarray(runs.start[run], runs.start[run + 1]);
     if (found.timersOnly && messages.some((one) => hasContent(walked, one)))
       throw invalid(group, 'has timers_only, so its messages must have no field but the group');
-    if (!withPlaces || found.timersOnly || messages.length === 1) return found;
+    if (found.timersOnly || messages.length === 1) return found;
     let place = 0;
     const changes = found.changes.map((change) => {
       const preceding = placeInRequest.get(change) ?? 0;
@@ -57,7 +55,7 @@ export function timersOfRuns(
 }
 
 /** The run that has this group. Undefined if there is none, or if the request gives no runs. */
-export function runOfGroup(walked: WalkedOrderedProduce, group: string): number | undefined {
+function runOfGroup(walked: WalkedOrderedProduce, group: string): number | undefined {
   const { buffer, groupEnds, groupStarts, runLengths } = walked;
   let first = 0;
   for (const [run, length] of runLengths.entries()) {

@@ -87,12 +87,6 @@ function atFields(reader: ByteReader, { buffer, starts, ends }: WalkedMessages, 
   return reader;
 }
 
-/** The first run that has an id. `idBounds` has the start and the end of each run's id. */
-export function firstRunWithId(idBounds: readonly number[]): number | undefined {
-  for (let at = 0; at < idBounds.length; at += 2) if (idBounds[at] !== idBounds[at + 1]) return at / 2;
-  return undefined;
-}
-
 /**
  * Writes the four words of the hash of `bytes[from, to)`. The state takes four bytes at a time,
  * and two of ChaCha's quarter rounds follow each time. It is no defence against chosen ids, and

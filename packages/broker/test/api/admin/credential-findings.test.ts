@@ -16,7 +16,7 @@ test.each<[string, (Partial<CredentialReport> | undefined)[], string[]]>([
   ['a missing next secret', [CHANGING, {}], ['not confirmed by node 2']],
   ['different next secrets', [CHANGING, { secrets: ['a', 'c'] }], ['not confirmed by node 2']],
   ['a silent node', [CHANGING], ['not confirmed by node 2']],
-  ['an earlier release', [CHANGING, undefined], ['not confirmed by node 2']],
+  ['a report without credentials', [CHANGING, undefined], ['not confirmed by node 2']],
   ['an early rename', [{ secrets: ['b'] }, {}], ['Nodes 1 and 2 share no cluster secret']],
   ['one next admin token', [{ hasNextAdminToken: true }, {}], ['except node 2']],
 ])('says what to do for %s', (_name, parts, expected) => {

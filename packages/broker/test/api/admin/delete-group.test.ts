@@ -1,7 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { expect, test, vi } from 'vitest';
 import { deleteGroup } from '../../../src/api/admin/delete-group.ts';
-import { DELETE_GROUP_LEVEL, FORGET_REASONS_LEVEL } from '../../../src/meta/model.ts';
 import { FakeCluster, node } from '../fakes.ts';
 
 const DELETED = { existed: true, lastSequence: 7 };
@@ -24,7 +23,7 @@ function setUp(lateCatchUp: (deadline: number) => void) {
   const context = {
     ...fake,
     clock: { now: () => 0, after: () => expect.unreachable('the node pauses for another attempt') },
-    state: { ...fake.state, featureLevel: DELETE_GROUP_LEVEL, repairs },
+    state: { ...fake.state, repairs, subscriptions: () => [] },
     administration: { at: () => ({ deleteStay }) },
     catchUp: async (deadline: number) => {
       if (deleteStay.mock.calls.length > 0) lateCatchUp(deadline);
@@ -64,7 +63,7 @@ test('a partition that does not answer is left to the meta leader, without a sec
   const hasReasons = vi.fn().mockRejectedValue(lost);
   Object.assign(context, {
     clock: { now: () => 0, after: (_milliseconds: number, task: () => void) => task() },
-    state: { ...context.state, featureLevel: FORGET_REASONS_LEVEL, subscriptions: () => [{}] },
+    state: { ...context.state, subscriptions: () => [{}] },
     administration: { at: () => ({ deleteStay, hasReasons }) },
   });
   submitChecked.mockRejectedValueOnce(new RefusalError('NO_META_LEADER', 'an election'));

@@ -44,34 +44,12 @@ it('refuses both calls for a subscription without steps', async () => {
   await expect(call('SetState', CORRECTION)).rejects.toMatchObject({ code: 'INVALID_SUBSCRIPTION' });
 });
 
-it('keeps the timers in a corrected state, unless the old state is damaged', async () => {
-  const { cluster, leader, call } = setUp();
-  cluster.setLevel(8);
-  const { state } = CORRECTION;
-  leader.storedState.mockRejectedValueOnce(NO_LEADER).mockRejectedValueOnce(DAMAGED);
-  await expect(call('SetState', CORRECTION)).rejects.toBe(NO_LEADER);
+it('passes a corrected state and its head to the leader', async () => {
+  const { leader, call } = setUp();
   await call('SetState', { ...CORRECTION, headSequence: 9 });
-  await call('SetState', CORRECTION);
-  expect(leader.acts.map(({ action }) => action)).toMatchObject([
-    { headSequence: 9, stored: encodeStoredState({ state, timers: [] }) },
-    { headSequence: 4, stored: encodeStoredState({ ...OLD, state }), who: 'me' },
+  expect(leader.acts.map(({ action }) => action)).toEqual([
+    { type: 'correct-state', stored: CORRECTION.state, headSequence: 9, who: 'me', why: 'wrong' },
   ]);
-});
-
-it('refuses the calls of feature level 9 below it', async () => {
-  const { cluster, call } = setUp();
-  cluster.setLevel(8);
-  const list = call('ListWaitingGroups', { ...PLACE, kind: 0, prefix: '', after: '', limit: 0 });
-  await expect(list).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  const states = call('ListStates', { ...PLACE, prefix: '', cursor: '', limit: 0 });
-  await expect(states).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  const steps = call('ListSteps', { ...GROUP, firstSequence: 1, lastSequence: 1, cursor: '' });
-  await expect(steps).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  const deletion = call('DeleteGroup', { topic: GROUP.topic, group: GROUP.group, who: '', why: '' });
-  await expect(deletion).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-  await expect(call('DiscardSends', { ...GROUP, who: '', why: '' })).rejects.toMatchObject({
-    code: 'UNSUPPORTED',
-  });
 });
 
 it('refuses a state above the limit', async () => {

@@ -10,17 +10,15 @@ vi.mock('../../../src/api/admin/timers.ts');
 const TIMER = { group: 'a', name: 'unpaid', dueMs: 5, messageBytes: 3 };
 
 it.each([
-  ['are known', 8, async () => [TIMER], { timers: [TIMER], timersUnknown: false }],
-  ['are refused', 8, () => Promise.reject(NO_LEADER), { timers: [], timersUnknown: true }],
-  ['never come', 8, () => new Promise<never>(() => {}), { timers: [], timersUnknown: true }],
-  ['need a higher level', 7, () => Promise.reject(NO_LEADER), { timers: [], timersUnknown: false }],
-])('explains a group whose timers %s', async (_case, featureLevel, answer, expected) => {
+  ['are known', async () => [TIMER], { timers: [TIMER], timersUnknown: false }],
+  ['are refused', () => Promise.reject(NO_LEADER), { timers: [], timersUnknown: true }],
+  ['never come', () => new Promise<never>(() => {}), { timers: [], timersUnknown: true }],
+])('explains a group whose timers %s', async (_case, answer, expected) => {
   vi.mocked(groupTimers).mockImplementation(answer);
   const cluster = new FakeCluster(2, 1);
   cluster.definitions.set(definition(1));
   cluster.addRoute('a', 1);
-  const state = Object.assign(Object.create(cluster.client.context.state), { featureLevel });
-  const context = { ...cluster.client.context, state };
+  const { context } = cluster.client;
   const explained = await GROUP_HANDLERS.ExplainGroup(
     context,
     { ...PLACE, group: 'a' },

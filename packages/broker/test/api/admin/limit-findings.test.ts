@@ -16,7 +16,7 @@ it('gives one finding for a subscription that holds many ids', () => {
       const idHolders = [{ subscription: 1, count: 1, ratio: ratios[at] }];
       return { shard, messages: 0, behind: [], idHolders };
     });
-    return overviewOf(state, [{ node: 1, partitions, subscriptions: [] } as never], 1, 0);
+    return overviewOf(state, [{ node: 1, partitions, subscriptions: [], sleepDamage: [] } as never], 1, 0);
   };
   const [few, many] = [overviewAt(0.09, 0.09), overviewAt(0.5, 0.2)];
   expect(few.findings.filter(({ runbook }) => runbook === 24)).toEqual([]);

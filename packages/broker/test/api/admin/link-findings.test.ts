@@ -22,11 +22,10 @@ test.each([
   ['nobody reaches it', [none(TWO)], [none(TWO)]],
   ['one node has only just lost it', [], [direct(TWO)]],
   ['one node has only just reached it', [none(TWO)], []],
-  ['the other node is of an earlier release', [none(TWO)], undefined],
 ])('no link is blamed for a silent node if %s', (_, ofOne, ofThree) => {
   const reports = [
     { node: ONE, paths: ofOne },
-    { node: THREE, ...(ofThree && { paths: ofThree }) },
+    { node: THREE, paths: ofThree },
   ];
   expect([linkFindings(reports), isBehindCutLink(reports, TWO)]).toEqual([[], false]);
 });

@@ -22,6 +22,15 @@ const PARKED: SubscriptionFigures = {
   causes: [],
 };
 
+const EMPTY_PARTITION = {
+  messages: 0,
+  sleepingGroups: 0,
+  outboxes: [],
+  idHolders: [],
+  timerOverdueMs: 0,
+  behind: [],
+};
+
 /** The overview when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
 function overviewWith(led: number, metaLeader: number | undefined, more: Partial<NodeReport> = {}) {
   const { state, report } = clusterWith(led, more);
@@ -46,7 +55,8 @@ function clusterWith(led: number, more: Partial<NodeReport> = {}) {
     hasStalePeers: false,
     segmentsToRepair: 0,
     certificateExpiresAt: null,
-    partitions: topic.partitions.slice(0, led).map(({ shard }) => ({ shard, messages: 0, behind: [] })),
+    partitions: topic.partitions.slice(0, led).map(({ shard }) => ({ ...EMPTY_PARTITION, shard })),
+    sleepDamage: [],
     subscriptions: [...state.subscriptions(topic.id)].map(({ id }) => ({ ...PARKED, id })),
   };
   return { state, report };
@@ -136,14 +146,6 @@ test('names each trouble of a subscription beside all others', () => {
   const oldest = { ready: HOUR, retrying: HOUR, paused: HOUR, postponed: HOUR, blocked: HOUR };
   const { findings } = troublesWith({ oldest, lost: 1, groupsRetrying: 2 });
   expect(findings.map(({ runbook }) => runbook)).toEqual([7, 27, 28, 6, 29, 29, 29]);
-});
-
-test('uses the age that an older node reports, unless it may be that of a parked group', () => {
-  const runbooks = (groupsParked: number) =>
-    troublesWith({ oldest: {} }, { groupsParked, oldestUnsettledMs: HOUR }).findings.map(
-      (one) => one.runbook,
-    );
-  expect([runbooks(0), runbooks(1)]).toEqual([[7, 6], [7]]);
 });
 
 test.each([

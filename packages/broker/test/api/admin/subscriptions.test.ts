@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { parkedGroups } from '../../../src/api/admin/groups.ts';
 import { causeOf } from '../../../src/contracts/causes.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
-import type { GroupExplanation } from '../../../src/contracts/subscription.ts';
 import { definition } from '../../partition/fake-definitions.ts';
 import { ACTOR, type FakeAdministration, NO_LEADER, NO_SETTINGS, PLACE } from '../fake-administration.ts';
 import { FakeCluster } from '../fakes.ts';
@@ -203,31 +202,13 @@ describe('administration of groups', () => {
     const { call, partition } = setUp();
     const explained = await call('ExplainGroup', { ...PLACE, group: 'a' });
     expect(explained).toMatchObject({ group: 'a', partition: 1, state: 2, sinceMs: 5, untilMs: 99 });
+    expect(explained).toMatchObject({ headSequence: 4, memory: partition(1).explanation.memory });
     await call('PauseSubscription', { ...PLACE, group: 'a', ...ACTOR });
     expect(await call('RewindGroup', { ...PLACE, group: 'a', sequence: 3, ...ACTOR })).toEqual({
       repeatedMessages: 4,
     });
     expect(partition(0).acts).toEqual([]);
     expect(partition(1).acts.map(({ action }) => action.type)).toEqual(['pause', 'rewind']);
-  });
-
-  it('explains a group of a node that does not know how to tell its head', async () => {
-    const { call, partition } = setUp();
-    const { headMessage: _, headReplaced: __, headSequence: ___, ...known } = partition(1).explanation;
-    partition(1).explanation = known as GroupExplanation;
-    expect(await call('ExplainGroup', { ...PLACE, group: 'a' })).toMatchObject({
-      state: 2,
-      headReplaced: false,
-      headSequence: 4,
-    });
-  });
-
-  it('does not say that a group may leave memory if its leader is too old to tell', async () => {
-    const { call, partition } = setUp();
-    const { memory, ...known } = partition(1).explanation;
-    expect((await call('ExplainGroup', { ...PLACE, group: 'a' })).memory).toEqual(memory);
-    partition(1).explanation = known as GroupExplanation;
-    expect((await call('ExplainGroup', { ...PLACE, group: 'a' })).memory).toBeNull();
   });
 
   it('asks the earlier partition of a moved group while the subscription still works there', async () => {
@@ -300,11 +281,10 @@ describe('administration of groups', () => {
     expect(pages[2]?.groups[0]).toMatchObject({ group: 'last', partition: 1, sinceMs: 9, waiting: 3 });
   });
 
-  describe.each([7, 8])('filters parked groups at feature level %i', (featureLevel) => {
+  describe('filters parked groups', () => {
     function withGroups() {
       const { partition, cluster } = setUp();
-      const context = { ...cluster.client.context };
-      context.state = Object.assign(Object.create(context.state), { featureLevel });
+      const { context } = cluster.client;
       for (const number of [0, 1]) {
         const groups = Array.from({ length: 1_200 }, (_, at) => {
           const id = 2 * (1_199 - at) + number;
@@ -312,7 +292,6 @@ describe('administration of groups', () => {
           return { ...parked(`g${String(id).padStart(4, '0')}`), reason };
         });
         partition(number).parkedGroups = [parked(''), ...groups];
-        if (featureLevel < 8) partition(number).parkedByName = () => Promise.reject(new Error('unknown'));
       }
       const list = async (filter: Partial<typeof ALL_PARKED>): Promise<string[]> => {
         const { signal } = new AbortController();

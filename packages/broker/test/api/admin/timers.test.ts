@@ -1,12 +1,11 @@
-import { REQUEST_TYPES } from '@seriatim/protocol';
 import { describe, expect, test } from 'vitest';
 import { timerNodes } from '../timer-nodes.ts';
 
 const ALL = { topic: 'orders', group: '', limit: 0 };
 const ONE = { topic: 'orders', group: 'b', name: 't' };
 
-async function withTimers(featureLevel?: number) {
-  const nodes = await timerNodes(featureLevel);
+async function withTimers() {
+  const nodes = await timerNodes();
   await nodes.send(['a', 'b'], [{ afterMs: 30 }, { group: 'b', afterMs: 20 }, { name: 'u', afterMs: 10 }]);
   return nodes;
 }
@@ -37,7 +36,7 @@ describe('ListTimers and CancelTimer', () => {
   });
 
   test('cancel by due time and read messages at another node', async () => {
-    const { call } = await withTimers(9);
+    const { call } = await withTimers();
     const { timers } = await call('GetTimerMessages', { topic: 'orders', group: 'b' });
     expect(timers).toMatchObject([{ name: 't', subscription: '' }]);
     const dueMs = timers[0]?.dueMs ?? 0;
@@ -64,32 +63,5 @@ describe('ListTimers and CancelTimer', () => {
     ['GetTimerMessages', { topic: 'orders', group: '' }, 'INVALID_REQUEST'],
   ] as const)('refuse %s %j', async (name, request, code) => {
     await expect((await timerNodes()).call(name, request)).rejects.toMatchObject({ code });
-  });
-});
-
-describe('the feature level', () => {
-  test.each([
-    [0, 'NOT_READY'],
-    [7, 'UNSUPPORTED'],
-  ])('%i refuses timers with %s', async (level, code) => {
-    const { call, send } = await timerNodes(level);
-    await expect(send(['a'], [{}])).rejects.toMatchObject({ code });
-    await expect(call('ListTimers', ALL)).rejects.toMatchObject({ code });
-    await expect(call('CancelTimer', ONE)).rejects.toMatchObject({ code });
-    expect((await send(['a'], [])).sequences).toEqual([1]);
-  });
-
-  test('8 refuses a cancel by due time, which an older leader would apply to any timer', async () => {
-    const { call } = await withTimers(8);
-    const refusal = { code: 'UNSUPPORTED' };
-    await expect(call('CancelTimer', { ...ONE, dueMs: 1 })).rejects.toMatchObject(refusal);
-    await expect(call('GetTimerMessages', { topic: 'orders', group: 'b' })).rejects.toMatchObject(refusal);
-    expect(await call('ListTimers', ALL)).toMatchObject({ total: 3 });
-  });
-
-  test.each([7, 8])('%i decides whether a node lists the calls', async (level) => {
-    const { requestTypes } = await (await timerNodes(level)).call('GetCapabilities', {});
-    for (const type of [REQUEST_TYPES.LIST_TIMERS, REQUEST_TYPES.CANCEL_TIMER])
-      expect(requestTypes.includes(type)).toBe(level === 8);
   });
 });

@@ -7,7 +7,7 @@ import { createCommand } from '../../meta/subscription-command.ts';
 function upgraded(deletesSubscription: boolean) {
   const meta = new FakeMetaShard(1);
   const state = meta.state(1);
-  registerNodes(meta, 3, 9);
+  registerNodes(meta, 3, 10);
   meta.apply({ type: 'raiseFeatureLevel', level: 8 });
   meta.apply(topicCommand('t', 2, 3));
   const { id } = state.topic('t');
@@ -23,7 +23,7 @@ function upgraded(deletesSubscription: boolean) {
     endOperations();
     expect(state.subscriptions(id)).toEqual([]);
   }
-  meta.apply({ type: 'raiseFeatureLevel', level: 9 });
+  meta.apply({ type: 'raiseFeatureLevel', level: 10 });
   return { meta, state };
 }
 

@@ -7,10 +7,7 @@ import {
   type ConsumeRequest,
   encodeConsumeRequest,
   RefusalError,
-  SETTLEMENT_KIND_POSTPONE,
   TIMER_KEEPING_BROKER,
-  TIMER_KEEPING_CONSUMER,
-  WireWriter,
 } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { definition } from '../../partition/fake-definitions.ts';
@@ -95,20 +92,6 @@ describe("a consumer's stream", () => {
     expect(events().map(({ partition }) => partition)).toEqual([0, 2, 1]);
   });
 
-  it('refuses a POSTPONE row below feature level 8, and stays open', async () => {
-    const { cluster, responses, wire, send, open } = setUp();
-    cluster.setLevel(7);
-    await open();
-    send({
-      ...ack([[0, 1, 1]]),
-      settleKinds: [SETTLEMENT_KIND_POSTPONE],
-      settleMilliseconds: [5],
-      settleReasons: [''],
-    });
-    await turn();
-    expect([responses.at(-1)?.refusedCodes, wire.ended]).toEqual([['UNSUPPORTED'], []]);
-  });
-
   it('answers a ping with an empty response, unless the connection is full', async () => {
     const { responses, wire, send, open } = setUp();
     await open();
@@ -136,27 +119,6 @@ describe("a consumer's stream", () => {
       partition: 0,
       leaderAddress: 'host2:7101',
     });
-  });
-
-  it.each([1, 1_000])('gives the group before a long time stamp, with values of %i bytes', async (size) => {
-    const { dispatch, responses, open } = setUp();
-    await open({}, 5);
-    const field = (number: number, bytes: Buffer) => {
-      const writer = new WireWriter(16);
-      writer.varint(number * 8 + 2);
-      writer.varint(bytes.length);
-      writer.raw(bytes);
-      return Buffer.from(writer.take());
-    };
-    const [value, group] = [field(2, Buffer.alloc(size)), field(3, Buffer.from('g'))];
-    const stamp = Buffer.from('20ffffffffffffffff7f', 'hex');
-    const plain = Buffer.concat([value, group]);
-    const body = [plain, Buffer.concat([value, stamp, group]), plain].map((one) => field(15, one));
-    dispatch(0).attachment.sink.deliver({ ...delivery(1, 3), body, bodyBytes: Buffer.concat(body).length });
-    const messages = responses.flatMap(({ bytes, messageStarts, messageEnds }) =>
-      messageStarts.map((start, row) => bytes.subarray(start, messageEnds[row])),
-    );
-    expect(messages).toEqual([plain, Buffer.concat([group, value, stamp]), plain]);
   });
 
   it('shares its credit among partitions and stops at a full stream', async () => {
@@ -438,23 +400,6 @@ describe("a consumer's stream", () => {
 });
 
 it.each([
-  { timerKeeping: TIMER_KEEPING_CONSUMER, canReply: false, ended: [{ code: 'NOT_READY' }] },
-  { timerKeeping: TIMER_KEEPING_BROKER, canReply: true, ended: [] },
-])('below level 9, takes replies if the partition knows better: $canReply', async (wanted) => {
-  const { cluster, dispatch, responses, send, wire } = setUp();
-  cluster.setLevel(8);
-  cluster.definitions.set(definition(1, { steps: true }));
-  send({ open: { ...OPEN, steps: true }, creditMessages: 10, creditBytes: 1_000 });
-  await turn();
-  dispatch(0).attachment.sink.deliver({ ...delivery(1, 1), timerKeeping: wanted.timerKeeping });
-  const replies = [{ sequence: 1, value: Buffer.from('yes') }];
-  const effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies };
-  send({ ...ack([[0, 1, 1]]), steps: [{ firstSequence: 1, checksum: 0, effects }] });
-  expect(responses.find(({ runLengths }) => runLengths.length > 0)?.canReply).toBe(wanted.canReply);
-  expect(wire.ended).toMatchObject(wanted.ended);
-});
-
-it.each([
   { level: 10, canRefuse: false, ended: [{ code: 'NOT_READY' }] },
   { level: 11, canRefuse: true, ended: [] },
 ])('at level $level, takes the mark of a refusal: $canRefuse', async (wanted) => {
@@ -467,6 +412,10 @@ it.each([
   const replies = [{ sequence: 1, value: Buffer.from('no'), refused: true }];
   const effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies };
   send({ ...ack([[0, 1, 1]]), steps: [{ firstSequence: 1, checksum: 0, effects }] });
-  expect(responses.find(({ runLengths }) => runLengths.length > 0)?.canRefuse).toBe(wanted.canRefuse);
+  expect(responses.find(({ runLengths }) => runLengths.length > 0)).toMatchObject({
+    canReply: true,
+    canShareTimers: true,
+    canRefuse: wanted.canRefuse,
+  });
   expect(wire.ended).toMatchObject(wanted.ended);
 });

@@ -5,8 +5,8 @@ import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
 import { definition } from '../../partition/fake-definitions.ts';
 
 /** A checker whose caller pays a millisecond for each byte. */
-function checkerAt(featureLevel: number) {
-  const state = { featureLevel, subscriptionById: () => definition(1, { steps: true }) };
+function setUp() {
+  const state = { featureLevel: FEATURE_LEVEL, subscriptionById: () => definition(1, { steps: true }) };
   const charges: { messages: number; bytes: number }[] = [];
   const stepped = (messages: number, bytes: number, now: number): number => {
     charges.push({ messages, bytes });
@@ -23,11 +23,11 @@ function stepOf(sequences: readonly number[], bytes: number) {
   return { firstSequence: 3, checksum: 0, listsNoTimers: true, effects };
 }
 
-const check = (sequences: readonly number[], bytes = 1, featureLevel = FEATURE_LEVEL) =>
-  checkerAt(featureLevel).checker.check(stepOf(sequences, bytes), 42);
+const check = (sequences: readonly number[], bytes = 1) =>
+  setUp().checker.check(stepOf(sequences, bytes), 42);
 
 it("charges the bytes of replies to the consumer's rate, and counts no message for them", () => {
-  const { charges, checker } = checkerAt(9);
+  const { charges, checker } = setUp();
   checker.check(stepOf([3, 4], 1_000), 42);
   checker.check(stepOf([], 0), 42);
   expect([charges, checker.paidAt]).toEqual([[{ messages: 0, bytes: 2_000 }], 2_005]);
@@ -52,22 +52,13 @@ it.each([
   expect(check(sequences, bytes).problem).toBe(problem);
 });
 
-it('refuses a step with a reply for now, while the node knows only feature level 8', () => {
-  expect(() => check([3], 1, 8)).toThrow(expect.objectContaining({ code: 'NOT_READY' }));
-  expect(check([], 1, 8)).toMatchObject({ problem: '', replies: [] });
-});
-
-it.each([
-  [8, false, { problem: '', needsListedTimers: true }],
-  [9, false, { problem: '', needsListedTimers: true }],
-  [9, true, { problem: 'a shared timer needs feature level 10', timers: [] }],
-  [10, false, { problem: '', needsListedTimers: false }],
-  [10, true, { problem: '', needsListedTimers: false }],
-])('checks a shared timer at level %d; the step lists no timers: %s', (level, listsNoTimers, expected) => {
-  const { checker } = checkerAt(level);
+it.each([false, true])('takes a shared timer; the step lists no timers: %s', (listsNoTimers) => {
+  const { checker } = setUp();
   const step = stepOf([], 0);
   const timer = { group: '', name: 't', afterMs: 1, atMs: 0, cancel: false, timersOnly: false };
   const effects = { ...step.effects, timers: [{ ...timer, shared: true, message: Buffer.alloc(0) }] };
-  expect(checker.check({ ...step, listsNoTimers, effects }, 42)).toMatchObject(expected);
-  expect(checker.sharesTimers).toBe(level !== 9);
+  expect(checker.check({ ...step, listsNoTimers, effects }, 42)).toMatchObject({
+    problem: '',
+    timers: effects.timers,
+  });
 });

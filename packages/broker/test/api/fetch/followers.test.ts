@@ -69,12 +69,11 @@ it('a node stops asking for groups once half of the followed ones have no reader
   const followers = new Followers({
     node: 1,
     clock: new ManualClock(),
-    state: { featureLevel: 9 },
     leaders: { leader: () => ({ node: 1, term: 1 }) },
     partitions: { get: () => ({ changes }) },
   } as unknown as ApiContext);
-  const watches = ['a', 'b', 'c', 'd'].flatMap(
-    (group) => followers.watch({ group, shard: 7 as never, topic: null }, new AbortController().signal) ?? [],
+  const watches = ['a', 'b', 'c', 'd'].map((group) =>
+    followers.watch({ group, shard: 7 as never, topic: null }, new AbortController().signal),
   );
   const nextFilter = async (): Promise<boolean[]> => {
     open.pop()?.answer();

@@ -18,6 +18,7 @@ import { Followers } from '../../../src/api/fetch/followers.ts';
 import { serveFetch } from '../../../src/api/fetch/serve-fetch.ts';
 import { Fitness } from '../../../src/contracts/fitness.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
+import { CHANGES } from '../../../src/partition-calls/changes.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
 import { readRange } from '../../../src/partition-calls/read-range.ts';
 import { FIND_GROUPS } from '../../../src/partition-calls/sleeping-groups.ts';
@@ -25,6 +26,7 @@ import { MovingTopic } from '../../partition/leader/moves/moving-topic.ts';
 import { receipt } from '../../partition/setup.ts';
 
 type Handler = Parameters<ApiContext['calls']['handle']>[1];
+type RoutesListener = (topics: null) => void;
 
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 150);
 const PARTITIONS = 3;
@@ -48,6 +50,8 @@ const FIRST: FetchRequest = {
 class Node {
   readonly topic: MovingTopic;
   readonly ports: ApiContext;
+  readonly followers: Followers;
+  readonly #listeners: RoutesListener[] = [];
   #routes: MovingTopic['routes'] = new Map();
 
   constructor(topic: MovingTopic) {
@@ -69,8 +73,8 @@ class Node {
         findRoute: () => (this.#routes.has('a') ? 0 : -1),
         routePartition: () => route().partition,
         routeEpoch: () => route().epoch,
-        // At this level, readers poll. The tests with whole nodes cover the later levels.
-        featureLevel: 8,
+        onRoutes: (listener: RoutesListener) => this.#listeners.push(listener),
+        onChange: () => {},
         shardOwner: () => 1,
         topicById: () => ({ partitions }),
         sleepProgress: () => undefined,
@@ -87,13 +91,16 @@ class Node {
           Buffer.concat(await (handlers.get(kind) as Handler)(1 as NodeId, Buffer.concat(parts), deadline)),
       },
     } as unknown as ApiContext;
+    this.followers = new Followers(this.ports);
     const other = { ...this.ports, node: 2 as NodeId };
     serveLeader(other, readRange());
     serveLeader(other, FIND_GROUPS);
+    serveLeader(other, CHANGES);
   }
 
   catchUp(): void {
     this.#routes = new Map(this.topic.routes);
+    for (const listener of this.#listeners) listener(null);
   }
 
   /** Lets time pass until the promise settles. */
@@ -152,8 +159,8 @@ class GroupReader {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const context = this.#node.ports;
-    const stream = { context, followers: new Followers(context), request: this.#request, signal };
+    const { followers, ports: context } = this.#node;
+    const stream = { context, followers, request: this.#request, signal };
     for await (const answer of serveFetch({ ...stream, responseBytesMax: () => 1_000 })) {
       const { bytes, messageStarts, messageEnds, ...response } = decodeFetchResponse(answer);
       this.removed += response.removedMessages;
@@ -333,8 +340,7 @@ async function setUp() {
   };
   /** The stream reads only while the test takes responses. */
   const open = (given: Partial<FetchRequest>) => {
-    const context = node.ports;
-    const stream = { context, followers: new Followers(context), signal: new AbortController().signal };
+    const stream = { context: node.ports, followers: node.followers, signal: new AbortController().signal };
     const answers = serveFetch({ ...stream, request: { ...FIRST, ...given }, responseBytesMax: () => 1 });
     return async (count = Number.POSITIVE_INFINITY) => {
       const taken: (number | string)[] = [];

@@ -1,4 +1,4 @@
-import { FETCH_FROM_AFTER_SEQUENCE, RefusalError } from '@seriatim/protocol';
+import { FETCH_FROM_AFTER_SEQUENCE } from '@seriatim/protocol';
 import { expect, it, vi } from 'vitest';
 import { ManualClock } from '../../../../testkit/test/support/manual-clock.ts';
 import type { ApiContext } from '../../../src/api/context.ts';
@@ -36,9 +36,9 @@ function failingOver(confirmsByItself: boolean) {
 }
 
 it.each([
-  ['this release', true],
-  ['an earlier release', false],
-])('a fail-over to a leader of %s during the search skips no message', async (_, confirmsByItself) => {
+  ['knows that it is behind', true],
+  ['takes itself for current', false],
+])('a fail-over during the search, to a leader that %s, skips no message', async (_, confirmsByItself) => {
   const partition = failingOver(confirmsByItself);
   const context = {
     node: 1,
@@ -109,14 +109,4 @@ it("a read continues the leader's search until it ends, and reads no range for i
   const read = vi.fn(failingOver(true).read);
   expect(await startAt(2, { stay, search, read })).toMatchObject({ place: { offset: 10 }, previous: 9 });
   expect(read.mock.calls.filter(([from]) => from < END)).toEqual([]);
-});
-
-it('a read goes on if retention overtakes a leader that does not try again by itself', async () => {
-  const removed = new RefusalError('OFFSET_OUT_OF_RANGE', 'removed');
-  const read = vi
-    .fn((from: number) => failingOver(true).read(from))
-    .mockRejectedValueOnce(removed)
-    .mockRejectedValueOnce(removed);
-  expect(await startAt(2, { read })).toMatchObject({ place: { offset: 9 }, previous: 9 });
-  await expect(startAt(2, { read: read.mockRejectedValue(removed) })).rejects.toBe(removed);
 });

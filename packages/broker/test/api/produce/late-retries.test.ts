@@ -7,8 +7,6 @@ import {
 } from '@seriatim/protocol';
 import { expect, test, vi } from 'vitest';
 import { RUN_REFUSED, RUN_STORED } from '../../../src/contracts/cluster.ts';
-import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
-import { apiClient } from '../api-client.ts';
 import { FakeCluster } from '../fakes.ts';
 
 /** A group stays for 100 s by its idle time, and for 1,000 s by its messages. */
@@ -17,12 +15,11 @@ const ONLY_ID = { producerId: 0, runSequences: [], runIds: ['', 'id'] };
 const PLACEHOLDER = { timers: [{ group: 'b', name: 't', cancel: true, timersOnly: true }] };
 
 /** Sends a first attempt to group a and a retry to group b. The partition has neither. */
-function sceneOf(settings: Partial<TopicSettings> = {}, featureLevel = FEATURE_LEVEL) {
+function sceneOf(settings: Partial<TopicSettings> = {}) {
   const cluster = new FakeCluster(1, 1);
   cluster.topic = { ...cluster.topic, ...SETTINGS, ...settings };
   for (const group of ['a', 'b']) cluster.addRoute(group, 0);
-  const context = cluster.client.context;
-  const client = apiClient({ ...context, state: Object.assign(context.state, { featureLevel }) });
+  const { client } = cluster;
   for (const partition of cluster.partitions) {
     partition.answer = ({ expectedSequence = [] }) => {
       const conflicts = (expectedSequence[1] ?? 0) > 1;
@@ -89,12 +86,6 @@ test.each<[string, Partial<TopicSettings>, Partial<TopicSettings>, object]>([
   // The idle time alone still protects a younger retry.
   changedAgo(100_000);
   expect(await errorsAt(220_000, head)).toEqual([]);
-});
-
-test.each([null, 'stalled-disk'] as const)('ages need feature level 9 (trouble: %s)', async (trouble) => {
-  const { cluster, errorsAt } = sceneOf({}, 8);
-  if (trouble !== null) cluster.client.context.fitness.update({ trouble });
-  await expect(errorsAt(1)).rejects.toMatchObject({ code: 'UNSUPPORTED', refusedRun: 1 });
 });
 
 test('a young retry and a probe of the caller keep their conflicts', async () => {

@@ -595,10 +595,4 @@ describe('a request with a guard', () => {
     cluster.writers.set('guard', { producerId: 7, epoch: 3 });
     expect((await refused(answer)).code).toBe('PRODUCER_FENCED');
   });
-
-  test('needs feature level 10', async () => {
-    const cluster = withGuard();
-    cluster.setLevel(9);
-    expect((await refused(send(cluster, guarded(7, 2)))).code).toBe('UNSUPPORTED');
-  });
 });

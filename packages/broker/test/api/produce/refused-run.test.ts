@@ -1,8 +1,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import {
   DEFAULT_LIMITS,
-  decodeOrderedProduceResponse,
-  encodeOrderedProduceResponse,
   encodeProduceReply,
   RefusalError,
   readOrderedProduceReply,
@@ -12,7 +10,6 @@ import {
   WireReader,
 } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
-import { withRetryable } from '../../../src/api/produce/produce-answer.ts';
 import { readRefusal, writeRefusal } from '../../../src/peer/peer-calls.ts';
 import { FakeCluster } from '../fakes.ts';
 
@@ -23,9 +20,8 @@ const LARGE = { ...C, value: 'AAAA'.repeat(100) };
 const NO_RUNS = { producerId: 0, runLengths: [], runSequences: [] };
 
 /** Sends runs of 2, 1 and 1 messages. As in the SDK's requests, the runs follow the messages. */
-async function refusalOf(fields: object, featureLevel: number): Promise<RefusalError> {
+async function refusalOf(fields: object): Promise<RefusalError> {
   const cluster = new FakeCluster(1, 1, { ...DEFAULT_LIMITS, messageBytesMax: 200 });
-  cluster.setLevel(featureLevel);
   const head = { topic: 'orders', producerId: 7, producerEpoch: 1, runSequences: [1, 1, 1] };
   const { runLengths, ...rest } = { ...head, runLengths: [2, 1, 1], messages: [A, A, B, C], ...fields };
   const parts = [rest, { runLengths }].map(
@@ -34,7 +30,7 @@ async function refusalOf(fields: object, featureLevel: number): Promise<RefusalE
   return cluster.client.orderedProduce(Buffer.concat(parts), cluster.deadline()).then(toRefusal, toRefusal);
 }
 
-test.each<[string, object, string, number | undefined, number?]>([
+test.each<[string, object, string, number | undefined]>([
   ['a large message', { messages: [A, A, B, LARGE] }, 'MESSAGE_TOO_LARGE', 2],
   ['a header without a name', { messages: [A, { ...A, headers: [{}] }, B, C] }, 'INVALID_MESSAGE', 0],
   ['an empty group', { messages: [A, A, {}, C] }, 'INVALID_GROUP', 1],
@@ -45,8 +41,6 @@ test.each<[string, object, string, number | undefined, number?]>([
   ['a timer without a name', { timers: [OTHER_TIMER, { ...TIMER, name: '' }] }, 'INVALID_TIMER', 2],
   ['a timer too far ahead', { timers: [{ ...TIMER, afterMs: 0, atMs: 2 ** 50 }] }, 'INVALID_TIMER', 2],
   ['a placeholder with a value', { timers: [{ ...TIMER, timersOnly: true }] }, 'INVALID_TIMER', 2],
-  ['a timer below level 8', { timers: [TIMER] }, 'UNSUPPORTED', 2, 7],
-  ['an id below level 9', { runIds: ['', 'x', 'y'] }, 'UNSUPPORTED', 1, 8],
   ['a timer of no run', { timers: [{ ...TIMER, group: 'd' }] }, 'INVALID_TIMER', undefined],
   ['a wrong timer of no run', { timers: [{ group: 'd' }] }, 'INVALID_TIMER', undefined],
   ['a message after the runs', { messages: [A, A, B, C, LARGE] }, 'MESSAGE_TOO_LARGE', undefined],
@@ -60,13 +54,10 @@ test.each<[string, object, string, number | undefined, number?]>([
   ],
   ['a wrong epoch after ids', { producerEpoch: 0, runIds: ['', 'x', ''] }, 'INVALID_REQUEST', undefined],
   ['an unknown topic', { topic: 'other' }, 'UNKNOWN_TOPIC', undefined],
-])(
-  'the refusal of %s names the run that is at fault, if any',
-  async (_what, fields, code, run, level = 9) => {
-    const refusal = await refusalOf(fields, level);
-    expect([refusal.code, refusal.refusedRun]).toEqual([code, run]);
-  },
-);
+])('the refusal of %s names the run that is at fault, if any', async (_what, fields, code, run) => {
+  const refusal = await refusalOf(fields);
+  expect([refusal.code, refusal.refusedRun]).toEqual([code, run]);
+});
 
 test.each([
   { code: 'INVALID_TIMER', runs: [0], retry: 'no' },
@@ -87,12 +78,3 @@ test.each([
     expect(error).toMatchObject({ retryable: retry === 'yes', refusedRuns: runs });
   },
 );
-
-test('a forwarded response of an earlier release says which errors are retryable', () => {
-  const partitionErrors = ['NO_LEADER', 'SEQUENCE_GAP'].map((code) => ({ code }));
-  const bytes = withRetryable(encodeOrderedProduceResponse({ partitionErrors, statuses: [2, 2] }));
-  expect(decodeOrderedProduceResponse(bytes)).toMatchObject({
-    partitionErrors: [{ retryable: true }, { retryable: false }],
-    statuses: [2, 2],
-  });
-});

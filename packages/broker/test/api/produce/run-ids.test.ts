@@ -160,13 +160,6 @@ describe('a request with ids', () => {
   ])('is refused with the bytes %j', (bytes, text) => {
     expect(() => new MessageWalker().orderedProduce(Buffer.from(bytes))).toThrow(text);
   });
-
-  test('is refused at feature level 8, where responses have no route epochs', async () => {
-    const { send } = await timerNodes(8);
-    const withId = send([message('a', '1')], [], { runLengths: [1], runIds: ['x'] });
-    await expect(withId).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-    expect(await send([message('a', '1')], [])).toMatchObject({ sequences: [1], routeEpochs: [] });
-  });
 });
 
 test('an answer between nodes has the earlier stay of a repeat', () => {

@@ -9,8 +9,8 @@ import { batchWithIds, idTopic, WINDOW } from '../../partition/leader/ids/sendin
 import { timerNodes } from '../timer-nodes.ts';
 
 /** Sends a run in which each letter of `ids` is a part with one message. */
-async function sender(messageGroup: string, featureLevel?: number) {
-  const { send } = await timerNodes(featureLevel);
+async function sender(messageGroup: string) {
+  const { send } = await timerNodes();
   return (sequence: number, ids: string, values = ids, head: object = {}, timers: object[] = []) =>
     send(
       [...values].map((value) => ({ messageGroup, value: Buffer.from(value) })),
@@ -72,9 +72,8 @@ test.each([
   await expect(send(1, 'xy', 'xy', head)).rejects.toMatchObject(refusal);
 });
 
-test('parts need feature level 10, and a run without timers', async () => {
-  const [early, send] = [await sender('a', 9), await sender('a')];
-  await expect(early(1, 'xy')).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+test('parts need a run without timers', async () => {
+  const send = await sender('a');
   await expect(send(1, 'xy', 'xy', {}, [{ cancel: true }])).rejects.toMatchObject({ code: 'INVALID_TIMER' });
 });
 

@@ -6,7 +6,7 @@ import {
   RefusalError,
   type SettingDifference,
 } from '@seriatim/protocol';
-import { DECLARATIONS_LEVEL } from '../../../meta/model.ts';
+import { DECLARATIONS_LEVEL } from '../../../meta/levels.ts';
 import type { ApiContext } from '../../context.ts';
 import { type Difference, refuseRisks } from './comparison.ts';
 

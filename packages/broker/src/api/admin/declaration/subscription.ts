@@ -13,15 +13,8 @@ import {
 } from '@seriatim/protocol';
 import type { Caller } from '../../../access/caller.ts';
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
-import {
-  HANDLER_TIMERS_LEVEL,
-  RETRY_FOR_LEVEL,
-  STEPS_LEVEL,
-  WAITING_GROUPS_LEVEL,
-} from '../../../meta/model.ts';
 import { subscriptionAdmin } from '../../call-table.ts';
 import type { ApiContext, Handlers } from '../../context.ts';
-import { requireFeatureLevel } from '../../feature-level.ts';
 import { readyTopic, requireTopic } from '../../look-up.ts';
 import { catchUpAll } from '../catch-up-all.ts';
 import { changesOf, settingsOf, subscriptionInfo, withDefaults } from '../subscription-requests.ts';
@@ -81,7 +74,6 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
       async create() {
         if (firstOnly) refuseSuccessor(context, request);
         require(request, 'create the subscription');
-        await requireLevels(context, request, deadline);
         return create(context, request, deadline);
       },
       compare(found) {
@@ -92,7 +84,6 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
         const names = differences.map(({ name }) => name);
         const emitsTo = names.includes('emitsTo') ? (request.emitsTo ?? []) : [];
         require({ topic: request.topic, emitsTo }, `raise ${names.map(optionName).join(', ')}`);
-        await requireLevels(context, request, deadline);
         return raise(context, found, request, names, caller, deadline);
       },
     };
@@ -107,9 +98,8 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
     const present = subscriptionInfo(state, found).emitsTo ?? [];
     const { size } = new Set([...present, ...(request.emitsTo ?? [])]);
     const grows = size > present.length && size <= EMIT_TOPICS_MAX;
-    const canGrow = grows && state.featureLevel >= WAITING_GROUPS_LEVEL;
-    if (canGrow) await raise(context, found, request, ['emitsTo'], caller, deadline);
-    const subscription = subscriptionInfo(state, (canGrow && state.subscriptionById(found.id)) || found);
+    if (grows) await raise(context, found, request, ['emitsTo'], caller, deadline);
+    const subscription = subscriptionInfo(state, (grows && state.subscriptionById(found.id)) || found);
     const differences = compare(request, namedFields(NAMES, request, []), subscription);
     const hints = [hintOf(whatOf(request), differences), targetsHint(request, subscription)];
     return { subscription, hint: hints.filter((hint) => hint !== '').join('\n') };
@@ -170,7 +160,6 @@ async function raise(
   const change = { subscription: request, changed: names.map(protoName) };
   const { emitsTo: moreTargets, ...settings } = changesOf(state, topic, found, change);
   const addsTargets = names.includes('emitsTo');
-  if (addsTargets) await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'adding to emitsTo', deadline);
   const isOnlyTargets = addsTargets && names.length === 1;
   const why = isOnlyTargets
     ? 'a declaration has added topics to emitsTo'
@@ -180,19 +169,6 @@ async function raise(
   // Each partition's leader checks the emits of steps.
   if (addsTargets) await catchUpAll(context, deadline);
   return isRaised;
-}
-
-/** During an upgrade, the change would wait for its level until the deadline. */
-async function requireLevels(
-  context: ApiContext,
-  { steps, timersInOrder, retryForMs }: CreateSubscriptionRequest,
-  deadline: number,
-): Promise<void> {
-  // A cluster that still forms has its level in a moment.
-  if (context.state.featureLevel === 0) return;
-  if (steps) await requireFeatureLevel(context, STEPS_LEVEL, 'a subscription with steps', deadline);
-  if (timersInOrder) await requireFeatureLevel(context, HANDLER_TIMERS_LEVEL, 'timersInOrder', deadline);
-  if (retryForMs) await requireFeatureLevel(context, RETRY_FOR_LEVEL, 'retryFor', deadline);
 }
 
 /** The least time for which a subscription without `retryFor` retries a message. */
