@@ -31,6 +31,8 @@ if (changes === undefined) {
   console.log('No file has changed. `--changed REF` compares with another commit.');
   conclude({ passed: 0, failed: 0, skipped: 0 });
 } else {
+  // The affected files may all belong to other suites.
+  takeFlag('--passWithNoTests');
   await prepareAndRunSuite({ ...affectedPart(named, changes), checks }, [...args, '--passWithNoTests']);
 }
 
