@@ -62,7 +62,7 @@ export interface ImageAcknowledged {
 }
 /**
  * The receiver has the records up to `last`, perhaps from an earlier transfer. It says so before
- * each acknowledgement. Older nodes neither send nor read this frame; all records travel then.
+ * each acknowledgement. Without this frame, all records travel.
  */
 export interface ImageStored {
   readonly type: 'stored';

@@ -51,13 +51,13 @@ export interface AppendBatch {
   /** End of the run in `body`. The run starts where the previous one ends. */
   readonly bodyEnd: number[];
   readonly body: Uint8Array;
-  /** Missing if no run changes timers. Since feature level 8. */
+  /** Missing if no run changes timers. */
   readonly timers?: readonly (RunTimers | null)[] | undefined;
-  /** The id of each run, see contracts/ids.ts. Missing if none has one. Since feature level 9. */
+  /** The id of each run, see contracts/ids.ts. Missing if none has one. */
   readonly ids?: Int32Array | undefined;
-  /** Missing if no run has parts. Since feature level 10. */
+  /** Missing if no run has parts. */
   readonly parts?: readonly (RunParts | null)[] | undefined;
-  /** Only for runs from an outbox, which have no producer. Since feature level 8. */
+  /** Only for runs from an outbox, which have no producer. */
   readonly forwarded?: ForwardedRuns | undefined;
 }
 
@@ -127,11 +127,11 @@ export interface RunError {
 export interface StoredElsewhere {
   readonly run: number;
   readonly partition: number;
-  /** Of that stay. Since feature level 9. */
+  /** Of that stay. Missing in an answer of version 2 or 3, see append-codec.ts. */
   readonly routeEpoch?: number;
 }
 
-/** A stored run without messages in which a producer cancels timers. Since feature level 9. */
+/** A stored run without messages in which a producer cancels timers. */
 export interface CancellingRun {
   readonly run: number;
   /** For each of its changes: true if it has cancelled a pending timer. */
@@ -140,7 +140,7 @@ export interface CancellingRun {
 
 /**
  * Answer to an {@link AppendBatch}, one row per run. With ID_REUSED, the row and `elsewhere` name
- * the last message of the first run with that id. Earlier releases leave the sequence 0 then.
+ * the last message of the first run with that id.
  */
 export interface AppendReceipt {
   readonly type: 'receipt';
@@ -203,7 +203,7 @@ export interface TopicView extends TopicSettings {
   readonly ready: boolean;
   /** Partitions of groups that stay where they are, by the groups' names. */
   readonly pinned?: Readonly<Record<string, number>> | undefined;
-  /** Missing until one of these settings is changed at feature level 9. */
+  /** Missing until one of these settings is changed. Earlier releases noted no such change. */
   readonly formerMemory?: FormerMemory | undefined;
 }
 
@@ -231,7 +231,7 @@ export interface NodeView {
   readonly pid: number;
   readonly bootNumber: number;
   readonly version?: string | undefined;
-  /** Needs no feature level: no command reads it, and earlier releases accept unknown fields. */
+  /** No command reads it. */
   readonly commit?: string | undefined;
 }
 
@@ -260,7 +260,7 @@ export interface WriterRequest {
   readonly name: string;
   readonly instance: string;
   readonly previousEpoch: number;
-  /** Commands before feature level 5 have none. */
+  /** Earlier releases wrote commands without it. */
   readonly topic?: string;
 }
 

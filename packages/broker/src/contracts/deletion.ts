@@ -27,15 +27,15 @@ export interface DeletedStay {
   readonly unsent: readonly SendMark[];
 }
 
-/** The part of PartitionAdministration that deletes groups. Since feature level 9. */
+/** The part of PartitionAdministration that deletes groups. */
 export interface PartitionDeletion {
   /**
    * Deletes all that one stay has of a group. May be repeated. Null: the partition does not have
    * the stay. Rejects with STALE_ROUTE while the group moves, and with NOT_READY while it is busy.
    */
   deleteStay(stay: StayToDelete, deadline: number): Promise<DeletedStay | null>;
-  /** True if {@link forgetReasons} has something to do. Since feature level 10. */
+  /** True if {@link forgetReasons} has something to do. */
   hasReasons(group: string, deadline: number): Promise<boolean>;
-  /** Empties the reasons that have outlasted a group's stays. Since feature level 10. */
+  /** Empties the reasons that have outlasted a group's stays. */
   forgetReasons(group: string, deadline: number): Promise<void>;
 }

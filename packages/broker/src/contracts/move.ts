@@ -34,8 +34,8 @@ export interface SealedGroups {
   /** In the order in which they were asked for. */
   readonly groups: readonly string[];
   readonly records: Uint8Array;
-  /** All ids of these groups. The records may have only the first ones. Older nodes omit it. */
-  readonly ids?: readonly SealedIds[];
+  /** All ids of these groups. The records may have only the first ones. */
+  readonly ids: readonly SealedIds[];
 }
 
 /** The ids that a sealed group got during one stay. All replicas have them in the same order. */
@@ -71,23 +71,21 @@ export interface PartitionMoves {
   /**
    * The partition takes no more appends to these groups in these epochs. May be repeated: the
    * record of a group stays the same until its route has changed. The answer may have only some
-   * groups; then ask again for the others. Rejects with OVERLOADED if all groups must wait. Below
-   * feature level 9, the answer always has the first groups.
+   * groups; then ask again for the others. Rejects with OVERLOADED if all groups must wait.
    */
   seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups>;
   /**
    * The partition takes appends to these groups from now on, in this route epoch. May be repeated.
    * Rejects with STALE_ROUTE if the epoch is too low by now: then take a higher one.
    *
-   * Fill the returned gaps before the routes change. Below feature level 10 there are none, and
-   * older nodes answer null.
+   * Fill the returned gaps before the routes change.
    */
-  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<readonly IdGap[] | null>;
-  /** Reads the next piece for a gap in the old partition. Since feature level 10. */
+  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<readonly IdGap[]>;
+  /** Reads the next piece for a gap in the old partition. */
   idPiece(gap: IdGap, deadline: number): Promise<IdPiece>;
   /**
    * Adds a piece to a group that was installed in this route epoch, and returns the rest of the
-   * gap. May be repeated. Since feature level 10.
+   * gap. May be repeated.
    */
   installIds(routeEpoch: number, piece: IdPiece, deadline: number): Promise<IdGap | null>;
   /**
@@ -95,7 +93,7 @@ export interface PartitionMoves {
    * the subscription. With null in place of a subscription, the answer is never `settled`.
    *
    * With `waitedSince` (milliseconds since 1970), `unsettled` means that the group waits for an
-   * operator, or may have done so since then. Older nodes ignore it, and so keep more messages.
+   * operator, or may have done so since then.
    */
   remainders(
     subscription: (SubscriptionGeneration & { readonly waitedSince?: number }) | null,
@@ -104,21 +102,19 @@ export interface PartitionMoves {
   ): Promise<readonly Remainder[]>;
   /** The first offset with this time stamp or a later one, else the high watermark. */
   offsetAt(time: number, deadline: number): Promise<number>;
-  /** For each question, whether a stay here still has these ids. Since feature level 9. */
+  /** For each question, whether a stay here still has these ids. */
   keepsMovedIds(questions: readonly MovedIdsQuestion[], deadline: number): Promise<readonly boolean[]>;
   /**
-   * For each stay, why it is parked or paused; empty: it is neither. It wakes no group. Since
-   * feature level 9.
+   * For each stay, why it is parked or paused; empty: it is neither. It wakes no group.
    */
   blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]>;
   /**
    * The stays of each group, the present one last. None: the group is not in this partition now.
-   * Since feature level 8.
    */
   stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]>;
   /**
    * Settles all messages of a stay here without delivery, and returns their number. The group must
-   * still wait for an earlier partition. May be repeated. Since feature level 8.
+   * still wait for an earlier partition. May be repeated.
    */
   discardStay(
     subscription: SubscriptionGeneration,

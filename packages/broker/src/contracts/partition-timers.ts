@@ -13,7 +13,7 @@ export interface PartitionTimers {
   list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage>;
   /** The pending timers of one group with their messages, the earliest first. */
   messages(route: GroupRoute, deadline: number): Promise<readonly TimerMessage[]>;
-  /** The pending and fired timers of one subscription's handlers. Since feature level 9. */
+  /** The pending and fired timers of one subscription's handlers. */
   ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]>;
   /**
    * Cancels all pending timers of a name, or `only` one. False: the group has no such timer. Also

@@ -172,7 +172,7 @@ export interface StayStatus {
   readonly isOver: boolean;
   /** The stays before this one, the oldest first. A stay without messages may be missing. */
   readonly earlier: readonly GroupStay[];
-  /** Missing if the partition has no record of the stay, or its leader is of an earlier release. */
+  /** Missing if the partition has no record of the stay. */
   readonly lastSequence?: number;
 }
 

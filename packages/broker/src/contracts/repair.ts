@@ -9,28 +9,24 @@ export const ALL_CAUSES = 'all';
 /** A cause within one subscription. */
 export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
 
-/** The reports of older nodes lack these figures. */
-type LaterFigure = 'groupsBlocked' | 'groupsReady' | 'groupsRetrying' | 'groupsRunning';
-
 /** A subscription in one partition, or in several together. */
 export interface SubscriptionFigures
-  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown' | LaterFigure>,
-    Partial<Pick<SubscriptionSummary, LaterFigure>> {
+  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown' | 'groupsRunning'> {
   readonly id: number;
-  /** Absent in the reports of older nodes. */
-  readonly ratesUnknown?: boolean | undefined;
-  /** As in BacklogSurvey. Absent without a survey, and in the reports of older nodes. */
+  readonly ratesUnknown: boolean;
+  /** Absent while the leader lacks the subscription's definition. */
+  readonly groupsRunning?: number;
+  /** As in BacklogSurvey. Absent without a survey. */
   readonly oldest?: OldestMessages | undefined;
-  /** The most failures of a retrying group's head. Absent in the reports of older nodes. */
-  readonly failuresMax?: number | undefined;
-  /** The cause of a recent dead letter. Absent without one, and in the reports of older nodes. */
+  /** The most failures of a retrying group's head. */
+  readonly failuresMax: number;
+  /** The cause of a recent dead letter. Absent without one. */
   readonly deadLetterCause?: string | undefined;
-  /** Absent in the reports of older nodes. */
-  readonly retryingCauses?: readonly CauseFigures[] | undefined;
+  readonly retryingCauses: readonly CauseFigures[];
   readonly causes: readonly CauseFigures[];
-  /** Absent if no group is stuck, and in the reports of older nodes. */
+  /** Absent if no group is stuck. */
   readonly stuck?: StuckGroups | undefined;
-  /** Absent if retention keeps nothing for an operator, and in the reports of older nodes. */
+  /** Absent if retention keeps nothing for an operator. */
   readonly kept?: KeptMessages | undefined;
   readonly stuckSend?: StuckSend | undefined;
 }
@@ -61,7 +57,7 @@ export interface PlannedGroup {
   readonly parkedAt: number;
   /**
    * Only for a retrying group: when its head first failed. That time stays until a resolution. If
-   * it is 0 for unknown, `parkedAt` counts, which is the last failure. Needs feature level 10.
+   * it is 0 for unknown, `parkedAt` counts, which is the last failure.
    */
   readonly failingSince?: number;
   /** Only for a retrying group that was chosen by its cause: the id of that cause. */

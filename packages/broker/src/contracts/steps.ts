@@ -150,7 +150,7 @@ export interface StepFigures {
   readonly isBlocked: boolean;
 }
 
-/** The part of PartitionAdministration for steps. Since feature level 8. */
+/** The part of PartitionAdministration for steps. */
 export interface PartitionSteps {
   /**
    * A group's committed, encoded StoredState. Ask the partition of the group's route. Rejects with
@@ -162,16 +162,14 @@ export interface PartitionSteps {
     deadline: number,
   ): Promise<{ readonly stored: Uint8Array }>;
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null>;
-  /** Some committed states, maybe none. It wakes no group. Since feature level 9. */
+  /** Some committed states, maybe none. It wakes no group. */
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage>;
-  /** What one stay's log says about some messages. It wakes no group. Since feature level 9. */
+  /** What one stay's log says about some messages. It wakes no group. */
   stepPage(question: StepPageQuestion, deadline: number): Promise<StepPage>;
   /** Ask the partition that explains the group. */
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
-  /** The position up to which the subscription's outbox will never send anything again. */
-  forwardedTo(subscription: number, deadline: number): Promise<number>;
-  /** Like `forwardedTo` for one target topic, but it passes stuck sends. Since feature level 9. */
+  /** How far the subscription's outbox is done with one target topic. It passes stuck sends. */
   forwardedPosition(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedPosition>;
-  /** It also drops the subscriptions that are deleted. Since feature level 9. */
+  /** It also drops the subscriptions that are deleted. */
   outboxesStatus(deadline: number): Promise<OutboxesStatus>;
 }

@@ -58,9 +58,9 @@ export interface SubscriptionSettings {
   /** Missing: false. With steps, `retainUnread` is always true. */
   readonly steps?: boolean;
   readonly emitsTo?: readonly TopicId[];
-  /** Missing: false. Since feature level 9. */
+  /** Missing: false. */
   readonly timersInOrder?: boolean;
-  /** Missing or 0: `maxDeliveries` limits the failures. Since feature level 10. */
+  /** Missing or 0: `maxDeliveries` limits the failures. */
   readonly retryForMilliseconds?: number;
 }
 
@@ -80,7 +80,7 @@ export interface SubscriptionView extends SubscriptionSettings {
    * void.
    */
   readonly generation: number;
-  /** The generation that the last reset with `clearsState` began. Since feature level 9. */
+  /** The generation that the last reset with `clearsState` began. */
   readonly clearedIn?: number;
   /** True if the whole subscription is paused. */
   readonly paused: boolean;
@@ -184,13 +184,12 @@ export type Resolution = Actor &
 export type GroupAction =
   | (Actor & { readonly type: 'pause' | 'resume' })
   | (Actor & { readonly type: 'rewind'; readonly sequence: number; readonly clearsState?: boolean })
-  /** Needs feature level 9. `stored` is the application's state; the leader keeps the rest. */
+  /** `stored` is the application's state; the leader keeps the rest. */
   | (Actor & { readonly type: 'correct-state'; readonly stored: Uint8Array; readonly headSequence: number })
-  /** Needs feature level 9. */
   | (Actor & { readonly type: 'discard-sends' })
   /** For feature level 8. `stored` is an encoded StoredState, and the group must be parked. */
   | (Actor & { readonly type: 'set-state'; readonly stored: Uint8Array; readonly headSequence: number })
-  /** Without `anyWaiting` (feature level 9) or `withRetrying` (10), the group must be parked. */
+  /** Without `anyWaiting` or `withRetrying`, the group must be parked. */
   | (Resolution & {
       readonly headSequence: number;
       readonly anyWaiting?: boolean;
@@ -223,13 +222,13 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
    * been measured for {@link SETTLED_MILLISECONDS}.
    */
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic>;
-  /** Why the groups stay awake although the topic is nearly full. Since feature level 9. */
+  /** Why the groups stay awake although the topic is nearly full. */
   awakeGroups(deadline: number): Promise<AwakeCount>;
   /**
    * Gives up the sleep command at `entry`, and the earlier ones that the leader has found damaged.
    * It first makes sure that no replica can read them. Returns all that is given up until `entry`.
    * It refuses while another partition may have earlier messages of their groups. It does not ask
-   * the `lostPartitions`, which a recovery has given up. Since feature level 9.
+   * the `lostPartitions`, which a recovery has given up.
    */
   discardDamaged(entry: number, lostPartitions: readonly number[], deadline: number): Promise<SleepLoss>;
   /**
@@ -259,8 +258,7 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
   ): Promise<readonly ParkedGroupStatus[]>;
   /**
    * The first `limit` parked groups by name that match the filter. Groups that are resolved
-   * meanwhile are left out, so only a page without a named group is the last. Needs feature
-   * level 8.
+   * meanwhile are left out, so only a page without a named group is the last.
    */
   parkedByName(
     subscription: SubscriptionId,
@@ -268,7 +266,7 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
     limit: number,
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]>;
-  /** The first `limit` waiting groups by name that match the filter. Needs feature level 9. */
+  /** The first `limit` waiting groups by name that match the filter. */
   waiting(
     subscription: SubscriptionId,
     filter: WaitingFilter,
@@ -278,7 +276,7 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
   /**
    * Call it after a pause of the group, or with null of the subscription. It recalls the leases,
    * and waits up to `milliseconds` for their holders. Resolves with the names of those that have
-   * not confirmed. Needs feature level 9.
+   * not confirmed.
    */
   recall(
     subscription: SubscriptionId,
@@ -299,7 +297,7 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
     groupsMax: number,
     deadline: number,
   ): Promise<PartitionPlan>;
-  /** As {@link plan}, for retrying groups. Needs feature level 10. */
+  /** As {@link plan}, for retrying groups. */
   planRetrying(
     subscription: SubscriptionId,
     cause: string,

@@ -1,6 +1,6 @@
 import type { TimerChange } from '@seriatim/protocol';
 
-/** Where a timer comes from. Since feature level 9. */
+/** Where a timer comes from. */
 export interface TimerOrigin {
   /** The subscription whose handler has set it, or {@link PRODUCER}. */
   readonly subscription: number;
@@ -14,11 +14,11 @@ export interface TimerOrigin {
   readonly last: number;
   /** The subscription had the setting `timersInOrder`. */
   readonly inOrder: boolean;
-  /** Other subscriptions get the message, and can remove the pending timer. Since level 10. */
+  /** Other subscriptions get the message, and can remove the pending timer. */
   readonly isShared?: true;
 }
 
-/** The owner of a timer that no handler has set. It also owns all timers of feature level 8. */
+/** The owner of a timer that no handler has set. It also owns all timers without an origin. */
 export const PRODUCER = 0;
 
 /** The place of a fired timer's message in its group. */

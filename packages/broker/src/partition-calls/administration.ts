@@ -22,7 +22,7 @@ import {
 type Method = keyof PartitionAdministration;
 
 const VERSION = 1;
-/** The number of each method in a request. */
+/** The number of each method in a request. Never reuse one: 23 is taken too. */
 const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   changePosition: 1,
   preview: 2,
@@ -50,7 +50,6 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   storedState: 20,
   stayState: 21,
   groupOutbox: 22,
-  forwardedTo: 23,
   forwardedPosition: 72,
   outboxesStatus: 73,
   waiting: 80,

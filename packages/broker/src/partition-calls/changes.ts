@@ -1,4 +1,4 @@
-/** Asks the leader of a partition which groups have changed. Since feature level 9. */
+/** Asks the leader of a partition which groups have changed. */
 import { RefusalError } from '@seriatim/protocol';
 import type { Changes, ChangesQuestion } from '../contracts/changes.ts';
 import { CALL_KINDS } from '../peer/call.ts';

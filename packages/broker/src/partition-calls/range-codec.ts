@@ -11,7 +11,7 @@ import type {
 import { type Codec, type Field, flag, list, oneOf, record, text, varint } from '../peer/codec.ts';
 
 const VERSION = 1;
-/** Used only to read one stay of a group, so that older nodes understand all other reads. */
+/** Used only to read one stay of a group. */
 const VERSION_WITH_STAY = 2;
 
 /** Where a read starts: at a given offset, at the low watermark, or at the high watermark. */
@@ -31,7 +31,7 @@ export interface ReadRequest {
   readonly waitMilliseconds: number;
   /** If true, a quorum must confirm the high watermark after the request has arrived. */
   readonly confirm: boolean;
-  /** A search that the leader continues. It needs a route epoch. Earlier releases ignore it. */
+  /** A search that the leader continues. It needs a route epoch. */
   readonly search?: SequenceSearch;
   /** Asks for `arrivals`, in a read of all groups. A leader of 0.2.0 ignores it. */
   readonly withArrivals?: boolean;
@@ -69,8 +69,8 @@ const searchFields = record<SequenceSearch>({
 
 /**
  * A request has the version, then `requestFields`, and in version 2 the route epoch.
- * `searchFields` may follow, or in version 1 the flag `withArrivals`. A release that does not know
- * them ignores them.
+ * `searchFields` may follow, or in version 1 the flag `withArrivals`. A node of 0.2.0 ignores that
+ * flag.
  */
 export const readRequestCodec: Codec<ReadRequest> = {
   encode(request) {
@@ -132,8 +132,7 @@ const arrivalList = list(
  * An answer has the length of its header as u32, the header, and the records, which are not copied.
  * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
  * The stay's last sequence may follow, then the two numbers of `deletion` or zeros, and then
- * `searchFields`. In version 1, the arrivals may follow. A release that does not know them ignores
- * them.
+ * `searchFields`. In version 1, the arrivals may follow. A node of 0.2.0 ignores them.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
   encode({ highWatermark, range, stay, search, arrivals }) {

@@ -52,8 +52,8 @@ const member: Field<MemberStatus> = {
   },
 };
 
-/** A last field that earlier releases neither write nor read. It is left out if it is 0. */
-const addedCount: Field<number> = {
+/** A last field, which is left out if it is 0. */
+const lastCount: Field<number> = {
   write: (writer, count) => void (count > 0 && writer.varint(count)),
   read: (reader) => (reader.done ? 0 : reader.varint()),
 };
@@ -71,7 +71,7 @@ export const PARTITION_STATUS: LeaderCall<ShardRequest, PartitionStatus> = {
       lastIndex: varint,
       groups: varint,
       members: list(member),
-      sleepingGroups: addedCount,
+      sleepingGroups: lastCount,
     }),
   ),
   handle: async (ports, { shard }) => partitionStatus(replicaOf(ports, shard)),

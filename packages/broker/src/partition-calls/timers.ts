@@ -1,4 +1,4 @@
-/** Calls PartitionTimers at a partition's leader. All calls need at least feature level 8. */
+/** Calls PartitionTimers at a partition's leader. */
 import type { CancelTimerResponse, TimerMessage } from '@seriatim/protocol';
 import type { GroupRoute } from '../contracts/move.ts';
 import type { TimerMark, TimerPage } from '../contracts/partition-timers.ts';
@@ -10,7 +10,6 @@ import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts'
 
 type ListRequest = ShardRequest & { readonly route: GroupRoute | null; readonly limit: number };
 type GroupRequest = ShardRequest & { readonly route: GroupRoute };
-/** `only` needs feature level 9, because an earlier release would ignore it. */
 type CancelRequest = GroupRequest & { readonly name: string; readonly only?: TimerMark };
 type HandlersRequest = GroupRequest & { readonly subscription: number };
 
@@ -33,7 +32,6 @@ export const CANCEL_TIMER: LeaderCall<CancelRequest, CancelTimerResponse> = {
   }),
 };
 
-/** Needs feature level 9. */
 export const HANDLER_TIMERS: LeaderCall<HandlersRequest, readonly Timer[]> = {
   kind: CALL_KINDS.handlerTimers,
   request: json("a request for a handler's timers"),
@@ -42,7 +40,6 @@ export const HANDLER_TIMERS: LeaderCall<HandlersRequest, readonly Timer[]> = {
     replicaOf(ports, shard).timers.ofHandlers(route, subscription, deadline),
 };
 
-/** Needs feature level 9. */
 export const TIMER_MESSAGES: LeaderCall<GroupRequest, readonly TimerMessage[]> = {
   kind: CALL_KINDS.timerMessages,
   request: json('a request for the messages of timers'),

@@ -9,11 +9,9 @@ type Changes = Omit<RunTimers, 'byLeader'>;
 
 const NONE = 0;
 const PLAIN = 1;
-/** Since feature level 9. */
 const DETAILED = 2;
 
 const FLAG_IN_ORDER = 1;
-/** Since feature level 10. */
 const FLAG_SHARED = 2;
 
 function optional<Value>(field: Field<Value>): Field<Value | undefined> {
@@ -51,7 +49,7 @@ const detailed = record<Changes>({
   ),
 });
 
-/** The form of feature level 8. A run's checksum covers it, so a retry matches at every level. */
+/** The form that a run's checksum covers. Checksums are stored, so it must not change. */
 export const PLAIN_RUN_TIMERS: Field<Changes | null> = nullable(plain);
 
 const hasDetails = ({ changes }: Changes): boolean =>

@@ -40,13 +40,19 @@ const NO_FIGURES: SubscriptionFigures = {
   id: 0,
   unsettled: 0,
   lost: 0,
+  groupsBlocked: 0,
   groupsParked: 0,
+  groupsReady: 0,
+  groupsRetrying: 0,
   parkedMessages: 0,
+  failuresMax: 0,
   oldestUnsettledMs: 0,
   consumers: 0,
   storedPerSecond: 0,
   settledPerSecond: 0,
+  ratesUnknown: false,
   causes: [],
+  retryingCauses: [],
 };
 
 /**

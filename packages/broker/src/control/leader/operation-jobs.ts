@@ -230,7 +230,7 @@ export class OperationJobs {
         return;
       }
       const gaps = await administration.at(target).install(routeEpoch, sealed, deadline);
-      for (const gap of gaps ?? []) await this.#fill(gap, shard, target, routeEpoch, deadline);
+      for (const gap of gaps) await this.#fill(gap, shard, target, routeEpoch, deadline);
       groups = sealed.groups;
     }
     await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);

@@ -15,7 +15,7 @@ export interface Fired {
   readonly type: 'fired';
   readonly sequence: number;
   readonly name: string;
-  /** Missing for a timer that was set below feature level 9. */
+  /** Earlier releases wrote timers without one. */
   readonly origin: TimerOrigin | undefined;
   /** A copy of the message, with its tag and length. */
   readonly message: Buffer;

@@ -97,8 +97,6 @@ export interface CommandRow<Decoded = unknown> {
   /** The command's second byte. */
   readonly kind: number;
   readonly name: string;
-  /** From this feature level on, every node knows the kind. A leader must not propose it before. */
-  readonly level: number;
   /** True if it carries users' data: messages, states or emits. A full disk does not take it. */
   readonly hasRecords: boolean;
   decode(entry: Entry, buffers: Pick<CommandTarget, 'appendHeader'>): Decoded;
@@ -117,7 +115,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_APPEND,
     name: 'append',
-    level: 1,
     hasRecords: true,
     decode: decodeAppend,
     apply: applyAppend,
@@ -125,7 +122,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_REMOVE_BEFORE,
     name: 'removeBefore',
-    level: 1,
     hasRecords: false,
     decode: ({ data }) => decodeRemoveBefore(data),
     apply: applyRemoveBefore,
@@ -133,7 +129,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_OPEN_WRITER,
     name: 'openWriter',
-    level: 1,
     hasRecords: false,
     decode: ({ data }) => decodeOpenWriter(data),
     apply: (state, { producerId, epoch }) => state.fences.raise(producerId, epoch),
@@ -141,7 +136,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_FORGET,
     name: 'forget',
-    level: 1,
     hasRecords: false,
     decode: ({ data }) => decodeForget(data),
     apply: (state, ends) => applyEnd(state, ends, 'forget'),
@@ -149,7 +143,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_SEAL,
     name: 'seal',
-    level: 3,
     hasRecords: false,
     decode: ({ data }) => decodeSeal(data),
     apply: applySeal,
@@ -157,7 +150,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_INSTALL,
     name: 'install',
-    level: 3,
     hasRecords: false,
     decode: ({ data }) => decodeInstall(data),
     apply: applyInstall,
@@ -165,7 +157,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_POSITION,
     name: 'position',
-    level: 2,
     hasRecords: false,
     decode: ({ data }) => decodePosition(data),
     apply: applyPosition,
@@ -173,7 +164,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_PROGRESS,
     name: 'progress',
-    level: 2,
     hasRecords: false,
     decode: ({ data }) => decodeStanding(data),
     apply: applyStanding,
@@ -181,7 +171,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_GROUP_ACTION,
     name: 'groupAction',
-    level: 2,
     hasRecords: false,
     decode: ({ data }) => decodeStanding(data),
     apply: applyStanding,
@@ -189,7 +178,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_SESSIONS,
     name: 'sessions',
-    level: 2,
     hasRecords: false,
     decode: ({ data }) => decodeSessions(data),
     apply: (state, sessions) => state.subscriptions.applySessions(sessions),
@@ -197,7 +185,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_END,
     name: 'end',
-    level: 8,
     hasRecords: false,
     decode: ({ data }) => decodeForget(data),
     apply: (state, ends) => applyEnd(state, ends, 'end'),
@@ -205,7 +192,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_SLEEP,
     name: 'sleep',
-    level: 8,
     hasRecords: false,
     decode: ({ index, data }) => decodeSleep(index, data),
     apply: applySleep,
@@ -213,7 +199,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_WAKE,
     name: 'wake',
-    level: 8,
     hasRecords: false,
     decode: ({ index, data }) => decodeSleep(index, data),
     apply: applyWake,
@@ -221,7 +206,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_SLEEP_AGAIN,
     name: 'sleepAgain',
-    level: 8,
     hasRecords: false,
     decode: ({ data }) => decodeForget(data),
     apply: applySleepAgain,
@@ -229,7 +213,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_DROP_TIMERS,
     name: 'dropTimers',
-    level: 8,
     hasRecords: false,
     decode: ({ data }) => decodeForget(data),
     apply: applyDropTimers,
@@ -237,7 +220,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_STEPS,
     name: 'steps',
-    level: 8,
     hasRecords: true,
     decode: ({ data }) => decodeSteps(data),
     apply: applySteps,
@@ -245,7 +227,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_REPLIED_STEPS,
     name: 'repliedSteps',
-    level: 9,
     hasRecords: true,
     decode: ({ data }) => decodeSteps(data),
     apply: applySteps,
@@ -253,7 +234,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_EXPIRE_REPLIES,
     name: 'expireReplies',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeReplyExpiry(data),
     apply: (state, expiry) => state.replies.expire(expiry),
@@ -261,7 +241,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_CARRY_REPLIES,
     name: 'carryReplies',
-    level: 9,
     hasRecords: true,
     decode: ({ data }) => decodeReplyCopies(data),
     apply: (state, copies, { index }) => state.replies.carry(copies, index),
@@ -269,7 +248,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_CARRY_STATES,
     name: 'carryStates',
-    level: 8,
     hasRecords: true,
     decode: ({ data }) => decodeValues(data),
     apply: (state, values, entry) => state.steps.carryStates(values, entry),
@@ -277,7 +255,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_DROP_STATES,
     name: 'dropStates',
-    level: 8,
     hasRecords: false,
     decode: ({ data }) => decodeValues(data),
     apply: (state, values) => state.steps.dropStates(values),
@@ -285,7 +262,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_FORWARDED,
     name: 'forwarded',
-    level: 8,
     hasRecords: false,
     decode: ({ data }) => decodeOutboxPosition(data),
     apply: (state, { subscription, position }) => {
@@ -296,7 +272,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_RELEASE_MARKS,
     name: 'releaseMarks',
-    level: 8,
     hasRecords: false,
     decode: ({ data }) => decodeReleaseMarks(data),
     apply: (state, releases) => {
@@ -307,7 +282,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_CARRY_SENDS,
     name: 'carrySends',
-    level: 9,
     hasRecords: true,
     decode: ({ data }) => decodeCarry(data),
     apply: (state, command, entry) => {
@@ -319,7 +293,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_RELEASE_MARKS_EXCEPT,
     name: 'releaseMarksExcept',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeReleaseMarksExcept(data),
     apply: (state, forwarded) => state.steps.marks.release(forwarded.source, forwarded),
@@ -327,7 +300,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_STUCK,
     name: 'stuck',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeOutboxPosition(data),
     apply: (state, { subscription, position }) => state.steps.stuck(subscription, position),
@@ -335,7 +307,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_LASTING_SLEEP,
     name: 'lastingSleep',
-    level: 9,
     hasRecords: false,
     decode: ({ index, data }) => decodeSleep(index, data),
     apply: applyLastingSleep,
@@ -343,7 +314,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_LASTING_WAKE,
     name: 'lastingWake',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeLastingWake(data),
     apply: applyLastingWake,
@@ -351,7 +321,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_DELETE_GROUP,
     name: 'deleteGroup',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeDeleteGroup(data),
     apply: applyDeleteGroup,
@@ -359,7 +328,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_CHECK_IDS,
     name: 'checkIds',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeCheckIds(data),
     apply: applyCheckIds,
@@ -367,7 +335,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_EXPIRE_IDS,
     name: 'expireIds',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeExpireIds(data),
     apply: applyExpireIds,
@@ -375,7 +342,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_REVIEW_MOVED_IDS,
     name: 'reviewMovedIds',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeReviewMovedIds(data),
     apply: applyReviewMovedIds,
@@ -383,7 +349,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_AWAIT_ROUTE,
     name: 'awaitRoute',
-    level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeAwaitRoute(data),
     apply: () => {},
@@ -391,7 +356,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_FORGET_REASONS,
     name: 'forgetReasons',
-    level: 10,
     hasRecords: false,
     decode: ({ data }) => decodeForgetReasons(data),
     apply: applyForgetReasons,
@@ -399,7 +363,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_COMPRESSED_APPEND,
     name: 'compressedAppend',
-    level: 10,
     hasRecords: true,
     decode: decodeAppend,
     apply: applyAppend,
@@ -407,7 +370,6 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_INSTALL_IDS,
     name: 'installIds',
-    level: 10,
     hasRecords: false,
     decode: ({ data }) => decodeInstallIds(data),
     apply: applyInstallIds,

@@ -8,9 +8,9 @@
  *
  * command-table.ts lists all kinds. Those of this file have these bytes after version and kind:
  * - append: see below
- * - removeBefore: v timestamp, v low watermark (offset), v first index kept; since feature
- *   level 9 and unless it is 0, v deleted records at the end
- * - openWriter: v timestamp, v producer id (since feature level 10 also KEEP_NAMED), v epoch
+ * - removeBefore: v timestamp, v low watermark (offset), v first index kept; unless it is 0,
+ *   v deleted records at the end
+ * - openWriter: v timestamp, v producer id (or KEEP_NAMED), v epoch
  * - forget, end, dropTimers: v groups, each (v group number, v route epoch, v last sequence)
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
@@ -30,10 +30,10 @@
  *   - with a group: v route epoch, v first sequence
  *   - with a producer: v producer's first sequence
  *   - u32 CRC-32, v body bytes
- * - since feature level 9, if runs have ids: v runs + 1, v ids, each (u32 run, 16 bytes hash of the
- *   id, u32 checksum of the values). Since feature level 10, if runs have parts: v runs + 2, the
+ * - if runs have ids: v runs + 1, v ids, each (u32 run, 16 bytes hash of the
+ *   id, u32 checksum of the values). If runs have parts: v runs + 2, the
  *   same, and bytes with a v for each id: the messages of its run that follow its part
- * - since feature level 8, for each run that changes timers: v run, v placeholders, the changes
+ * - for each run that changes timers: v run, v placeholders, the changes
  *   (timer-list.ts). A run with placeholders has 0 records.
  * - if runs come from an outbox: v runs again. Then for each such run, up to the body: v run · 2,
  *   plus 1 if a text with another source follows; v position of its last message.

@@ -1,5 +1,5 @@
 /**
- * Command 45 of a partition's log, since feature level 10: an append command with a compressed
+ * Command 45 of a partition's log: an append command with a compressed
  * body. Apart from the kind, its header has the same bytes, so a replica applies it without
  * unpacking anything. In place of the body it has:
  * - u32 length of the whole plain command

@@ -53,8 +53,8 @@ export const defaultPartitionConfig = {
   timersMax: 1_000_000,
   timerBytesMax: 268_435_456,
   /**
-   * Ids that a partition and a group remember. IdLimits has the rules. `groupIdsMax` ids must fit
-   * into the answer to a seal below feature level 10. Moved ids count only for their group.
+   * Ids that a partition and a group remember. IdLimits has the rules. Moved ids count only for
+   * their group.
    */
   idsMax: 2_000_000,
   groupIdsMax: 360_000,

@@ -1,5 +1,5 @@
 /**
- * Command 29 of a partition's log, since feature level 9: it deletes one stay of a group. `v` is a
+ * Command 29 of a partition's log: it deletes one stay of a group. `v` is a
  * varint. `text` and `bytes` are a length v and that many bytes. After version and kind:
  * - v group number, v route epoch
  * - v marks, each (text source, v position)

@@ -5,14 +5,14 @@
  *
  * The layout after version and kind, where `v` is a varint and `bytes` a length v and that many
  * bytes:
- * - 5 seal: v groups, each (bytes name, v route epoch); since feature level 10, v idsMax can follow
+ * - 5 seal: v groups, each (bytes name, v route epoch); v idsMax can follow
  * - 6 install: v route epoch, v fences, each (v producer, v epoch); v groups, each (v group number,
  *   bytes name, bytes record)
  *
  * Each command may be applied twice. See GroupRecords.write for the layout of a record. If the
  * group has timers, marks or ids, the list of timers and then the marks follow within the record.
- * Since feature level 9, a 0 and the ids (ids/moved-ids.ts) can follow the marks. Since
- * level 10, these may be only the first ids, see ids/id-pieces.ts.
+ * A 0 and the ids (ids/moved-ids.ts) can follow the marks. These may be only the first ids, see
+ * ids/id-pieces.ts.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';

@@ -15,7 +15,7 @@ import { readTimers, writeTimers } from './timers/timer-list.ts';
 import { PHASE_ARRIVED, PHASE_LEFT } from './timers/timer-table.ts';
 
 /**
- * How a group leaves memory. `forget` is how it ends below feature level 8. `lastingSleep` is
+ * How a group leaves memory. `forget` is an end that earlier releases wrote. `lastingSleep` is
  * sleep with a record that has the parts of lasting-parts.ts too.
  */
 export type Leaving = 'end' | 'forget' | 'sleep' | 'lastingSleep';
@@ -108,7 +108,7 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     keeps: {
       reason: {
         name: 'past',
-        sentence: 'The group had a failure or an action. It can end when the upgrade is finished.',
+        sentence: 'The group had a failure or an action.',
       },
       test: ({ subscriptions }, leaving) => (leaving === 'forget' ? subscriptions.needed(true) : () => false),
     },

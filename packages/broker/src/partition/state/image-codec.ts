@@ -98,8 +98,7 @@ export function writeImage(state: StateNumbers & StateTables): Iterable<Uint8Arr
   const names = state.names.snapshot();
   const former = state.former.numbers();
   const sections = SECTIONS.map((section) => ({ since: section.since, copy: section.copy(state) }));
-  // The lowest version that can hold the state. Until feature level 8, that is one which a program
-  // of level 7 can read.
+  // The lowest version that can hold the state.
   const version = Math.max(FORMER_GROUPS_SINCE, ...sections.map(({ copy }) => copy.versionMin));
 
   function* chunks(): Generator<Uint8Array> {

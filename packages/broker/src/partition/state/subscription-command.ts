@@ -2,12 +2,12 @@
  * Commands 7 to 10 of a partition's log: the progress of subscriptions. `v` is a varint. `text` and
  * `bytes` are a length v and that many bytes. The layout after version and kind:
  * - 7 position: v time, u8 pin (0) or drop (1), v subscription, v generation, v operation, v floor,
- *   v done; since feature level 8, u8 1 follows if a reset clears the states
+ *   v done; u8 1 follows if a reset clears the states
  * - 8 progress: v time, v subscription, v generation, *standing*
  * - 9 group action: v time, v subscription, v generation, u8 action, v head before, text who, text
  *   why, bytes replacement, *standing* of one row
  * - 10 sessions: v subscription, v generation, v attached, each text; v gone, each text; then
- *   optionally v token epoch (see SessionRegister). Earlier releases ignore that number.
+ *   optionally v token epoch (see SessionRegister).
  *
  * A *standing* is: v floor, v done, v lost, v rows, then each row:
  * - v key (group number + 1, or 0 without a group), v route epoch, v settled sequence, v next
@@ -33,7 +33,7 @@ export const COMMAND_GROUP_ACTION = 9;
 /** Kind: consumers that came and went. */
 export const COMMAND_SESSIONS = 10;
 
-/** A flag that a row has only in a command. Needs feature level 10. */
+/** A flag that a row has only in a command. */
 export const STREAK_FOLLOWS = 512;
 /** Another such flag. Needs feature level 11. */
 export const POSTPONED_FOLLOWS = 8192;
@@ -53,7 +53,6 @@ export const ACTION_NAMES = [
   'resolve-discard',
   'resolve-replace',
   'set-state',
-  // These need feature level 9.
   'discard-sends',
   'delete',
 ] as const;

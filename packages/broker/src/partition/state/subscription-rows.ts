@@ -21,18 +21,18 @@ export const FLAG_REWOUND = 32;
  * it is the cause.
  */
 export const FLAG_SUSPECT = 64;
-/** A consumer postponed the head, and no consumer got it since. Needs feature level 8. */
+/** A consumer postponed the head, and no consumer got it since. */
 export const FLAG_POSTPONED = 128;
 /**
  * The head is the group's first fired timer, which has come ahead of its place. The failures, the
- * reason and the replacement belong to that timer. Needs feature level 9.
+ * reason and the replacement belong to that timer.
  */
 export const FLAG_TIMER_AHEAD = 256;
-/** The postponed task comes again as a whole. Needs feature level 10. Commands use the bit 512. */
+/** The postponed task comes again as a whole. Commands use the bit 512. */
 export const FLAG_WHOLE = 1024;
 /** The unit of a count in two bits: deaths of holders that the head is not suspected of. */
 export const ONE_EXCUSE = 2048;
-/** The bits of that count. If both are set, the head has no excuse left. Needs feature level 10. */
+/** The bits of that count. If both are set, the head has no excuse left. */
 export const FLAGS_OF_EXCUSES: number = 3 * ONE_EXCUSE;
 
 /** Flags that end with a postponement. */
@@ -51,7 +51,7 @@ export const FLAGS_WAITING: number = FLAGS_BLOCKING | FLAG_POSTPONED;
 /** Flags of a group whose head failed for good. */
 export const FLAGS_FAILED: number = FLAG_PARKED | FLAG_DEAD_LETTERING;
 
-/** The failures of one head. Needs feature level 10. */
+/** The failures of one head. */
 export interface Streak {
   /** The first failure, milliseconds since 1970; 0: the leader could not trust its clock. */
   readonly since: number;
@@ -214,7 +214,7 @@ export class SubscriptionRows {
   failures(row: number): number {
     return this.#get(row, FAILURES);
   }
-  /** Milliseconds. An older version stored a point in time here, which counts as no delay. */
+  /** Milliseconds. Earlier releases wrote a point in time here, which counts as no delay. */
   delay(row: number): number {
     const delay = this.#get(row, DELAY);
     return delay > DELAY_MILLISECONDS_MAX ? 0 : delay;

@@ -350,7 +350,7 @@ function applyRow(
   const failedAt =
     (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
   if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
-  // Without a streak, the time must stay as nodes before feature level 10 have it.
+  // Without a streak, the time stays: earlier releases wrote such rows, and applied them so.
   if (isPostponed || (hasStreak && isNewAttempt)) {
     // Otherwise a new leader's first list would need seconds for the causes of 100,000 groups.
     const cause = hasStreak ? groups.causeOf(key, reason) : undefined;

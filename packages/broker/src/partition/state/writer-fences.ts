@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 
-/** No producer has this id. Since feature level 10, its fence sets WriterFences.keepsNamed. */
+/** No producer has this id. Its fence sets WriterFences.keepsNamed. */
 export const KEEP_NAMED = 0;
 
 /**

@@ -89,8 +89,8 @@ export class WriterTable {
   }
 
   /**
-   * Writes v highest displaced producer, v writers, and their fields as varints. Since feature
-   * level 10, {@link GROUP_WRITERS_MAX} can be added to the number of writers. Then v highest
+   * Writes v highest displaced producer, v writers, and their fields as varints.
+   * {@link GROUP_WRITERS_MAX} can be added to the number of writers. Then v highest
    * displaced named producer follows that number. Otherwise the two producers are the same.
    */
   write(row: number, writer: ByteWriter): void {

@@ -78,7 +78,7 @@ it('moves the marks and the ids of one group together', () => {
   expect([PART_SAMPLES.marks?.has(target), PART_SAMPLES.ids?.has(target)]).toEqual([true, true]);
 });
 
-it('keeps a group with dead letters from the forget command of older feature levels', () => {
+it('keeps a group with dead letters from the forget command of earlier releases', () => {
   const state = stateAfter(...(PART_SAMPLES.deadLetters?.commands ?? []), encodeForget(ENDS));
   expect([state.names.has(0), keepReasons(state, 'forget')(0)?.name]).toEqual([true, 'past']);
 });

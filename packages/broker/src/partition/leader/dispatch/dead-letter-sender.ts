@@ -172,8 +172,8 @@ export class DeadLetterSender {
       const sequence = Math.min(Math.max(1, low * 2), Math.floor((low + high) / 2));
       const result = await probe(sequence);
       if (wouldStore(result) && sequence - 1 > low) {
-        // A leader of feature level 7 writes without first correcting the count in the row. So this
-        // letter might already be stored at `sequence - 1`.
+        // Earlier releases wrote a letter without first correcting the count in the row. So this
+        // one might already be stored at `sequence - 1`.
         const last = await probe(sequence - 1);
         if (wouldStore(last)) break;
         if (!isUnexpected(last)) return { result: last, sequence: sequence - 1 };

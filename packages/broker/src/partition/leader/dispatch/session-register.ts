@@ -24,7 +24,7 @@ export class SessionRegister {
   readonly #queue: Telling[] = [];
   /**
    * The token epoch that must be in the log before a consumer sees it, or 0 if there is none.
-   * Each reset raises the token epoch. Images from feature level 2 do not store the number of
+   * Each reset raises the token epoch. Earlier releases wrote images without the number of
    * resets, so replicas can compute different epochs. The log entry raises every replica to this
    * epoch, so the next leader's epoch is higher.
    */

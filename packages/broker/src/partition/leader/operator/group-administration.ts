@@ -396,7 +396,7 @@ export class GroupAdministration implements PartitionAdministration {
       }, settle),
     );
     requireInstalled(state, routeEpoch, sealed.groups);
-    return (sealed.ids ?? []).flatMap((ids) => idGap(state, routeEpoch, ids) ?? []);
+    return sealed.ids.flatMap((ids) => idGap(state, routeEpoch, ids) ?? []);
   }
 
   idPiece(gap: IdGap, deadline: number): Promise<IdPiece> {
@@ -506,10 +506,6 @@ export class GroupAdministration implements PartitionAdministration {
 
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
     return this.#by(deadline, async () => this.#options.outboxes.describe(subscription, group));
-  }
-
-  forwardedTo(subscription: number, deadline: number): Promise<number> {
-    return this.#by(deadline, async () => this.#options.state.steps.forwardedTo(subscription));
   }
 
   forwardedPosition(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedPosition> {

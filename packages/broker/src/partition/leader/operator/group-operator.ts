@@ -285,7 +285,7 @@ export class GroupOperator {
     const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
     const { term } = this.#options;
     const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
-    const stored = type === 'set-state' ? action.stored : (operation.correction?.stored ?? cleared);
+    const stored = operation.correction?.stored ?? cleared;
     const cancelled = operation.cancels.names(before, outcome.row);
     const ended = [...new Set([...timersEndedBy(dispatcher, key, action, before), ...cancelled])];
     const whenApplied = committed((settle) => {

@@ -119,11 +119,6 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       const reopened = key === UNGROUPED_KEY ? (ungrouped?.messages ?? 0) : before.settled - settled;
       return { row, settled: 0, reopened };
     }
-    case 'set-state':
-      if ((before.flags & FLAG_PARKED) === 0)
-        throw notParked('below feature level 9, only a parked group can get another state');
-      requireHead(operation, action, before);
-      return { row: before, ...unchanged };
     case 'correct-state':
       if (isLeftOut(operation, before))
         throw new RefusalError('STALE_ROUTE', 'the group is being moved; try again');
@@ -132,7 +127,10 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
     case 'discard-sends':
       if (!operation.isStuck()) throw notParked('the group has no stuck send');
       return readsAgain;
-    default: {
+    case 'retry':
+    case 'skip':
+    case 'replace':
+    case 'discard': {
       const refusal = whyNotResolvable(operation, action, before);
       if (refusal !== null) throw notParked(refusal);
       requireHead(operation, action, before);
@@ -144,6 +142,9 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
       return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
     }
+    default:
+      // The action comes from another node as JSON.
+      throw new RefusalError('INVALID_REQUEST', "the partition's leader does not know this action");
   }
 }
 
@@ -194,8 +195,7 @@ function whyNotWaiting(
   const isPaused = isPausedIn(dispatcher, key, row);
   const isPostponed = (flags & FLAG_POSTPONED) !== 0;
   if (!isPaused && !isPostponed && !isStuck()) {
-    const hint =
-      failures > 0 ? '. It is retrying, so from feature level 10 on `withRetrying` also works' : '';
+    const hint = failures > 0 ? '. It is retrying, so `withRetrying` also works' : '';
     return `the group is not parked, paused, postponed or blocked; to resolve it anyway, pause it first${hint}`;
   }
   // A pause or a block outlasts the action, so a repeated call would hit the next message. And a

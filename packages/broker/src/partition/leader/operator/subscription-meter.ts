@@ -21,8 +21,8 @@ interface Reading {
   readonly stored: number;
 }
 
-/** The figures that need no survey. */
-type MeterFigures = Omit<SubscriptionFigures, 'oldestUnsettledMs'>;
+/** The figures that need no survey and no outbox. */
+type MeterFigures = Omit<SubscriptionFigures, 'groupsBlocked' | 'groupsReady' | 'oldestUnsettledMs'>;
 
 /** Counts the messages that these groups got after they moved away. */
 export type CountLater = (keys: readonly GroupKey[]) => Promise<ReadonlyMap<GroupKey, number>>;

@@ -46,7 +46,6 @@ export interface FirstWaiting {
  * A group with a stuck send needs no search, because steps retain all unsettled messages.
  *
  * A new leader gives the same answer, but an image holds no time after a late letter or a delay.
- * Below feature level 10, it holds none after retries either.
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {

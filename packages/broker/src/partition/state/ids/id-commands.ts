@@ -1,5 +1,5 @@
 /**
- * The commands that end the windows of ids, since feature level 9. `v` is a varint, and times are
+ * The commands that end the windows of ids. `v` is a varint, and times are
  * seconds since 1970. After version and kind:
  * - 30 expireIds: v now, v dueBefore, v overdueBefore, v subscriptions with steps, each v id
  * - 31 reviewMovedIds: v changes, each (v group number, v route epoch of the ids' stay, v new stamp

@@ -1,7 +1,7 @@
 /**
  * The ids that don't fit into the answer to a seal follow in pieces. See decision 020.
  *
- * Command 46, since feature level 10, adds one piece in the new partition. `v` is a varint, and
+ * Command 46 adds one piece in the new partition. `v` is a varint, and
  * `bytes` a length v and that many bytes. After version and kind: bytes group's name, v its route
  * epoch here, v origin, v count, v from (see IdGap), and bytes with the rows as they are in memory.
  */

@@ -1,5 +1,5 @@
 /**
- * Commands 32 to 34 of a partition's log, since feature level 9. `v` is a varint. `bytes` is a
+ * Commands 32 to 34 of a partition's log. `v` is a varint. `bytes` is a
  * length v and that many bytes. After version and kind:
  * - 32 repliedSteps: v replies, each a *reply*; then the same as command 16
  * - 33 expireReplies: v time, v end; up to the end, each v row that stays

@@ -1,5 +1,5 @@
 /**
- * Command 24 of a partition's log; since feature level 9. After version and kind come v
+ * Command 24 of a partition's log. After version and kind come v
  * subscription, v first position and v last position. Then, up to the end, each send: v position,
  * text source (empty: as before), and the send as in a steps command.
  */

@@ -143,7 +143,7 @@ export class ForwardMarks {
 
   /**
    * v sources, each (text source, v forwarded position). Then v sources with marks, each (text
-   * source, v marks, each (v group, v position)). From feature level 9 on, exceptions can come
+   * source, v marks, each (v group, v position)). Exceptions can come
    * before a forwarded position: v 0, v exceptions, each (text group, v position).
    */
   write(writer: ByteWriter): void {

@@ -1,7 +1,6 @@
 /**
- * Commands 16 to 20 of a partition's log, since feature level 8, and commands 25 and 26, since
- * level 9. `v` is a varint. `text` and `bytes` are a length v and that many bytes. After version
- * and kind:
+ * Commands 16 to 20, 25 and 26 of a partition's log. `v` is a varint. `text` and `bytes` are a
+ * length v and that many bytes. After version and kind:
  * - 16 steps: v subscription, v generation, bytes of a progress or group action command, *values*,
  *   text source, v sends, each (v key, v topic, text group, u8 timers, bytes)
  * - 17 carryStates and 18 dropStates: v subscription, *values*

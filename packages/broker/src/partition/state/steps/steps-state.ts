@@ -94,7 +94,7 @@ export class StepsState {
       for (const group of groups) table.delete(this.#groups.names.rowOf(group));
   }
 
-  /** See PartitionSteps.forwardedTo. It ignores the first `skipped` entries of the outbox. */
+  /** The position before the outbox's first send. It ignores the first `skipped` entries. */
   forwardedTo(subscription: number, skipped = 0): number {
     const next = this.outboxes.get(subscription)?.entries[skipped];
     return next === undefined ? this.#lastPosition : next.first - 1;
@@ -179,7 +179,7 @@ export class StepsState {
    * entries (each v subscription and the entry), v 0, the tables (each v subscription and the
    * table), v 0. An entry is v index, v last, v sends, v bytes.
    *
-   * Two more forms need feature level 9. If an entry lacks positions, v 0 and v first come before v
+   * There are two more forms. If an entry lacks positions, v 0 and v first come before v
    * sends. After the entries of an outbox can come v subscription, v 0 and v stuckTo.
    */
   image(): (writer: ByteWriter) => Generator<void> {

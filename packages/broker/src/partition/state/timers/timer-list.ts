@@ -2,7 +2,7 @@
  * The timers of one group, in the order in which they fire. Memory, images, moves and the changes
  * in an append command share one layout: v timers, each (bytes name, v due, bytes message).
  *
- * Since feature level 9, a timer can begin with an empty name and its origin:
+ * A timer can begin with an empty name and its origin:
  * - of a producer: v 0, v sequence
  * - of a handler: v subscription, v generation, v first, v last, u8 flags; if it has fired, then
  *   v sequence and v offset
@@ -13,7 +13,6 @@ import { NEVER } from './due-tree.ts';
 
 const FLAG_IN_ORDER = 1;
 const FLAG_FIRED = 2;
-/** Since feature level 10. */
 const FLAG_SHARED = 4;
 
 export const NO_MESSAGE: Uint8Array = new Uint8Array(0);

@@ -143,7 +143,7 @@ it('ends a group with a dead letter, and keeps its actions by name', async () =>
   for (const message of first.open) first.nack(message, 0, 'bad');
   await passLong(setup, 500);
   await remove(setup, 1);
-  await passLong(setup, 8_000);
+  await passLong(setup, 10_000);
   expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 0]);
   // This group gets the number of a.
   await store(setup, [{ group: 'b', routeEpoch: 2, values: [':1'] }], NOBODY);

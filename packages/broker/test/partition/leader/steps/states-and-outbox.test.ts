@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { encodeStoredState, RefusalError } from '@seriatim/protocol';
+import { decodeStoredState, encodeStoredState, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { batch } from '../../batches.ts';
@@ -54,12 +54,13 @@ describe('a state', () => {
     await progress(setup);
     expect(await call('parked', 1, null)).toMatchObject([{ group: 'a', failures: 0 }]);
     await expect(state('a')).rejects.toMatchObject({ code: 'RECORDS_DAMAGED' });
-    const action = { ...ACTOR, type: 'set-state', stored: Buffer.from('new'), headSequence: 0 };
-    await expect(call('act', 1, 'b', action)).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+    const action = { ...ACTOR, type: 'correct-state', stored: Buffer.from('new'), headSequence: 0 };
+    const unknown = call('act', 1, 'a', { ...action, type: 'set-state' });
+    await expect(unknown).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
     await call('act', 1, 'a', action);
     expect(one.all).toEqual([]);
     await call('act', 1, 'a', { ...action, type: 'retry' });
-    expect(one.states.get('a')).toBe('new');
+    expect(`${decodeStoredState(Buffer.from(one.states.get('a'))).state}`).toBe('new');
     expect(await call('actions', 1, 'a', 2)).toMatchObject([{}, { action: 'set-state', ...ACTOR }]);
   });
 
@@ -230,6 +231,7 @@ describe('an outbox', () => {
 
   it('is sent after the commit, and again by a new leader from the mark on', async () => {
     const { setup, one, runs, call } = await withSteps();
+    const forwarded = async () => (await call('forwardedPosition', 1, 2)).position;
     await produce(setup, 'a1');
     one.step('A', ['x1', 'x2']);
     setup.clock.advance(10);
@@ -240,10 +242,10 @@ describe('an outbox', () => {
     await nextLeader(setup);
     runs[1].done(1);
     await pass(setup, 50);
-    expect([texts(runs), await call('forwardedTo', 1)]).toEqual([['x1 x2', 'x1 x2', 'x2'], 0]);
+    expect([texts(runs), await forwarded()]).toEqual([['x1 x2', 'x1 x2', 'x2'], 0]);
     runs[2].done(2);
     await pass(setup, 50);
-    expect([await call('forwardedTo', 1), (await call('lag', 1, 0)).unsent]).toEqual([2, 0]);
+    expect([await forwarded(), (await call('lag', 1, 0)).unsent]).toEqual([2, 0]);
   });
 
   it('stops deliveries while its limit of sends is under way, and names the oldest target', async () => {

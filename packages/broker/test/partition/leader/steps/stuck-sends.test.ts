@@ -168,7 +168,7 @@ describe('an outbox with a stuck send', () => {
     expect(kept()).toBe(2);
     expect(await call('forwardedPosition', 1, 2)).toEqual({ position: 5, exceptions: [['x', 1]] });
     expect(await call('forwardedPosition', 1, 3)).toEqual({ position: 5, exceptions: [] });
-    expect(await call('forwardedTo', 1)).toBe(1);
+    expect(setup.partition.state.steps.forwardedTo(1)).toBe(1);
     await nextLeader(setup);
     await wait(250);
     const [first, last] = [targets.refused[0], targets.refused.at(-1)];

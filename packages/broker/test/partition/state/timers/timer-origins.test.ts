@@ -12,7 +12,7 @@ const origin = { subscription: 3, generation: 1, first: 4, last: 5, inOrder: tru
 const timer = { name: 't', due: 9, message };
 
 test.each([
-  ['of feature level 8', timer, '01017409016d'],
+  ['without an origin', timer, '01017409016d'],
   ['of a producer', { ...timer, origin: producerOrigin(2) }, '01000002017409016d'],
   ['of a handler', { ...timer, origin }, '01000301040501017409016d'],
   ['that has fired', { ...timer, origin, fired: { sequence: 6, offset: 7 } }, '010003010405030607017409016d'],

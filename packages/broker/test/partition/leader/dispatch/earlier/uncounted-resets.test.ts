@@ -3,14 +3,14 @@ import { describe, expect, test } from 'vitest';
 import {
   SessionRegister,
   type SessionRegisterOptions,
-} from '../../../src/partition/leader/dispatch/session-register.ts';
+} from '../../../../../src/partition/leader/dispatch/session-register.ts';
 import {
   decodePosition,
   decodeSessions,
   encodePosition,
-} from '../../../src/partition/state/subscription-command.ts';
-import { SubscriptionsState } from '../../../src/partition/state/subscription-state.ts';
-import { finish } from '../../meta/fakes.ts';
+} from '../../../../../src/partition/state/subscription-command.ts';
+import { SubscriptionsState } from '../../../../../src/partition/state/subscription-state.ts';
+import { finish } from '../../../../meta/fakes.ts';
 
 const TERM = 5;
 
