@@ -24,10 +24,6 @@ export interface CheckedStep {
   readonly timers: readonly (WantedChange & { readonly shared?: boolean })[];
   /** By rising sequence. Each names its message; none has the sequence 0. */
   readonly replies?: readonly Reply[];
-  /** The consumer keeps no list of its timers, so the broker must know who has set them. */
-  readonly listsNoTimers: boolean;
-  /** It shares a timer below feature level 10. That works only while consumers list timers. */
-  readonly needsListedTimers?: boolean;
   /** Why the effects are invalid; empty: they are valid. */
   readonly problem: string;
 }

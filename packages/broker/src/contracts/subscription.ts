@@ -187,8 +187,6 @@ export type GroupAction =
   /** `stored` is the application's state; the leader keeps the rest. */
   | (Actor & { readonly type: 'correct-state'; readonly stored: Uint8Array; readonly headSequence: number })
   | (Actor & { readonly type: 'discard-sends' })
-  /** For feature level 8. `stored` is an encoded StoredState, and the group must be parked. */
-  | (Actor & { readonly type: 'set-state'; readonly stored: Uint8Array; readonly headSequence: number })
   /** Without `anyWaiting` or `withRetrying`, the group must be parked. */
   | (Resolution & {
       readonly headSequence: number;

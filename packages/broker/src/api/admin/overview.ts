@@ -124,7 +124,7 @@ export function overviewOf(
         Array.from(items, (item) => ({ ...item, topic, subscription: name }));
       subscriptions.push(summaryOf(one));
       causes.push(...placed(one.causes));
-      retryingCauses.push(...placed(one.retryingCauses ?? []));
+      retryingCauses.push(...placed(one.retryingCauses));
       notes.push(...placed(subscriptionNotes(one)));
       found.push(
         ...placed(outboxFindings(one, one.stuckSend, state)),
@@ -194,11 +194,11 @@ const summaryOf = (one: ReportedSubscription): SubscriptionSummary => ({
   consumers: one.consumers,
   storedPerSecond: Math.round(one.storedPerSecond),
   settledPerSecond: Math.round(one.settledPerSecond),
-  ratesUnknown: one.ratesUnknown === true,
+  ratesUnknown: one.ratesUnknown,
   parkedMessages: one.parkedMessages,
   groupsParked: one.groupsParked,
-  groupsBlocked: one.groupsBlocked ?? 0,
-  groupsRetrying: one.groupsRetrying ?? 0,
-  groupsReady: one.groupsReady ?? 0,
+  groupsBlocked: one.groupsBlocked,
+  groupsRetrying: one.groupsRetrying,
+  groupsReady: one.groupsReady,
   groupsRunning: one.groupsRunning ?? 0,
 });

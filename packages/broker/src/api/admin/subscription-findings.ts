@@ -19,7 +19,7 @@ export interface ReportedSubscription
 }
 
 export function* subscriptionFindings(one: ReportedSubscription): Generator<Finding> {
-  const { topic, name, groupsParked, groupsRetrying = 0, parkedMessages, lost, stuck, deadLetterCause } = one;
+  const { topic, name, groupsParked, groupsRetrying, parkedMessages, lost, stuck, deadLetterCause } = one;
   if (groupsParked > 0) {
     yield finding(
       7,
@@ -55,14 +55,14 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
 
 /** Young retries have no alert: a short outage of a partner is no fault. */
 export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding> {
-  const { failuresMax = 0, groupsRetrying = 0 } = one;
+  const { failuresMax, groupsRetrying } = one;
   const age = one.oldest?.retrying ?? 0;
   if (groupsRetrying === 0 || isOld(age)) return;
   if (failuresMax >= NOTED_FAILURES || age >= NOTED_MILLISECONDS) yield retryingFinding(one);
 }
 
 function retryingFinding(one: ReportedSubscription): Finding {
-  const { topic, name, groupsRetrying = 0, oldest, retryingCauses = [] } = one;
+  const { topic, name, groupsRetrying, oldest, retryingCauses } = one;
   const age = oldest?.retrying;
   const waited = age === undefined ? '' : ` The oldest message has waited ${about(age)}.`;
   return finding(

@@ -74,7 +74,7 @@ export class StepChecker {
     if (step === undefined)
       throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: an ACK row has no step');
     this.requireRights(view);
-    const { firstSequence, checksum, effects, listsNoTimers = false } = step;
+    const { firstSequence, checksum, effects } = step;
     const given = effects?.replies ?? NONE;
     // Another node has delivered the message. The consumer sends the step again on its next stream.
     if (!this.takesRefusals && given.some(({ refused }) => refused)) {
@@ -86,11 +86,11 @@ export class StepChecker {
       const stored = effects && storedOf(effects);
       const timers = effects?.timers ?? [];
       const replies = given.length > 0 ? repliesOf(given, firstSequence, last) : NONE;
-      return { firstSequence, checksum, stored, sends, timers, replies, listsNoTimers, problem: '' };
+      return { firstSequence, checksum, stored, sends, timers, replies, problem: '' };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
       const problem = error.message;
-      return { firstSequence, checksum, stored: null, sends: [], timers: [], listsNoTimers, problem };
+      return { firstSequence, checksum, stored: null, sends: [], timers: [], problem };
     }
   }
 

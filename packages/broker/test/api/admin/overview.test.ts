@@ -13,13 +13,19 @@ const PARKED: SubscriptionFigures = {
   id: 1,
   unsettled: 53,
   lost: 0,
+  groupsBlocked: 0,
   groupsParked: 53,
+  groupsReady: 0,
+  groupsRetrying: 0,
   parkedMessages: 53,
+  failuresMax: 0,
   oldestUnsettledMs: 0,
   consumers: 1,
   storedPerSecond: 0,
   settledPerSecond: 0,
+  ratesUnknown: false,
   causes: [],
+  retryingCauses: [],
 };
 
 const EMPTY_PARTITION = {
