@@ -22,8 +22,8 @@ const [named, words] = choose(
   Object.hasOwn(SUITES, given[0] ?? '') ? given : ['quick', ...given],
 );
 const args = words.flatMap((word) => (word.startsWith('--changed=') ? ['--changed', word.slice(10)] : word));
-const checks = !takeFlag('--no-checks') && named.checks === true;
 const changes = takeChanges();
+const checks = !takeFlag('--no-checks') && named.checks === true;
 
 if (changes === undefined) {
   await prepareAndRunSuite({ ...named, checks }, args);
