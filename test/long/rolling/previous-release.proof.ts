@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../packages/broker/src/meta/levels.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { buildCommit, nodeProgramIn } from '../../support/earlier-build.ts';
 import { attempt, command, restartWith } from '../../support/operator.ts';

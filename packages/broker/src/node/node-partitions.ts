@@ -12,7 +12,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { POSTPONED_TIME_LEVEL } from '../meta/model.ts';
+import { POSTPONED_TIME_LEVEL } from '../meta/levels.ts';
 import {
   awaitedRoute,
   type CompressionConfig,

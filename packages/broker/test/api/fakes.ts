@@ -26,7 +26,7 @@ import { RUN_STORED } from '../../src/contracts/cluster.ts';
 import { Fitness } from '../../src/contracts/fitness.ts';
 import type { Partition, RecordRange } from '../../src/contracts/partition.ts';
 import type { SubscriptionDefinitions } from '../../src/contracts/subscription.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../src/meta/levels.ts';
 import type { MetaState } from '../../src/meta/state.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { FakeDefinitions } from '../partition/fake-definitions.ts';

@@ -10,8 +10,8 @@ import type { Entry, Index, RaftStatus, ReplicaId, Term } from '@seriatim/raft';
 import type { LeaderDirectory, PeerCalls } from '../../src/contracts/cluster.ts';
 import { encodeCommand } from '../../src/meta/command-codec.ts';
 import type { MetaCommand, MetaResult } from '../../src/meta/execute.ts';
+import { FEATURE_LEVEL } from '../../src/meta/levels.ts';
 import { wantedMembers } from '../../src/meta/membership.ts';
-import { FEATURE_LEVEL } from '../../src/meta/model.ts';
 import { MetaState } from '../../src/meta/state.ts';
 
 /** Leaders as the test says. */

@@ -23,7 +23,7 @@ import {
   type WalkedMessages,
   type WalkedOrderedProduce,
 } from '@seriatim/protocol';
-import { FEATURE_LEVEL } from '../../../broker/src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../broker/src/meta/levels.ts';
 import {
   type FakePartition,
   type FakeTopic,

@@ -26,7 +26,7 @@ export interface Tuning {
 }
 
 /** The feature level of the previous release. It is the lowest at which a cluster runs. */
-export const PREVIOUS_LEVEL = 10;
+export const PREVIOUS_LEVEL: number = broker.FLOOR_LEVEL;
 
 /** Whole nodes with the production wiring, on simulated disks and a simulated network. */
 export class SimulatedCluster {
@@ -41,7 +41,7 @@ export class SimulatedCluster {
   /** These nodes send no beacons and pass no frames on, so their cut links have no detour. */
   readonly withoutDetours: Set<NodeId> = new Set();
   /** Nodes that start now register with this feature level. A new cluster begins at it. */
-  olderLevel: typeof PREVIOUS_LEVEL | undefined;
+  olderLevel: number | undefined;
   /** Further ports for the nodes that start now. */
   ports: Pick<Parameters<typeof broker.openNode>[2], 'onClock' | 'watchState'> = {};
   /** Gives a node that starts now a memory budget. */

@@ -3,7 +3,7 @@
  * the data of a stopped node.
  */
 
-import { FEATURE_LEVEL } from '../../meta/model.ts';
+import { FEATURE_LEVEL } from '../../meta/levels.ts';
 import { COMMIT } from '../../runtime/commit.ts';
 import { guardStandardStreams } from '../../runtime/line-output.ts';
 import type { Logger } from '../../runtime/log.ts';

@@ -1,7 +1,7 @@
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { StepChecker } from '../../../src/api/consume/step-checker.ts';
-import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/levels.ts';
 import { definition } from '../../partition/fake-definitions.ts';
 
 /** A checker whose caller pays a millisecond for each byte. */

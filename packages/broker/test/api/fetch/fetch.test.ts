@@ -14,7 +14,7 @@ import {
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
 import { describe, expect, test } from 'vitest';
-import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/levels.ts';
 import { FakeCluster, type FakePartition } from '../fakes.ts';
 
 async function store(

@@ -1,7 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { MetaCommand, MetaResult } from '../../../src/meta/execute.ts';
-import { FEATURE_LEVEL } from '../../../src/meta/model.ts';
+import { FEATURE_LEVEL } from '../../../src/meta/levels.ts';
 import type { MetaState } from '../../../src/meta/state.ts';
 import { MetaFormatError } from '../../../src/runtime/json.ts';
 import { FakeMetaShard, ids, registerNodes, topicCommand } from '../fakes.ts';
