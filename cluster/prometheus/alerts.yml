@@ -235,7 +235,7 @@ groups:
             the average.
           runbook_url: docs/operating/runbooks/topics.md#12-a-partition-has-too-much-load
 
-      # Messages wait longer than 10 minutes, and consumers don't catch up. There are three signs.
+      # Messages wait longer than 10 minutes, and consumers don't catch up. There are two signs.
       - alert: SeriatimSubscriptionBehind
         expr: |
           # An old message waits only for a consumer, and the backlog would last for over an hour.
@@ -243,13 +243,6 @@ groups:
           and ignoring (state) seriatim:oldest_message_seconds:last_known{state=~"ready|running"} > 600
           and max_over_time(seriatim:unsettled:last_known[5m]) * 13 / 12
           > min_over_time(seriatim:unsettled:last_known[5m] offset 10m)
-          or
-          # Nodes of earlier releases report no age. There, the backlog has only grown for an hour.
-          seriatim:unsettled:last_known > seriatim:unsettled:last_known offset 30m
-          and seriatim:unsettled:last_known offset 30m > seriatim:unsettled:last_known offset 1h
-          and resets(seriatim:unsettled:last_known[1h]) == 0
-          unless seriatim:parked_groups:last_known > 0
-          unless ignoring (state) seriatim:oldest_message_seconds:last_known
           or
           # More messages wait than came in 10 minutes, so the oldest waits longer than that.
           seriatim:unsettled:last_known

@@ -274,22 +274,6 @@ tests:
               summary: "Subscription billing of topic quiet is behind. Messages that wait: 1."
               runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
-  - name: one group stands in a busy topic, on nodes that report no age
-    interval: 1m
-    input_series:
-      - series: 'seriatim_high_watermark{job="seriatim", instance="1", topic="t", partition="0"}'
-        values: "0+100x80"
-      - series: 'seriatim_subscription_unsettled{job="seriatim", instance="1", topic="t", subscription="s"}'
-        values: "0+1x80"
-    alert_rule_test:
-      - alertname: SeriatimSubscriptionBehind
-        eval_time: 80m
-        exp_alerts:
-          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
-            exp_annotations:
-              summary: "Subscription s of topic t is behind. Messages that wait: 80."
-              runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
-
   - name: many troubles at once beside a parked group, in a busy topic
     interval: 1m
     input_series:

@@ -38,18 +38,6 @@ those that use an overridden one move behind it.
 {{- join "\n" $lines }}
 {{- end }}
 
-{{- /*
-Not empty if the installed nodes have a variable twice, as chart 0.1.0 rendered an override. A
-client-side patch that removes one entry removes both, unless it replaces the whole container.
-*/ -}}
-{{- define "seriatim.hasDuplicateEnv" }}
-{{- range lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "spec" "template" "spec" "containers" list }}
-  {{- $names := list }}
-  {{- range .env }}{{ $names = append $names .name }}{{ end }}
-  {{- if and (eq .name "node") (lt (len (uniq $names)) (len $names)) }}true{{ end }}
-{{- end }}
-{{- end }}
-
 {{- define "seriatim.nodeEnv" }}
 {{- $ports := include "seriatim.ports" . | fromYaml }}
 {{- $domain := printf "%s.$(POD_NAMESPACE).svc" (include "seriatim.headless" .) }}

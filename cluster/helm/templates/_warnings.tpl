@@ -17,9 +17,6 @@ WARNING: The chart ignores the unknown value {{ printf "%s.%s" $key . | quote }}
 {{- if lt (int .Values.nodes) (int $before) }}
 WARNING: nodes goes from {{ $before }} to {{ .Values.nodes }}, which stops the last pods. If their nodes are still members, set nodes={{ $before }} again, and run `seriatim node remove ID --wait` first.
 {{- end }}
-{{- if include "seriatim.hasDuplicateEnv" . }}
-WARNING: The container "node" had a variable twice. Its name is "node-replaced" until the next upgrade, which restarts the pods too.
-{{- end }}
 {{- if and (.Values.restore).from (not (include "seriatim.isRestoring" .)) }}
 WARNING: The chart restores nothing, because this release has nodes or volumes already. Remove restore.from.
 {{- end }}

@@ -22,15 +22,7 @@ spec:
         - name: sqs
           image: {{ .Values.image | quote }}
           command:
-            - sh
-            - -ec
-            # Only the file follows the Secret, but an older image knows only the variable.
-            - |
-              if [ -n "$SERIATIM_TOKEN" ] && seriatim --help | grep -q SERIATIM_TOKEN_FILE; then
-                unset SERIATIM_TOKEN
-                export SERIATIM_TOKEN_FILE={{ $credentials }}/token
-              fi
-              exec seriatim sqs "$@"
+            - seriatim
             - sqs
             - --host=0.0.0.0
             - --limit=heldBytesMax=33554432
@@ -45,8 +37,9 @@ spec:
               value: {{ .Release.Name }}.$(POD_NAMESPACE).svc:{{ (include "seriatim.ports" . | fromYaml).client }}
             - name: SERIATIM_TLS_AUTHORITY
               value: {{ $credentials }}/authority.pem
-            - name: SERIATIM_TOKEN
-              valueFrom: { secretKeyRef: { name: {{ $secret }}, key: token } }
+            # Unlike a variable, the file follows the Secret.
+            - name: SERIATIM_TOKEN_FILE
+              value: {{ $credentials }}/token
           ports:
             - { name: sqs, containerPort: 9324 }
           livenessProbe:

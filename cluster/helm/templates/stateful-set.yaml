@@ -36,7 +36,7 @@ spec:
       {{- include "seriatim.pod" (list . "") | nindent 6 }}
       {{- include "seriatim.placement" (list . "seriatim.labels") | nindent 6 }}
       containers:
-        - name: node{{ if include "seriatim.hasDuplicateEnv" . }}-replaced{{ end }}
+        - name: node
           image: {{ .Values.image | quote }}
           command: [seriatim-node]
           env:

@@ -21,7 +21,6 @@ export type {
 export { reasonOf } from './contracts/reason.ts';
 export { emitWarning } from './contracts/standard-error.ts';
 export { guardSends } from './producer/guarded-sends.ts';
-export { RUN_AGES_LEVEL } from './producer/late-retry.ts';
 export { pinSequence } from './producer/pinned-sequence.ts';
 export { RecentMap } from './runtime/recent-map.ts';
 export { storedValueOf, subscriptionOf } from './typed/typed-consumer.ts';

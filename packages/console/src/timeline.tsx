@@ -137,7 +137,6 @@ async function loadPage(
   const isLong = known?.search != null && (known.search.cursor !== null || known.search.calls > 2);
   const goesOn = isSame && (isFresh || (isLong && boundsOf(known) === boundsOf(page)));
   const from = (goesOn && known.search) || NEW_SEARCH;
-  if (isFresh && from.error?.code === 'UNSUPPORTED') return { ...page, search: from };
   return { ...page, search: await searchSteps(place, page, from, callsMax, signal) };
 }
 

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { sentBy, setUpSteps, stored } from '../../client/test/consumer/steps/step-setup.ts';
-import { TIMER_KEEPING_BROKER } from '../../protocol/src/index.ts';
 import { idsOf, setUpTelemetry } from './telemetry-setup.ts';
 
 it("passes the handler's span to emits and timers that have room and no context", async () => {
@@ -19,13 +18,12 @@ it("passes the handler's span to emits and timers that have room and no context"
     steps()
       .flatMap(sentBy)
       .map(({ headers }) => headers),
-  ).toEqual([[parent], [`traceparent=${own}`], [parent, 'seriatim-step=s:1'], ['seriatim-step=s:1']]);
+  ).toEqual([[parent], [`traceparent=${own}`], [parent], []]);
 });
 
 it('leaves out the context where it would exceed a limit of the whole step', async () => {
   setUpTelemetry();
-  const { consumer, deliver, delivery, steps, rows } = setUpSteps();
-  delivery.timerKeeping = TIMER_KEEPING_BROKER;
+  const { consumer, deliver, steps, rows } = setUpSteps();
   void consumer().run(({ value }, step) => {
     for (let count = 0; count < 64; count++) {
       if (`${value}` === 'emits') step.emit('t', { group: 'h', value: 'x'.repeat(32 * 1024 - 40) });

@@ -73,7 +73,7 @@ export function smallMethod<Request, Response>(
   return { ...loaded, requestSerialize, requestDeserialize };
 }
 
-/** An older node refuses a field that it does not know, even if the field is false or 0. */
+/** A node refuses a field that it does not know, even if the field is false or 0. */
 function withoutDefaults<Value>(value: Value): Value {
   if (Object.prototype.toString.call(value) !== '[object Object]') return value;
   const fields = Object.entries(value as object).filter(([, one]) => one !== false && one !== 0);

@@ -18,8 +18,6 @@ export const CALL_MILLISECONDS_MAX = 60_000;
 export const STEP_SENDS_MAX = 1024;
 /** Maximum bytes of their encoded messages together. */
 export const STEP_BYTES_MAX: number = 2 * 1024 * 1024;
-/** Below feature level 9: maximum number of pending timers that one group's handlers have set. */
-export const STEP_TIMERS_MAX = 32;
 /** Maximum number of timers in a StoredState, with the overdue ones. */
 export const LIVE_TIMERS_MAX = 256;
 /** Maximum bytes of the encoded Message of a handler's timer. */

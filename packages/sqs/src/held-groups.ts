@@ -60,7 +60,6 @@ interface Place {
 export interface HeldGroupsPorts {
   readonly clock: Pick<ClientClock, 'schedule'>;
   readonly log: Pick<ReceiptLog, 'id' | 'scope' | 'phase' | 'table' | 'change'>;
-  readonly canPostpone: boolean;
   readonly delaySeconds: () => number;
   /** False if one more failure would park a group that must not be parked. */
   readonly mayFail: (head: ConsumedMessage) => boolean;
@@ -229,7 +228,7 @@ export class HeldGroups {
 
   /** Sends the group's pending acknowledgements or its failure, and notes whether it is ready. */
   advance(key: string): void {
-    const { log, clock, canPostpone, isLastAttempt, onAdvanced } = this.#ports;
+    const { log, clock, isLastAttempt, onAdvanced } = this.#ports;
     const group = this.#groups.get(key);
     const row = log.table.get(key);
     // Another endpoint may have got the group, and given the message to a poll.
@@ -241,7 +240,7 @@ export class HeldGroups {
     this.#acknowledge(group, row);
     const [head] = group.messages;
     const delay = head === undefined || receiptOf(row, head) !== undefined ? 0 : this.#delayOf(head);
-    if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN)
+    if (delay >= POSTPONE_MILLISECONDS_MIN)
       head?.postpone(Math.min(delay, POSTPONE_MILLISECONDS_MAX), 'DelaySeconds of the queue');
     if (head !== undefined && !isUtf8(head.value)) head.reject('its value is not UTF-8, as SQS demands');
     // After a pause, the group stays only until its messages in flight are deleted or have expired.

@@ -1,5 +1,4 @@
 import type { Cluster, ClusterAdmin, StoredMessage } from '@seriatim/client';
-import { RefusalError } from '@seriatim/protocol';
 import { invalid } from './fields.ts';
 import { headerText } from './message-format.ts';
 import {
@@ -22,7 +21,7 @@ export const SUBSCRIPTION = 'sqs';
  */
 const ATTRIBUTES_TOPIC = 'sqs-attributes';
 const ACTOR = { who: 'SQS endpoint' };
-/** Earlier releases take each field of a value as an attribute, so other facts are in a header. */
+/** Each field of a value is an attribute, so other facts are in a header. */
 const FACTS_HEADER = 'facts';
 /** For this long, a strict endpoint refuses another purge, and the name of a deleted queue. */
 const BLOCKED_MILLISECONDS = 60_000;
@@ -160,7 +159,6 @@ export class QueueCatalog {
     if (this.#options.strict) await this.#checkNew(name, given);
     requireTagRoom(new Map(), tags);
     await this.#check(name, DEFAULT_ATTRIBUTES, given);
-    await this.#untilStarted();
     const topic = await this.#topics.create({ name });
     const { partitions } = await this.#topics.get(name);
     if (subscriptions.length > 0 || partitions.some(({ highWatermark }) => highWatermark > 0)) {
@@ -177,14 +175,6 @@ export class QueueCatalog {
     await this.#subscriptions.create(subscription);
     await this.announce(name, queue.attributes);
     requireSame(queue, given);
-  }
-
-  /** Until a new cluster has its feature level, it gives topics the same ids as other clusters. */
-  #untilStarted(): Promise<void> {
-    return this.#cluster.retrying('CreateQueue', {}, async ({ connection, timeoutMilliseconds }) => {
-      const { featureLevel } = await connection.call('GetCapabilities', {}, timeoutMilliseconds);
-      if (featureLevel === 0) throw new RefusalError('NOT_READY', 'queues work when every node has started');
-    });
   }
 
   /** What SQS demands of a new queue. */

@@ -64,16 +64,13 @@ export class Queue {
   }
 
   async #openReceiver(): Promise<Receiver> {
-    const { clock, admin } = this.#cluster;
+    const { clock } = this.#cluster;
     if (this.receipts === null || this.receipts.phase === 'closed') {
       const { topicId } = this.definition;
       this.receipts = new ReceiptLog(this.#cluster, topicId, this.#limits.rememberedDeletesMax);
       await this.receipts.open();
       if (this.receipts.phase === 'local') this.#log(`${this.definition.name}: ${LOCAL_WARNING}`);
     }
-    // Timers and postponing have the same feature level. Below it, delayed messages wait in
-    // memory, for at most 64 groups of a partition.
-    const canPostpone = await admin.cluster.supports('LIST_TIMERS');
     this.#requireOpen();
     const source = { topic: this.definition.name, subscription: SUBSCRIPTION };
     this.#receiver = new Receiver({
@@ -81,7 +78,6 @@ export class Queue {
       clock,
       limits: this.#limits,
       log: this.receipts,
-      canPostpone,
       delaySeconds: () => Number(this.definition.attributes.DelaySeconds),
       mayFail: ({ attempt }) => attempt < DELIVERIES_MAX || this.definition.attributes.RedrivePolicy !== '',
       isLastAttempt: ({ attempt }) =>

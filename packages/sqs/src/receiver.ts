@@ -169,7 +169,7 @@ export class Receiver {
     if (this.consumer !== null || this.phase === 'closed') return;
     this.consumer = this.#options.newConsumer();
     this.#connectedAt = this.#options.clock.now() + CONNECT_MILLISECONDS;
-    trustSuspects(this.consumer, this.#options.canPostpone);
+    trustSuspects(this.consumer);
     // Without a listener, the consumer would write a line each time a queue is used again.
     this.consumer.events.on('connected', () => {});
     this.#pump(this.consumer).catch((error: Error) => this.close(error));

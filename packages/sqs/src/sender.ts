@@ -2,7 +2,6 @@ import {
   type Cluster,
   DEFAULT_PRODUCER_CONFIG,
   type OrderedProducer,
-  type Receipt,
   SeriatimError,
   type StoredMessage,
 } from '@seriatim/client';
@@ -44,8 +43,6 @@ export class Sender {
   readonly #unnamed: OrderedProducer;
   /** The one that was used longest ago is first. */
   readonly #refusingGroups = new Set<string>();
-  /** By partition: the route epochs that the last read found, by offset. */
-  readonly #epochs: Promise<Map<number, number> | undefined>[] = [];
   #openingMilliseconds = 0;
   #activeAt = 0;
 
@@ -111,7 +108,10 @@ export class Sender {
       });
       this.#activeAt = this.#cluster.clock.now();
       const { partition, offset, routeEpoch } = receipt;
-      return routeEpoch === undefined ? this.#readPlace(receipt) : { partition, offset, routeEpoch };
+      if (routeEpoch !== undefined) return { partition, offset, routeEpoch };
+      // The window now forgets a stored message. The next sender finds it.
+      this.close();
+      throw new SeriatimError('CLOSED', 'the receipt has no route epoch', { outcome: 'unknown' });
     });
   }
 
@@ -120,24 +120,6 @@ export class Sender {
     groups.delete(group);
     groups.add(group);
     if (groups.size > REFUSING_GROUPS_MAX) groups.delete(groups.values().next().value as string);
-  }
-
-  /** Below feature level 9, a receipt has no route epoch. Concurrent sends share a read for it. */
-  async #readPlace({ partition, offset }: Receipt): Promise<Place> {
-    const reading = Promise.resolve(this.#epochs[partition]).then(async (known) => {
-      if (known?.has(offset)) return known;
-      if (this.phase !== 'active') return undefined;
-      const found = new Map<number, number>();
-      for await (const message of this.#read(partition, offset))
-        found.set(message.offset, message.routeEpoch);
-      return found;
-    });
-    this.#epochs[partition] = reading.catch(() => undefined);
-    const routeEpoch = (await this.#epochs[partition])?.get(offset);
-    if (routeEpoch !== undefined) return { partition, offset, routeEpoch };
-    // The window now forgets a stored message. The next sender finds it, or reports the cause.
-    this.close();
-    throw new SeriatimError('CLOSED', 'the stored message could not be read', { outcome: 'unknown' });
   }
 
   /** Fails all messages that are on their way. They may be stored. */

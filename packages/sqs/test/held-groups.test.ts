@@ -37,7 +37,6 @@ class Stage {
     this.groups = new HeldGroups({
       clock: { schedule },
       log: this.log,
-      canPostpone: false,
       delaySeconds: () => delaySeconds,
       mayFail: () => mayFail,
       isLastAttempt: () => this.isLastAttempt,
@@ -73,6 +72,12 @@ class Stage {
         giveBack: {
           value: () => {
             this.told.push('give back');
+            lease.abort();
+          },
+        },
+        postpone: {
+          value: () => {
+            this.told.push(`postpone ${sequence}`);
             lease.abort();
           },
         },
@@ -318,11 +323,17 @@ it('counts no failure if another endpoint may have died before it answered the p
   expect([await stage.take(), stage.told]).toEqual([[1], []]);
 });
 
-it('delays each message in memory if the cluster cannot postpone', async () => {
+it('postpones a group for a long delay', async () => {
   const stage = new Stage(true, 10);
+  stage.deliver(1);
+  expect([await stage.take(), stage.told]).toEqual([[], ['postpone 1']]);
+});
+
+it('delays each message in memory for less than a second', async () => {
+  const stage = new Stage(true, 0.5);
   stage.deliver(1, 5_000);
   expect(await stage.take()).toEqual([]);
-  await stage.pass(11);
+  await stage.pass(1);
   expect([await stage.take(), stage.told]).toEqual([[1], []]);
 });
 

@@ -26,15 +26,3 @@ it("keeps an operator's poison policy when the visibility timeout changes", asyn
   await catalog.change(QUEUE, { VisibilityTimeout: '5' });
   expect(alter.mock.lastCall?.[2]).toEqual({ lease: 5_000 });
 });
-
-it('creates no topic for a queue while a new cluster has no feature level', async () => {
-  const create = vi.fn();
-  const attempt = { connection: { call: async () => ({ featureLevel: 0 }) } };
-  const cluster = {
-    admin: { topics: { create }, subscriptions: { list: async () => [] } },
-    retrying: (_what: string, _options: object, once: (given: object) => unknown) => once(attempt),
-  } as unknown as Cluster;
-  const created = new QueueCatalog(cluster).create('q.fifo', {}, []);
-  await expect(created).rejects.toMatchObject({ code: 'NOT_READY' });
-  expect(create).not.toHaveBeenCalled();
-});

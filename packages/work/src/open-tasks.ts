@@ -295,10 +295,10 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, step, chain }:
     token,
     state: step?.sharedState,
     canPark: step !== null,
-    canReply: step?.canReply,
-    canKeepFailures: first.canKeepFailures,
+    canReply: step !== null,
+    canKeepFailures: true,
     canPostponeWhole: step !== null,
-    canShareTimers: step?.canShareTimers,
+    canShareTimers: step !== null,
     timerHorizonMs: chain?.timerHorizon,
   });
   for (const message of messages) {

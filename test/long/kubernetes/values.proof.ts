@@ -1,7 +1,6 @@
 /** What the chart's values and upgrades do to the objects of a real API server. No pod runs. */
 
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { repository } from '../../support/source-files.ts';
@@ -93,18 +92,6 @@ describe('the values of the chart', () => {
     },
   );
 
-  it('keep a variable that a release of 18fd2396 has twice, as Helm 3 allows', async () => {
-    const values =
-      '--server-side=false --set env[0].name=SERIATIM_DATA_DIRECTORY,env[0].value=/var/lib/seriatim/own';
-    await plane.run(`helm install twice ${values}`, releasedChart);
-    const get =
-      'kubectl get statefulset twice -o jsonpath={..env[?(@.name=="SERIATIM_DATA_DIRECTORY")].value}';
-    for (const image of ['first', 'second']) {
-      await plane.run(`helm upgrade twice cluster/helm --reuse-values --set image=${image}`);
-      expect(await plane.run(get)).toBe('/var/lib/seriatim/own');
-    }
-  });
-
   it('cause warnings if they are unknown or lower `nodes`, and apply all the same', async () => {
     const known = 'nodes=4,global.a=b,nodeSelector.a=b,resources.limits.cpu=2';
     expect(warningsIn(await plane.run(`helm install warned cluster/helm --set ${known}`))).toEqual([]);
@@ -129,21 +116,14 @@ describe('the values of the chart', () => {
     await expect(plane.run(`helm template a cluster/helm --set ${values}`)).rejects.toThrow(error);
   });
 
-  it.each([
-    ['a file', `${join(repository, 'packages/cli/bin/seriatim.js')} "$@"`, '/etc/seriatim/token'],
-    ['a variable in an older image', 'echo SERIATIM_TOKEN', 'first'],
-  ])('give the SQS endpoint its token as %s', async (_, help, token) => {
+  it('give the SQS endpoint its token as a file', async () => {
     const file = join(plane.directory, 'sqs.yaml');
     const render = 'helm template a cluster/helm --set sqs.enabled=true --show-only templates/sqs.yaml';
     writeFileSync(file, await plane.run(render));
-    const command = await plane.run('kubectl create --dry-run=client -o jsonpath={..command} -f', file);
-    const [program, ...args] = JSON.parse(command) as [string, ...string[]];
-    const image = mkdtempSync(join(plane.directory, 'image-'));
-    const script = `#!/bin/sh
-      if [ "$1" = --help ]; then ${help}; else echo "$SERIATIM_TOKEN$SERIATIM_TOKEN_FILE $1 $2"; fi`;
-    writeFileSync(join(image, 'seriatim'), script, { mode: 0o755 });
-    const env = { PATH: `${image}:${process.env['PATH']}`, SERIATIM_TOKEN: 'first' };
-    expect(execFileSync(program, args, { env, encoding: 'utf8' })).toBe(`${token} sqs --host=0.0.0.0\n`);
+    const env = await plane.run('kubectl create --dry-run=client -o jsonpath={..env} -f', file);
+    expect(JSON.parse(env).filter(({ name }: { name: string }) => name.includes('TOKEN'))).toEqual([
+      { name: 'SERIATIM_TOKEN_FILE', value: '/etc/seriatim/token' },
+    ]);
   });
 
   it('install all rules of alerts.yml', async () => {

@@ -184,7 +184,7 @@ describe('each accepted message', () => {
         topic,
         message: index % 2 === 0 ? bytes : Buffer.concat([bytes, mark]),
       }));
-      const timed = ACCEPTED.filter(({ bytes }) => bytes.length < 1_900).slice(0, protocol.STEP_TIMERS_MAX);
+      const timed = ACCEPTED.filter(({ bytes }) => bytes.length < 1_900).slice(0, 32);
       const timers = timed.map(({ bytes }, index) => ({
         name: `${index}`,
         afterMs: 100,

@@ -10,7 +10,7 @@ import {
   restoreBackup,
   verifyBackup,
 } from '@seriatim/broker';
-import { Cluster, SeriatimError } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { count, size } from '@seriatim/protocol/words';
 import { say, withClient } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
@@ -73,7 +73,6 @@ export async function create(terminal: Terminal, options: CreateBackupOptions): 
         .retrying(name, { ...call, signal }, ({ connection, timeoutMilliseconds }) =>
           connection.call(name, request, timeoutMilliseconds, signal),
         )
-        .catch(explainOldNode)
         .finally(show);
     return createBackup(source, location, onPartition, { keepMs, repair, onProgress, cutOff });
   }).finally(() => progress.end());
@@ -97,13 +96,6 @@ async function isUnrelated(directory: string): Promise<boolean> {
   // An interrupted first run leaves `shards`, and a new file system has `lost+found`.
   const expected = ['shards', 'history', 'lost+found'];
   return !names.includes('manifest') && names.some((name) => !expected.includes(name));
-}
-
-function explainOldNode(error: unknown): never {
-  if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
-  throw new SeriatimError('UNSUPPORTED', 'a node is too old for backups; upgrade all nodes first', {
-    cause: error,
-  });
 }
 
 const warningsTo = (terminal: Terminal) => (text: string) => note(terminal, `warning: ${text}`);

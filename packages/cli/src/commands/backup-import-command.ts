@@ -1,7 +1,7 @@
 /** `seriatim backup import`. */
 import { type BackedUpTopic, findBackedUpTopic, findLastCopy, openBackup } from '@seriatim/broker';
 import { Cluster } from '@seriatim/client';
-import { TOPIC_NAME, TOPIC_NAME_LENGTH_MAX, TOPIC_SETTINGS, type TopicSettings } from '@seriatim/protocol';
+import { TOPIC_NAME, TOPIC_NAME_LENGTH_MAX } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { type ImportedTopic, importBackup } from '../import/backup-import.ts';
 import { say, withClient } from '../options/clients.ts';
@@ -79,18 +79,14 @@ function* omissions(
 
 function* differences(
   source: BackedUpTopic,
-  { name, replicas, settings, otherMessages }: ImportedTopic,
+  { name, replicas, otherMessages }: ImportedTopic,
 ): Generator<string> {
   if (replicas < source.replicas)
     yield `The replicas go from ${source.replicas} to ${replicas}, because this cluster has fewer nodes.`;
-  for (const setting of Object.keys(settings) as (keyof TopicSettings)[]) {
-    if (settings[setting] === source.settings[setting]) continue;
-    const [, flag = '', kind] = /^--(\S+) <(.+)>$/.exec(TOPIC_SETTINGS[setting].option) ?? [];
-    const unit = kind === 'time' ? 'ms' : '';
-    const alter = commandText('topic alter', [name], { [flag]: `${source.settings[setting]}${unit}` });
-    yield setting === 'retentionBytes'
-      ? `The topic has no limit of size, because that could remove imported messages at once. To set the old one: ${alter}`
-      : `This cluster lacks a setting of the topic. Set it after the upgrade: ${alter}`;
+  const { retentionBytes } = source.settings;
+  if (retentionBytes !== 0) {
+    const alter = commandText('topic alter', [name], { 'retention-bytes': `${retentionBytes}` });
+    yield `The topic has no limit of size, because that could remove imported messages at once. To set the old one: ${alter}`;
   }
   if (otherMessages > 0)
     yield `warning: other producers have sent ${count(otherMessages, 'message')} meanwhile, which can be ahead of the imported ones.`;

@@ -5,7 +5,7 @@ import { errorText } from '../output/error-text.ts';
 import { note, type Terminal } from '../output/terminal.ts';
 import { commandText } from '../output/text.ts';
 import { type CreateBackupOptions, create } from './backup-command.ts';
-import { reportBackup, TOO_OLD } from './backup-watch.ts';
+import { reportBackup } from './backup-watch.ts';
 import { repeat } from './repeat.ts';
 
 /** A stopped run has this long to remove its files from a bucket, and to unlock it. */
@@ -38,12 +38,13 @@ async function scheduled(terminal: Terminal, options: Options, everyMilliseconds
     stopping.abort();
     setTimeout(() => cutOff.abort(), CLEANUP_MILLISECONDS_MAX).unref();
   });
-  let isWatched: boolean | undefined;
+  let isWatched = false;
   const run = async (): Promise<void> => {
     // The cluster must also warn if no run ever succeeds. The run itself reports what is wrong.
-    const was = isWatched;
-    isWatched = await reportBackup({ ...options, signal }, 'begun').catch(() => was);
-    if (isWatched === false && was !== false) note(terminal, `warning: ${TOO_OLD}`);
+    isWatched = await reportBackup({ ...options, signal }, 'begun').then(
+      () => true,
+      () => isWatched,
+    );
     await once(terminal, { ...options, cutOff: cutOff.signal }, signal);
   };
   const onFailure = (error: unknown, pause: number): void => {

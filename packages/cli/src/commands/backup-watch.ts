@@ -1,6 +1,6 @@
 /** Tells the cluster of backups, so that it can warn when they stop. */
 import { resolve } from 'node:path';
-import { Cluster, SeriatimError } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import type { BackupWatchMethod, SmallCalls } from '@seriatim/protocol';
 import { span } from '@seriatim/protocol/words';
 import { say, withClient } from '../options/clients.ts';
@@ -9,9 +9,6 @@ import type { Terminal } from '../output/terminal.ts';
 
 /** A backup is valid without its report, so the command does not wait long for that. */
 const REPORT_MILLISECONDS_MAX = 10_000;
-
-export const TOO_OLD =
-  "the cluster can't warn of missing backups yet; upgrade all nodes, then run: npx seriatim cluster upgrade --finish";
 
 interface WatchOptions extends CommonOptions {
   readonly location: string;
@@ -33,24 +30,17 @@ export async function expectBackups(
   await say(terminal, options, { location, everyMs, locations }, text);
 }
 
-/** Resolves with false if the cluster is too old for reports. */
 export async function reportBackup(
   options: WatchOptions & { readonly every?: number },
   stage: 'begun' | 'succeeded',
-): Promise<boolean> {
+): Promise<void> {
   const timeout = Math.min(options.timeout, REPORT_MILLISECONDS_MAX);
   const request = {
     location: labelOf(options.location),
     everyMs: options.every ?? 0,
     succeeded: stage === 'succeeded',
   };
-  try {
-    await ask({ ...options, timeout }, 'ReportBackup', request);
-    return true;
-  } catch (error) {
-    if (isUnsupported(error)) return false;
-    throw error;
-  }
+  await ask({ ...options, timeout }, 'ReportBackup', request);
 }
 
 /** One name for the usual ways to write a location. Metrics show it, so it must hold no secret. */
@@ -61,23 +51,15 @@ function labelOf(location: string): string {
   return `s3://${path.split('/').filter(Boolean).join('/')}`;
 }
 
-const isUnsupported = (error: unknown): boolean =>
-  error instanceof SeriatimError && error.code === 'UNSUPPORTED';
-
-async function ask<Name extends BackupWatchMethod>(
+function ask<Name extends BackupWatchMethod>(
   options: WatchOptions,
   name: Name,
   request: SmallCalls[Name][0],
 ): Promise<SmallCalls[Name][1]> {
   const { signal } = options;
-  try {
-    return await withClient(Cluster)(options, (cluster, call) =>
-      cluster.retrying(name, { ...call, signal }, ({ connection, timeoutMilliseconds }) =>
-        connection.call(name, request, timeoutMilliseconds, signal),
-      ),
-    );
-  } catch (cause) {
-    if (!isUnsupported(cause)) throw cause;
-    throw new SeriatimError('UNSUPPORTED', TOO_OLD, { cause });
-  }
+  return withClient(Cluster)(options, (cluster, call) =>
+    cluster.retrying(name, { ...call, signal }, ({ connection, timeoutMilliseconds }) =>
+      connection.call(name, request, timeoutMilliseconds, signal),
+    ),
+  );
 }

@@ -36,7 +36,7 @@ const TOPICS: Columns<TopicStatus> = {
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 250;
-/** Time for the last look of `--wait`, and for each question about parked groups or versions. */
+/** Time for the last look of `--wait`, and for each question about parked groups. */
 const ANSWER_MILLISECONDS = 3_000;
 
 /** Options of `status`. */
@@ -59,16 +59,15 @@ interface Status extends DescribeClusterResponse {
 export function clusterStatus(terminal: Terminal, options: StatusOptions): Promise<boolean> {
   return withAdmin(options, async (admin, call) => {
     const status = await (options.wait === true ? whenHealthy : statusOf)(admin, options);
-    const nodes = await withVersions(admin, status.nodes, options);
     if (status.notServing) note(terminal, `This node does not serve yet: ${safe(status.notServing)}`);
     if (options.json) {
-      await writeJson(terminal, forScripts({ ...status, nodes }, noteOutage(terminal, status)));
+      await writeJson(terminal, forScripts(status, noteOutage(terminal, status)));
       if (options.wait === true || !status.isHealthy) return status.isHealthy;
       const { findings } = await admin.cluster.overview(undefined, call);
       for (const { problem } of findings) note(terminal, safe(problem));
       return findings.length === 0;
     }
-    await writeStatus(terminal, { ...status, nodes }, noteOutage(terminal, status));
+    await writeStatus(terminal, status, noteOutage(terminal, status));
     if (status.notServing) return false;
     if (!status.isHealthy)
       note(
@@ -80,25 +79,6 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     );
     return status.isHealthy;
   });
-}
-
-/** A node of a release before 0.2.0 describes no versions, but its overview has them. */
-async function withVersions(
-  admin: ClusterAdmin,
-  nodes: readonly NodeInfo[],
-  { timeout }: CommonOptions,
-): Promise<readonly NodeInfo[]> {
-  if (nodes.length === 0 || nodes.some(({ version }) => version)) return nodes;
-  try {
-    const call = { timeout: Math.min(timeout, ANSWER_MILLISECONDS) };
-    const overview = await admin.cluster.overview(undefined, call);
-    const versions = new Map(overview.nodes.map(({ id, version }) => [id, version]));
-    return nodes.map((node) => ({ ...node, version: versions.get(node.id) ?? '' }));
-  } catch (error) {
-    // The status is useful without the versions.
-    if (error instanceof SeriatimError) return nodes;
-    throw error;
-  }
 }
 
 /** Parked groups are no fault of the cluster, but somebody has to look at them. */

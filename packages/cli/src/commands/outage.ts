@@ -107,7 +107,7 @@ export function noneText(
   return noLeader || silentPartitions > 0 ? `It is unknown whether there are ${things}.` : certain;
 }
 
-/** True if no leader gave the figures of a partition or a route. Older nodes don't set `silent`. */
+/** True if no leader gave the figures of a partition or a route. */
 export const isSilent = ({
   silent,
   leader,

@@ -13,8 +13,6 @@ import { type GroupsOptions, type ResolveCommandOptions, resolutionOf } from './
 import { noneText, noteSilent, reading, unknownField } from './outage.ts';
 import { stuckDrains } from './stuck-drains.ts';
 
-/** Below this feature level, a cluster refuses to select or repair retrying groups. */
-const RETRYING_LEVEL = 10;
 const LOOK_MILLISECONDS = 250;
 /** Columns that the progress bar and its figures need at most. */
 const BAR_COLUMNS = 49;
@@ -131,20 +129,11 @@ export function listCauses(terminal: Terminal, options: GroupsOptions): Promise<
       note(terminal, `After you have fixed a cause: ${command('group resolve', { retry: true })}`);
     }
     if (retryingCauses.length === 0) return;
-    // A hint is no reason to fail.
-    const capabilities = await admin.cluster.capabilities(call).catch(() => null);
-    if (capabilities !== null && capabilities.featureLevel < RETRYING_LEVEL) {
-      note(
-        terminal,
-        '\nTo act on retrying groups, finish the upgrade: npx seriatim cluster upgrade --finish',
-      );
-    } else {
-      note(
-        terminal,
-        `\nTo list the retrying groups of a cause: ${command('group waiting', { kind: 'retrying' })}`,
-      );
-      note(terminal, `To retry them now: ${command('group resolve', { retrying: true, retry: true })}`);
-    }
+    note(
+      terminal,
+      `\nTo list the retrying groups of a cause: ${command('group waiting', { kind: 'retrying' })}`,
+    );
+    note(terminal, `To retry them now: ${command('group resolve', { retrying: true, retry: true })}`);
   });
 }
 

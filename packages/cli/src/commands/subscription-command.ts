@@ -90,7 +90,7 @@ const LAG: Columns<PartitionLag> = {
   Lost: ifAnswered(({ lost }) => lost),
 };
 
-/** An earlier release counts no retrying groups, so a column of zeros could be wrong. */
+/** The column appears only while groups are retrying. */
 const LAG_WITH_RETRYING: Columns<PartitionLag> = {
   ...LAG,
   Retrying: ifAnswered(({ groupsRetrying }) => groupsRetrying),

@@ -18,9 +18,6 @@ import { isSilent, noneText, noteSilent, reading, unknownField } from './outage.
 import { lowerLimitsText, storedText } from './removal-notice.ts';
 import { heldText } from './timer-command.ts';
 
-/** From this feature level on, the unsent emits of a deleted topic are still sent. */
-const KEEPS_EMITS_LEVEL = 9;
-
 const TOPICS: Columns<TopicInfo> = {
   Topic: ({ name }) => name,
   Partitions: ({ partitions }) => partitions,
@@ -178,9 +175,7 @@ function deletionText(options: TopicOptions, discardsEmits: boolean): Promise<st
     const hasSteps = (await admin.subscriptions.list(name, call)).some(({ steps }) => steps);
     if (discardsEmits)
       return `${text}${hasSteps ? ' Their states are lost too.' : ''} Its unsent emits are dropped.`;
-    if (!hasSteps) return text;
-    const keepsEmits = (await admin.cluster.capabilities(call)).featureLevel >= KEEPS_EMITS_LEVEL;
-    return `${text} Their states ${keepsEmits ? 'are lost too. Their unsent emits are still sent.' : 'and unsent emits are lost too.'}`;
+    return hasSteps ? `${text} Their states are lost too. Their unsent emits are still sent.` : text;
   });
 }
 

@@ -1,7 +1,7 @@
 /** Brings one topic of a backup into a running cluster, as an ordinary client. */
 import type { BackedUpTopic, TopicMessages } from '@seriatim/broker';
 import { type Cluster, SeriatimError } from '@seriatim/client';
-import type { GetCapabilitiesResponse, TopicSettings } from '@seriatim/protocol';
+import type { GetCapabilitiesResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import type { Call } from '../options/clients.ts';
 import { ExitError } from '../options/usage.ts';
@@ -25,7 +25,6 @@ export interface ImportedTopic {
   readonly name: string;
   readonly messages: TopicMessages;
   readonly replicas: number;
-  readonly settings: TopicSettings;
   /** Messages that other producers have sent to the new topic meanwhile. */
   readonly otherMessages: number;
 }
@@ -60,7 +59,7 @@ export async function importBackup(cluster: Cluster, order: ImportOrder): Promis
       progress.bar(sent, messages.count, 'messages imported');
     }
     const stored = await removeMark(topics, topic, settings, call);
-    return { name, messages, replicas: topic.replicas, settings, otherMessages: Math.max(0, stored - sent) };
+    return { name, messages, replicas: topic.replicas, otherMessages: Math.max(0, stored - sent) };
   } catch (error) {
     const lines = [
       signal.aborted ? 'error: the import was interrupted' : errorText(error, false),

@@ -5,13 +5,13 @@ import {
   brokerService,
   encodeOrderedProduceResponse,
   MESSAGE_STATUS_STORED,
-  REQUEST_TYPES,
   RefusalError,
   subscriptionsService,
   toServiceError,
   unaryHandler,
 } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
+import { produceStreamHandler } from '../../../client/test/support/fake-server.ts';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
 
@@ -32,10 +32,10 @@ async function seriatim(line: string, isTTY = false) {
   const server = new Server();
   onTestFinished(() => server.forceShutdown());
   server.addService(brokerService, {
-    GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
+    GetCapabilities: unaryHandler(async () => ({ featureLevel: 11 })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     InitProducer: unaryHandler(async () => ({ producerId: 1, epoch: 1 })),
-    OrderedProduce: unaryHandler(async () => {
+    OrderedProduceStream: produceStreamHandler(() => {
       if (line.includes('--id reused')) throw new RefusalError('ID_REUSED', 'other values', { firstReceipt });
       return encodeOrderedProduceResponse({
         statuses: [MESSAGE_STATUS_STORED],

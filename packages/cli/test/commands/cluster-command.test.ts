@@ -33,7 +33,7 @@ it('leaves out a topic that is deleted while it asks', async () => {
 it.each([
   ['the version and the short commit', '1.2.3', '0123abcd'.repeat(5), '1.2.3 (0123abcd)'],
   ['a version without a commit', '1.2.3', '', '1.2.3'],
-  ['the version of the overview if the node describes none', '', '', '0.1.0'],
+  ['that a version is unknown', '', '', 'unknown'],
 ])('shows %s', async (_, version, commit, cell) => {
   const broker = new FakeBroker(['unbound']);
   const { server, port } = await serveFake(broker, 0);
@@ -42,13 +42,13 @@ it.each([
   const described = broker.describe();
   const nodes = described.nodes.map((node) => ({ ...node, version, commit }));
   vi.spyOn(broker, 'describe').mockReturnValue({ ...described, nodes });
-  giveView('GetOverview', { overview: { findings: [], nodes: [{ id: 1, version: '0.1.0' }] } });
+  giveView('GetOverview', { overview: { findings: [] } });
   const env = { SERIATIM_ENDPOINTS: broker.addresses[0] };
   const [table, json] = [new Sink(), new Sink()];
   await run(['status'], { stdout: table, stderr: new Sink(), env });
   await run(['status', '--json'], { stdout: json, stderr: new Sink(), env });
   expect(table.text).toContain(`\t${cell}\n`);
-  expect(JSON.parse(json.text).nodes).toMatchObject([{ version: version || cell, commit }]);
+  expect(JSON.parse(json.text).nodes).toMatchObject([{ version, commit }]);
 });
 
 it.each([

@@ -7,10 +7,10 @@ import {
   encodeOrderedProduceResponse,
   MESSAGE_STATUS_REPEAT,
   MESSAGE_STATUS_STORED,
-  REQUEST_TYPES,
   unaryHandler,
 } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
+import { produceStreamHandler } from '../../../client/test/support/fake-server.ts';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
 
@@ -25,10 +25,10 @@ async function setUp() {
   const server = new Server();
   onTestFinished(() => server.forceShutdown());
   server.addService(brokerService, {
-    GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
+    GetCapabilities: unaryHandler(async () => ({ featureLevel: 11 })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     InitProducer: unaryHandler(async () => ({ producerId: 1, epoch: 1 })),
-    OrderedProduce: unaryHandler(async (bytes: Buffer) => {
+    OrderedProduceStream: produceStreamHandler((bytes: Buffer) => {
       const statuses = [bytes.includes('old-id') ? MESSAGE_STATUS_REPEAT : MESSAGE_STATUS_STORED];
       return encodeOrderedProduceResponse({ statuses, partitions: [2], offsets: [5], sequences: [3] });
     }),

@@ -72,21 +72,18 @@ it('doctor does not ask for the nodes without the right to list them', async () 
   expect(asked).not.toContain('ListNodes');
 });
 
-it.each([9, 10])('group causes suggests only what works at feature level %i', async (featureLevel) => {
+it('group causes says how to retry the retrying groups', async () => {
   const { server, endpoint } = await serveSubscriptions();
   onTestFinished(() => server.forceShutdown());
   const cause = { id: 'c', text: 'down', groups: 1, waiting: 1, firstMs: 1, lastMs: 1, examples: ['a'] };
   giveView('GetOverview', {
     overview: { causes: [], retryingCauses: [cause], topics: [], subscriptions: [] },
   });
-  giveAnswers({ GetCapabilities: { featureLevel } });
   const out = new Sink();
   await run(['group', 'causes', 't', 's'], {
     stdout: out,
     stderr: out,
     env: { SERIATIM_ENDPOINTS: endpoint },
   });
-  expect(out.text.match(/--retrying|--finish/g), out.text).toEqual([
-    featureLevel < 10 ? '--finish' : '--retrying',
-  ]);
+  expect(out.text).toContain('--retrying');
 });

@@ -1,11 +1,5 @@
 import { Server, ServerCredentials } from '@grpc/grpc-js';
-import {
-  brokerService,
-  REQUEST_TYPES,
-  RefusalError,
-  subscriptionsService,
-  unaryHandler,
-} from '@seriatim/protocol';
+import { brokerService, RefusalError, subscriptionsService, unaryHandler } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
@@ -23,7 +17,6 @@ async function seriatim(line: string, ...answers: object[]) {
   const server = new Server();
   onTestFinished(() => server.forceShutdown());
   server.addService(brokerService, {
-    GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     ListTimers: next,
     GetTimerMessages: next,

@@ -41,7 +41,6 @@ export interface GroupResolveOptions extends ResolveOptions {
    * The group may also be retrying, whatever `parkedOnly` says. All but a retry then need
    * `headSequence`. They end the lease of a running attempt. While its consumer also holds later
    * messages, as in a batch, they are refused with `OVERLOADED`.
-   * Below feature level 10 this option has no effect.
    * @defaultValue true, but false with `parkedOnly` and for the empty group
    */
   readonly withRetrying?: boolean | undefined;

@@ -11,7 +11,6 @@ import { type RouteCalls, routeCalls } from './route-calls.ts';
 import { type SubscriptionCalls, subscriptionCalls } from './subscription-calls.ts';
 import { type TimerCalls, timerCalls } from './timer-calls.ts';
 import { type TopicCalls, topicCalls } from './topic-calls.ts';
-import { UpgradeSender } from './upgrade-sender.ts';
 
 /**
  * The administrative calls, by what they act on. They retry until their deadline, and throw a
@@ -56,8 +55,6 @@ export type ClusterAdmin = {
 /** Makes `cluster.admin`. */
 export function clusterAdmin(cluster: ClusterConnection): ClusterAdmin {
   const sender = new RequestSender(cluster);
-  // For the requests that operators need while some nodes are not upgraded yet.
-  const upgradeSender = new UpgradeSender(cluster);
   return {
     topics: topicCalls(sender),
     subscriptions: subscriptionCalls(sender),
@@ -65,10 +62,10 @@ export function clusterAdmin(cluster: ClusterConnection): ClusterAdmin {
     routes: routeCalls(sender),
     timers: timerCalls(sender),
     repairs: repairCalls(sender),
-    nodes: nodeCalls(upgradeSender),
+    nodes: nodeCalls(sender),
     identities: identityCalls(sender),
     audit: auditCalls(sender),
     operations: operationCalls(sender),
-    cluster: clusterCalls(sender, upgradeSender),
+    cluster: clusterCalls(sender),
   };
 }

@@ -10,7 +10,6 @@ import { callOptions, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
 import { fields, flag, list, text } from '../contracts/arguments.ts';
-import { SeriatimError } from '../contracts/error.ts';
 import { knownNode } from './node-calls.ts';
 import { narrowedBy, oneName } from './places.ts';
 import type { NewRepair } from './repair-calls.ts';
@@ -26,10 +25,7 @@ export interface ClusterCalls {
   /** Gives the cluster's feature level, and the request types that it supports. */
   capabilities(options?: CallOptions): Promise<GetCapabilitiesResponse>;
 
-  /**
-   * Tells whether the server supports a request type. Brokers with ordered messages support
-   * ORDERED_PRODUCE; older ones do not.
-   */
+  /** Tells whether the node that answers supports a request type. */
   supports(request: keyof typeof REQUEST_TYPES, options?: CallOptions): Promise<boolean>;
 
   /**
@@ -56,7 +52,7 @@ const ONLY = fields<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
 const onlyIn = narrowedBy((given = {}) => ONLY(given, 'only'), 'topic', 'subscription');
 
 /** Makes the calls of `cluster.admin.cluster`. */
-export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender): ClusterCalls {
+export function clusterCalls(sender: RequestSender): ClusterCalls {
   const capabilities: ClusterCalls['capabilities'] = async (options = {}) =>
     sender.call('GetCapabilities', {}, callOptions(options));
 
@@ -85,33 +81,22 @@ export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender
 
     capabilities,
 
-    supports: (request, options = {}) => supportsRequest(request, () => capabilities(options)),
+    async supports(request, options = {}) {
+      text(request, 'request');
+      return (await capabilities(options)).requestTypes.includes(REQUEST_TYPES[request]);
+    },
 
     async finishUpgrade(options = {}) {
-      return (await upgradeSender.call('FinishUpgrade', {}, callOptions(options))).featureLevel;
+      return (await sender.call('FinishUpgrade', {}, callOptions(options))).featureLevel;
     },
 
     async recover(request, options = {}) {
       const recovery = RECOVERY(request, 'request');
       // A retry would not list the shards that the first attempt has recovered.
       const asked = recovery.acceptDataLoss
-        ? upgradeSender.once('RecoverCluster', recovery, callOptions(options))
-        : upgradeSender.call('RecoverCluster', recovery, callOptions(options));
+        ? sender.once('RecoverCluster', recovery, callOptions(options))
+        : sender.call('RecoverCluster', recovery, callOptions(options));
       return (await asked).shards;
     },
   };
-}
-
-/** Looks a request type up in the capabilities. A node that cannot list them supports none. */
-async function supportsRequest(
-  request: keyof typeof REQUEST_TYPES,
-  capabilities: () => Promise<GetCapabilitiesResponse>,
-): Promise<boolean> {
-  text(request, 'request');
-  try {
-    return (await capabilities()).requestTypes.includes(REQUEST_TYPES[request]);
-  } catch (error) {
-    if (error instanceof SeriatimError && error.code === 'UNSUPPORTED') return false;
-    throw error;
-  }
 }

@@ -19,7 +19,6 @@ import {
   type Subscription,
   subscriptionOf,
 } from './subscription-info.ts';
-import { UpgradeSender } from './upgrade-sender.ts';
 
 /** A setting whose value was not the wanted one. `alter` takes `{ [setting]: wanted }`. */
 export interface SettingDifference {
@@ -68,11 +67,7 @@ export async function declareSubscription(
   const given = NEW_SUBSCRIPTION(subscription, 'subscription');
   const named = namedIn(given, [...Object.keys(SUBSCRIPTION_SETTINGS), 'steps']);
   const request = { subscription: createRequest(given), named, ...mode };
-  const answer = await new UpgradeSender(sender.cluster).call(
-    'DeclareSubscription',
-    request,
-    callOptions(options),
-  );
+  const answer = await sender.call('DeclareSubscription', request, callOptions(options));
   return { found: subscriptionOf(present(answer.subscription, given.name)), report: reportOf(answer.report) };
 }
 

@@ -40,8 +40,7 @@ export interface GroupCalls {
 
   /**
    * Gives the groups that are parked, paused by name, postponed, blocked or retrying, sorted by
-   * name. The timeout applies to each page of 1,000 groups. Throws UNSUPPORTED below feature
-   * level 9.
+   * name. The timeout applies to each page of 1,000 groups.
    */
   listWaiting(
     topic: string,
@@ -79,8 +78,8 @@ export interface GroupCalls {
 
   /**
    * Drops the stuck emits and timer changes of a blocked group for good, and resolves with their
-   * number. The other effects of their steps stay. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED if no
-   * send of the group is stuck, and UNSUPPORTED below feature level 9.
+   * number. The other effects of their steps stay. Throws UNKNOWN_GROUP, or GROUP_NOT_PARKED if no
+   * send of the group is stuck.
    */
   discardSends(topic: string, name: string, group: string, options?: ActorOptions): Promise<number>;
 
@@ -100,7 +99,7 @@ export interface GroupCalls {
    * Deletes a group's messages, states and timers, for all readers and all subscriptions. Its next
    * message continues its sequence. `existed` is false if the topic has no such group. If an error
    * has the outcome `unknown`, the group may be deleted in part: call again. Throws INVALID_GROUP,
-   * INVALID_ARGUMENT for an unknown option, and UNSUPPORTED below feature level 9.
+   * or INVALID_ARGUMENT for an unknown option.
    *
    * A repeated call also deletes what was sent since the first one.
    */
@@ -147,9 +146,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
   return {
     async get(topic, name, group, options = {}) {
       const answer = await sender.call('ExplainGroup', groupIn(topic, name, group), callOptions(options));
-      // A node of an earlier release does not name the head.
-      const headSequence = answer.headSequence || answer.settledSequence + 1;
-      return { ...answer, headSequence, state: stateName(answer.state) };
+      return { ...answer, state: stateName(answer.state) };
     },
 
     listParked(topic, name, options = {}) {
@@ -164,8 +161,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
           (node) => node.listParkedGroups(request),
           ({ groups, filtered }) => {
             if (filtered || !hasFilter) return groups;
-            const message =
-              'the node has an earlier release, which cannot filter parked groups; upgrade it, or list all parked groups';
+            const message = 'the node has not filtered the parked groups; upgrade the nodes first';
             throw new SeriatimError('UNSUPPORTED', message);
           },
           // A second attempt could exceed `limit`, and such a list has only one page anyway.

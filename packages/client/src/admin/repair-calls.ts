@@ -35,7 +35,7 @@ export interface NewRepair {
   readonly resolution: GroupResolution;
   /**
    * Resolves the retrying groups of the cause, in place of the parked ones. The overview has their
-   * causes in `retryingCauses`. Needs feature level 10.
+   * causes in `retryingCauses`.
    * @defaultValue false
    */
   readonly retrying?: boolean | undefined;

@@ -123,7 +123,7 @@ export interface SubscriptionCalls {
    * Stops delivery of the whole subscription, or of one group. When it resolves, running handlers
    * may finish, but no other one begins. If a consumer or a partition has not confirmed that within
    * 2.5 s, it throws DEADLINE and names them. The pause is stored then, and a repeat waits again.
-   * Below feature level 9, consumers still handle all that they hold. Throws UNKNOWN_GROUP.
+   * Throws UNKNOWN_GROUP.
    */
   pause(
     topic: string,
@@ -170,8 +170,8 @@ export interface SubscriptionCalls {
    * Corrects the state of a group. `value` has up to 64 KiB; `null` removes the state. A step that
    * began with the old state has no effect, and runs again. If you derive `value` from the old
    * state, take both that and `headSequence` from `groups.get`, so that no later step is
-   * overwritten. A parked group stays parked. Throws UNKNOWN_GROUP or HEAD_CHANGED, and below
-   * feature level 9 GROUP_NOT_PARKED. It does not retry after an attempt with unknown outcome.
+   * overwritten. A parked group stays parked. Throws UNKNOWN_GROUP or HEAD_CHANGED. It does not
+   * retry after an attempt with unknown outcome.
    */
   setState(
     topic: string,

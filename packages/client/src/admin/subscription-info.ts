@@ -74,7 +74,7 @@ export interface NewSubscription {
   /**
    * The policy applies when a message has failed for this long, such as `'3d'`, and never with
    * `'forever'`. Only crashes of consumers then count for `maxDeliveries`, and the back-off is
-   * spread at random. 0 turns it off. Needs feature level 10.
+   * spread at random. 0 turns it off.
    * @defaultValue off
    */
   readonly retryFor?: Duration | undefined;
@@ -122,8 +122,7 @@ export interface NewSubscription {
   readonly emitsTo?: readonly string[] | undefined;
   /**
    * With `steps`: a handler gets its timer before each message that was stored at or after the due
-   * time, also in a backlog. The timer's sequence can then be ahead of the next message's. Needs
-   * feature level 9.
+   * time, also in a backlog. The timer's sequence can then be ahead of the next message's.
    * @defaultValue false
    */
   readonly timersInOrder?: boolean | undefined;

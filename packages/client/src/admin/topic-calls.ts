@@ -27,7 +27,6 @@ import {
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
 import { type Created, type DeclarationReport, namedIn, reportOf } from './declarations.ts';
 import { oneName } from './places.ts';
-import { UpgradeSender } from './upgrade-sender.ts';
 
 /** The options of {@link TopicCalls.delete}. */
 export interface DeleteTopicOptions extends CallOptions {
@@ -123,7 +122,7 @@ export interface TopicCalls {
 
   /**
    * Counts the messages that retention would remove at once after a change, and changes nothing.
-   * The count is an estimate. Throws UNSUPPORTED below feature level 8.
+   * The count is an estimate.
    */
   previewRetention(change: RetentionChange, options?: CallOptions): Promise<PreviewRetentionResponse>;
 }
@@ -235,11 +234,7 @@ export function topicCalls(sender: RequestSender): TopicCalls {
       named: namedIn(given, Object.keys(TOPIC_SETTINGS)),
       ensure,
     };
-    const answer = await new UpgradeSender(sender.cluster).call(
-      'DeclareTopic',
-      request,
-      callOptions(options),
-    );
+    const answer = await sender.call('DeclareTopic', request, callOptions(options));
     return { found: present(answer.topic, name), report: reportOf(answer.report) };
   };
 

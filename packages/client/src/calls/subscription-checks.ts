@@ -1,6 +1,6 @@
-import { REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { RequestSender } from '../connection/request-sender.ts';
+import { requireFeatureLevel } from '../connection/feature-level.ts';
 import { SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
 import type { IncomingStream } from '../contracts/ports.ts';
 import { RecentMap } from '../runtime/recent-map.ts';
@@ -70,11 +70,10 @@ export class SubscriptionChecks {
   }
 
   async #ask(topic: string, name: string, deadline: number): Promise<void> {
-    const sender = new RequestSender(this.#cluster);
     const limit = () => ({ timeout: deadline - this.#cluster.clock.now() });
-    const { requestTypes } = await sender.call('GetCapabilities', {}, limit());
-    if (!requestTypes.includes(REQUEST_TYPES.AWAIT_REPLIES_STREAM))
-      throw new SeriatimError('UNSUPPORTED', 'calls need feature level 9; upgrade the cluster');
+    await this.#cluster.retrying('GetCapabilities', limit(), ({ connection, timeoutMilliseconds }) =>
+      requireFeatureLevel(connection, timeoutMilliseconds),
+    );
     await this.#cluster.retrying('AwaitReplies', limit(), ({ connection, timeoutMilliseconds }) => {
       const stream = connection.awaitReplies?.({ topic, name, receipts: [], timeoutMs: 0 });
       if (stream === undefined) throw new RefusalError('UNSUPPORTED', 'this transport has no awaitReplies');

@@ -208,7 +208,7 @@ export class ClusterConnection {
     this.#refreshes = new RefreshRounds({
       clock: this.clock,
       sleep: (pause) => this.sleep(pause),
-      describe: (topics, onFallback) => this.#describe(topics, onFallback),
+      describe: (topics) => this.#describe(topics),
     });
     this.#stopDiscovery = discoverNodes(this);
   }
@@ -297,11 +297,11 @@ export class ClusterConnection {
     return this.#closed ? Promise.resolve() : this.#refreshes.join(topic);
   }
 
-  async #describe(topics: readonly string[] | null, onFallback: () => void): Promise<void> {
+  async #describe(topics: readonly string[] | null): Promise<void> {
     const link = this.pick();
     this.lockedOut = null;
     try {
-      const description = await describeLeaders(link.connection, topics, onFallback);
+      const description = await describeLeaders(link.connection, topics);
       this.learn(description);
       link.succeeded();
       if (isMinority(description.nodes.map(({ alive }) => alive))) this.#leave(link);

@@ -114,8 +114,6 @@ class GrpcConnection implements BrokerConnection {
   #streamFailure: unknown = null;
   #produceStream: ProduceStream;
   readonly #replyStreams = new ReplyStreams((first, onEnd) => this.#replyStream(first, onEnd));
-  /** False after a node has refused OrderedProduceStream as unsupported. */
-  #streams = true;
   /** The channel's `socketCount` when the node last proved to be in the expected cluster. */
   #confirmed: number | null = null;
   /** Why the last connection failed, if DNS or TLS said so. It also explains a later timeout. */
@@ -168,17 +166,14 @@ class GrpcConnection implements BrokerConnection {
   orderedProduce(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
     const { path } = brokerService.OrderedProduce;
     // Only a call of its own has a header that can name the attempts that were given up.
-    const mayShare = this.#streams && !this.#attempts.hasGivenUp(path);
+    const mayShare = !this.#attempts.hasGivenUp(path);
     if (!mayShare || !this.#produceStream.takes(request.length) || !this.#usable) {
       return this.#unary(brokerService.OrderedProduce, request, timeoutMilliseconds);
     }
     const attempt = this.#attempts.begin(path);
     return this.#produceStream.call(request, timeoutMilliseconds, attempt.number).catch((error: unknown) => {
       if (error instanceof RefusalError && error.outcome === 'unknown') this.#attempts.giveUp(path, attempt);
-      if (!(error instanceof RefusalError) || error.code !== 'UNSUPPORTED') throw error;
-      // An older node does not support the stream. It has not seen the request, so a retry is safe.
-      this.#streams = false;
-      return this.orderedProduce(request, timeoutMilliseconds);
+      throw error;
     });
   }
 
@@ -279,8 +274,8 @@ class GrpcConnection implements BrokerConnection {
 
   /**
    * Connects, and asks the node behind a new socket for its cluster. So the client sends no message
-   * to another cluster, even if that cluster's nodes are too old to check the header. Every error
-   * has the outcome `not-applied`, because the caller's request is not sent yet.
+   * to another cluster. Every error has the outcome `not-applied`, because the caller's request is
+   * not sent yet.
    */
   async #prepare(timeoutMilliseconds: number, signal?: AbortSignal): Promise<void> {
     this.#replaceAgedChannel();
@@ -310,7 +305,7 @@ class GrpcConnection implements BrokerConnection {
     // A node that has just started may not know its cluster yet.
     if (this.#cluster === undefined || clusterId === '') return description;
     if (this.#channel.closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
-    // An older node ignores the header. It can't say whether its cluster is new, so assume it is.
+    // The node has not refused the header, so it has not said whether its cluster is new.
     if (this.#cluster.id !== '' && this.#cluster.id !== clusterId) throw this.#wrongCluster(true);
     this.#cluster.confirmed(clusterId);
     if (channel === this.#channel) this.#confirmed = socketCount;
@@ -527,7 +522,8 @@ class GrpcConnection implements BrokerConnection {
     if (isNew || refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster(isNew);
     if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;
     const { code, message, outcome, cause } = refusal;
-    return new UnreachableError(code, `${this.#address}: ${message}`, { outcome, cause });
+    const advice = code === 'UNSUPPORTED' ? '; upgrade the nodes first' : '';
+    return new UnreachableError(code, `${this.#address}: ${message}${advice}`, { outcome, cause });
   }
 
   /** Treats a node of another cluster as unreachable, so that the caller tries the next node. */

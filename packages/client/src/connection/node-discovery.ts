@@ -58,17 +58,13 @@ export function describeNodes(
   return describe(connection, { nodesOnly: true }, timeoutMilliseconds, signal);
 }
 
-/**
- * Like {@link describeNodes}, with the leaders of these topics; null: of all topics. Calls
- * `onFallback` before it asks an older node for all topics instead.
- */
+/** Like {@link describeNodes}, with the leaders of these topics; null: of all topics. */
 export function describeLeaders(
   connection: BrokerConnection,
   topics: readonly string[] | null,
-  onFallback: () => void,
 ): Promise<DescribeClusterResponse> {
   const request = topics === null ? { nodesOnly: false } : { nodesOnly: true, leadersOf: topics };
-  return describe(connection, request, ANSWER_MILLISECONDS, undefined, onFallback);
+  return describe(connection, request, ANSWER_MILLISECONDS);
 }
 
 async function describe(
@@ -76,15 +72,13 @@ async function describe(
   request: DescribeClusterRequest,
   timeoutMilliseconds: number,
   signal?: AbortSignal,
-  onFallback?: () => void,
 ): Promise<DescribeClusterResponse> {
   try {
     return await connection.call('DescribeCluster', request, timeoutMilliseconds, signal);
   } catch (error) {
-    if (!request.nodesOnly || !(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST')
-      throw error;
-    // An older node refuses the fields `nodesOnly` and `leadersOf`.
-    onFallback?.();
-    return connection.call('DescribeCluster', { nodesOnly: false }, timeoutMilliseconds, signal);
+    if (!(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST') throw error;
+    // The request is valid, so the node lacks one of its fields.
+    const message = `the node is too old for this client; upgrade the nodes first (${error.message})`;
+    throw new RefusalError('UNSUPPORTED', message);
   }
 }

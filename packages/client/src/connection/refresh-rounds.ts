@@ -3,8 +3,6 @@ import { RecentMap } from '../runtime/recent-map.ts';
 
 /** Minimum time between two rounds, unless the second one is urgent. */
 const PAUSE_MILLISECONDS = 100;
-/** After a node has refused a list of topics, the rounds ask for all topics for this long. */
-const FALLBACK_MILLISECONDS = 600_000;
 const ALL_TOPICS = null;
 /** No topic has this name, so a refresh for it asks only for the nodes. */
 export const NO_TOPIC = '';
@@ -18,11 +16,8 @@ interface Round {
 export interface RefreshPorts {
   readonly clock: ClientClock;
   sleep(milliseconds: number): Promise<void>;
-  /**
-   * Asks a node for the leaders of these topics; null: of all topics. Calls `onFallback` if the
-   * node is too old for a list of topics.
-   */
-  describe(topics: readonly string[] | null, onFallback: () => void): Promise<void>;
+  /** Asks a node for the leaders of these topics; null: of all topics. */
+  describe(topics: readonly string[] | null): Promise<void>;
 }
 
 /** Gathers the topics whose leaders a client wants to know, and asks one question at a time. */
@@ -31,7 +26,6 @@ export class RefreshRounds {
   readonly #askedBefore = new RecentMap<true>();
   #sent: Round | null = null;
   #sentAt = Number.NEGATIVE_INFINITY;
-  #fallbackUntil = Number.NEGATIVE_INFINITY;
   /** The round that still takes topics. */
   #waiting: Round | null = null;
 
@@ -57,7 +51,6 @@ export class RefreshRounds {
     const { topics } = round;
     if (this.#sent !== null) await this.#sent.done;
     const pause = this.#sentAt + PAUSE_MILLISECONDS - clock.now();
-    if (clock.now() < this.#fallbackUntil) topics.add(ALL_TOPICS);
     if (pause > 0 && !this.#isUrgent(round)) await this.#ports.sleep(pause);
     const names = [...topics].filter((topic) => topic !== ALL_TOPICS);
     for (const name of names) this.#askedBefore.set(name, true);
@@ -65,9 +58,7 @@ export class RefreshRounds {
     this.#sent = round;
     this.#sentAt = clock.now();
     try {
-      await this.#ports.describe(topics.has(ALL_TOPICS) ? null : names, () => {
-        this.#fallbackUntil = clock.now() + FALLBACK_MILLISECONDS;
-      });
+      await this.#ports.describe(topics.has(ALL_TOPICS) ? null : names);
     } finally {
       this.#sent = null;
     }

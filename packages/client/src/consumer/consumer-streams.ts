@@ -10,13 +10,12 @@ import {
   CONSUME_ROWS_MAX,
   type ConsumeEvent,
   type ConsumeOpen,
-  REQUEST_TYPES,
   type RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import type { NodeName } from '../connection/cluster-view.ts';
+import { requireFeatureLevel } from '../connection/feature-level.ts';
 import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
-import type { BrokerConnection, TimerKind } from '../contracts/ports.ts';
+import type { TimerKind } from '../contracts/ports.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import type { StreamConfig } from './consumer-config.ts';
 import type { Demand } from './demand.ts';
@@ -26,7 +25,6 @@ import { NewLeaders } from './new-leaders.ts';
 import { type DeliveryListener, NodeStream, type StreamOwner } from './node-stream.ts';
 import { type ConsumerStatus, StatusWatch } from './status-watch.ts';
 import { type StreamNode, StreamNodes } from './stream-nodes.ts';
-import { StreamNumbers } from './stream-numbers.ts';
 
 /** How often to ask the cluster while a partition has no stream, or a lease has no leader. */
 const SEARCH = { first: 50, max: 500 };
@@ -88,8 +86,7 @@ export interface ConsumerStreamsListener extends DeliveryListener {
  * a new stream replaces it. The `open` also names the old stream's leases, so they continue. The
  * old stream first gets the answers to its settlements, so that no outcome stays unknown.
  *
- * If the cluster relays, each `open` names its node. The stream then reaches that node through any
- * address of the cluster. Older nodes refuse that field, so the consumer dials them directly.
+ * Each `open` names its node, so the stream reaches that node through any address of the cluster.
  */
 export class ConsumerStreams implements StreamOwner {
   readonly #cluster: ClusterConnection;
@@ -107,17 +104,14 @@ export class ConsumerStreams implements StreamOwner {
    */
   readonly #failingOver = new Set<number>();
   readonly #newLeaders: NewLeaders;
-  readonly #numbers: StreamNumbers;
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
   #passAt = Number.POSITIVE_INFINITY;
   /** The generation of the cluster that gave the leases. */
   #generation = 0;
-  /** `offered`: the cluster has the relay, but the streams are from before this was known. */
-  #relay: 'none' | 'offered' | 'used' = 'none';
-  /** The newest generation of the cluster that has offered the relay. */
-  #relayGeneration = -1;
+  /** Rises with each stream, so that a node can refuse one that its replacement overtook. */
+  #streamNumber = 0;
   #started = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
@@ -139,10 +133,9 @@ export class ConsumerStreams implements StreamOwner {
     this.#newLeaders = new NewLeaders(cluster, {
       topic: identity.topic,
       leaderOf: (partition) => this.#leader(partition),
-      connectionTo: (node) => this.#nodes.linkToName(node).connection,
-      openFor: (node) => openOf(identity, node, this.#numbers.next(), [], []),
+      connectionTo: (node) => this.#nodes.linkToId(node).connection,
+      openFor: (node) => openOf(identity, node, ++this.#streamNumber, [], []),
     });
-    this.#numbers = new StreamNumbers(cluster);
     this.#search = new Backoff(SEARCH, cluster.clock);
     this.#watch = new StatusWatch(cluster.clock);
   }
@@ -208,7 +201,7 @@ export class ConsumerStreams implements StreamOwner {
         else this.#awaiting.delete(partition);
         stream.attached.add(partition);
         this.#newLeaders.reached(partition);
-        this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
+        this.#cluster.view.learnLeader(this.#identity.topic, partition, node.id);
         this.#report();
         this.#listener.attached(partition, stream.address);
         if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) this.#passWithin(0);
@@ -255,7 +248,7 @@ export class ConsumerStreams implements StreamOwner {
     this.#nodes.noteState();
     // It is normal that an advertised address does not work from here. A relay comes next.
     const isAdvertised = !this.#cluster.view.endpoints.includes(node.dialled);
-    const fallsBack = this.#usesRelay && isAdvertised && !node.heard && error instanceof UnreachableError;
+    const fallsBack = isAdvertised && !node.heard && error instanceof UnreachableError;
     const pause = fallsBack && node.error === null ? 0 : node.backoff.failed();
     node.retryAt = this.#cluster.clock.now() + pause;
     const failure = toSeriatimError(
@@ -286,8 +279,7 @@ export class ConsumerStreams implements StreamOwner {
           const { connection } = attempt;
           const found = await connection.call('DescribeTopic', { name: topic }, attempt.timeoutMilliseconds);
           this.#cluster.view.setPartitions(topic, found.partitions.length);
-          this.#relay = (await this.#askOffer(connection)) ? 'used' : 'none';
-          if (this.#identity.steps) await requireSteps(connection);
+          await requireFeatureLevel(connection, FIND_MILLISECONDS);
         });
         break;
       } catch (error) {
@@ -312,15 +304,13 @@ export class ConsumerStreams implements StreamOwner {
     this.#cancelPass = null;
     this.#passAt = Number.POSITIVE_INFINITY;
     if (this.#closed || this.#restartInNewCluster()) return;
-    if (this.#usesRelay) this.#endSilent();
+    this.#endSilent();
     if (this.#closed) return;
     if (!this.#cluster.closed) this.#openMissing();
     await this.#cluster.refresh(this.#identity.topic);
     if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
     this.#report();
-    const needsLevel = !this.#cluster.closed && this.#numbers.needsLevel;
-    if (needsLevel || (this.#relay === 'none' && this.#watch.troubled)) void this.#seekOffer();
     const fatal = this.#nodes.fatalError(this.#identity.topic, this.#config.timeout);
     if (fatal !== null) this.#fail(fatal);
     else if (this.#complete) {
@@ -338,51 +328,6 @@ export class ConsumerStreams implements StreamOwner {
     }
   }
 
-  /** Learns what the cluster offers now: it was upgraded, or the first question had no answer. */
-  async #seekOffer(): Promise<void> {
-    const relays = await this.#askOffer(this.#cluster.pick().connection);
-    if (!relays || this.#relay !== 'none') return;
-    this.#relay = 'offered';
-    this.#passWithin(0);
-  }
-
-  /**
-   * Ends all streams, so that the next ones name their nodes and are checked with pings. Unless the
-   * consumer is in trouble, they first get their answers. False while it waits for those.
-   */
-  #changeToRelay(): boolean {
-    const now = this.#cluster.clock.now();
-    for (const { stream } of this.#nodes) stream?.awaitAnswers();
-    const isFailover = this.#failingOver.size > 0;
-    const left = Math.max(0, ...[...this.#nodes].map(({ stream }) => waitLeft(stream, isFailover, now)));
-    if (left > 0 && !this.#watch.troubled) {
-      this.#passWithin(left);
-      return false;
-    }
-    this.#relay = 'used';
-    const { view } = this.#cluster;
-    const { topic } = this.#identity;
-    for (const { name, stream } of this.#nodes) {
-      if (stream === null) continue;
-      // A node that lags can have removed a leader from the view.
-      for (const partition of stream.attached)
-        if (view.leader(topic, partition) === undefined) view.learnLeader(topic, partition, name);
-      this.#retire(stream);
-    }
-    this.#nodes.cancel();
-    return true;
-  }
-
-  /** Learns the level. True if the current cluster has said that it relays, now or earlier. */
-  async #askOffer(connection: BrokerConnection): Promise<boolean> {
-    const { generation } = this.#cluster.identity;
-    const offer = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS).catch(() => null);
-    if (offer !== null) this.#numbers.learn(offer.featureLevel, generation);
-    if (offer?.requestTypes.includes(REQUEST_TYPES.RELAY))
-      this.#relayGeneration = Math.max(this.#relayGeneration, generation);
-    return this.#relayGeneration === this.#cluster.identity.generation;
-  }
-
   /** Ends all leases in a new cluster, where they would settle other messages. True if it did. */
   #restartInNewCluster(): boolean {
     if (this.#generation === this.#cluster.identity.generation) return false;
@@ -392,11 +337,6 @@ export class ConsumerStreams implements StreamOwner {
     this.#failingOver.clear();
     void this.#find();
     return true;
-  }
-
-  /** True if each `open` names its node, and the cluster relays the stream to it. */
-  get #usesRelay(): boolean {
-    return this.#relay === 'used';
   }
 
   /** The partitions that a stream is attached to. */
@@ -421,11 +361,10 @@ export class ConsumerStreams implements StreamOwner {
   }
 
   #openMissing(): void {
-    if (this.#relay === 'offered' && !this.#changeToRelay()) return;
     const { view, clock } = this.#cluster;
     const { topic } = this.#identity;
-    const wanted = new Map<NodeName, number>();
-    const again = new Set<NodeName>();
+    const wanted = new Map<number, number>();
+    const again = new Set<number>();
     for (let partition = 0; partition < view.partitions(topic); partition++) {
       const leader = this.#leader(partition);
       if (leader === undefined) continue;
@@ -434,24 +373,22 @@ export class ConsumerStreams implements StreamOwner {
     }
     const now = clock.now();
     this.#nodes.share(wanted);
-    const due = [...this.#nodes].filter((node) => wanted.has(node.name) && node.retryAt <= now);
+    const due = [...this.#nodes].filter((node) => wanted.has(node.id) && node.retryAt <= now);
     const isStuck = ({ heard, openedAt }: StreamNode): boolean =>
-      this.#usesRelay && !heard && now - openedAt >= ANSWER_MILLISECONDS;
-    const opening = due.filter((node) => node.stream === null || again.has(node.name) || isStuck(node));
+      !heard && now - openedAt >= ANSWER_MILLISECONDS;
+    const opening = due.filter((node) => node.stream === null || again.has(node.id) || isStuck(node));
     for (const { stream } of opening) if (stream?.hasUnansweredRows) stream.awaitAnswers();
     const waiting = [...this.#nodes].filter(({ stream }) => stream !== null && stream.waitsSince !== null);
     for (const node of new Set([...opening, ...waiting])) {
-      const isFailover = [...this.#failingOver].some((partition) => this.#leader(partition) === node.name);
+      const isFailover = [...this.#failingOver].some((partition) => this.#leader(partition) === node.id);
       const left = waitLeft(node.stream, isFailover, now);
       if (left > 0) this.#passWithin(left);
       else this.#open(node);
     }
   }
 
-  #leader(partition: number): NodeName | undefined {
-    const { view } = this.#cluster;
-    const { topic } = this.#identity;
-    return this.#usesRelay ? view.leaderNode(topic, partition) : view.leader(topic, partition);
+  #leader(partition: number): number | undefined {
+    return this.#cluster.view.leaderNode(this.#identity.topic, partition);
   }
 
   #open(node: StreamNode): void {
@@ -463,15 +400,15 @@ export class ConsumerStreams implements StreamOwner {
       [...(before?.attached ?? [])].filter((partition) => !this.#awaiting.has(partition)),
     );
     if (before !== null) {
-      for (const partition of before.attached) view.learnLeader(topic, partition, node.name);
+      for (const partition of before.attached) view.learnLeader(topic, partition, node.id);
       this.#retire(before);
     }
     for (const partition of this.#unresumed)
-      if (this.#leader(partition) === node.name) this.#unresumed.delete(partition);
+      if (this.#leader(partition) === node.id) this.#unresumed.delete(partition);
     for (const lease of this.#leases.overdue(clock.now())) lease.expire();
     const named: Lease[] = [];
     for (const partition of this.#leases.detachedPartitions) {
-      if (this.#leader(partition) !== node.name) continue;
+      if (this.#leader(partition) !== node.id) continue;
       for (const lease of this.#leases.detached(partition)) {
         if (named.length === CONSUME_ROWS_MAX) break;
         named.push(lease);
@@ -484,7 +421,7 @@ export class ConsumerStreams implements StreamOwner {
     // A stream that replaces another one opens at once. The next replacement must wait.
     node.retryAt = before === null ? 0 : clock.now() + SEARCH.first;
     const options = {
-      address: typeof node.name === 'string' ? node.name : (view.address(node.name) ?? address),
+      address: view.address(node.id) ?? address,
       topic,
       connection,
       clock,
@@ -495,10 +432,8 @@ export class ConsumerStreams implements StreamOwner {
       listener: this.#listener,
       owner: this,
     };
-    const unlisted = this.#usesRelay
-      ? this.#expectedElsewhere(node.name).filter((one) => !known.has(one))
-      : [];
-    const open = openOf(this.#identity, node.name, this.#numbers.next(), named, unlisted);
+    const unlisted = this.#expectedElsewhere(node.id).filter((one) => !known.has(one));
+    const open = openOf(this.#identity, node.id, ++this.#streamNumber, named, unlisted);
     node.stream = new NodeStream(options, open);
     for (const lease of named) lease.named = node.stream;
   }
@@ -508,7 +443,7 @@ export class ConsumerStreams implements StreamOwner {
    * may lead them when the `open` arrives, and must not conclude that this consumer has no leases
    * there. The consumer can get its first lease in a partition while the `open` is on its way.
    */
-  #expectedElsewhere(node: NodeName): readonly number[] {
+  #expectedElsewhere(node: number): readonly number[] {
     const inView = Array(this.#cluster.view.partitions(this.#identity.topic)).keys();
     const all = [...inView, ...this.#unresumed, ...this.#leases.detachedPartitions];
     return [...new Set([...this.#served, ...all.filter((partition) => this.#leader(partition) !== node)])];
@@ -532,12 +467,12 @@ export class ConsumerStreams implements StreamOwner {
     if (lease !== undefined) this.#listener.lost(lease, code);
   }
 
-  #leaderChanged({ name }: StreamNode, stream: NodeStream, event: ConsumeEvent): void {
+  #leaderChanged({ id }: StreamNode, stream: NodeStream, event: ConsumeEvent): void {
     const { partition, leaderNode, leaderAddress } = event;
     const { topic } = this.#identity;
     const { view } = this.#cluster;
-    view.forgetLeader(topic, partition, name);
-    if (leaderAddress !== name) view.learnLeader(topic, partition, leaderNode || leaderAddress);
+    view.forgetLeader(topic, partition, id);
+    view.learnLeader(topic, partition, leaderNode || leaderAddress);
     const isHandedOver = event.code === CONSUME_EVENT_CODE_HANDED_OVER;
     for (const lease of this.#leases.detach(stream, partition, isHandedOver))
       this.#listener.lost(lease, 'LEASE_TAKEN');
@@ -609,18 +544,10 @@ function waitLeft(stream: NodeStream | null, isFailover: boolean, now: number): 
   return stream.waitsSince + limit - now;
 }
 
-/** A node that does not know steps would give an unclear error. */
-async function requireSteps(connection: BrokerConnection): Promise<void> {
-  const { requestTypes, featureLevel } = await connection.call('GetCapabilities', {}, FIND_MILLISECONDS);
-  if (requestTypes.includes(REQUEST_TYPES.GET_STATE)) return;
-  if (featureLevel === 0) throw new SeriatimError('NOT_READY', 'the cluster is starting; try again');
-  throw new SeriatimError('UNSUPPORTED', 'steps need feature level 8: upgrade the cluster');
-}
-
 /** Makes the `open` of a stream's first request, which names the leases to resume. */
 function openOf(
   identity: ConsumerIdentity,
-  node: NodeName,
+  node: number,
   streamNumber: number,
   named: readonly Lease[],
   unlistedPartitions: readonly number[],
@@ -630,7 +557,7 @@ function openOf(
     ...identity,
     announces: true,
     exactBytes: true,
-    node: typeof node === 'number' ? node : 0,
+    node,
     streamNumber,
     unlistedPartitions,
     resumeGroups: named.map(({ group }) => group),

@@ -51,9 +51,9 @@ interface Parts {
 const parts = new WeakMap<Consumer, Parts>();
 
 /** For a consumer that only passes messages on, so that none of them can cause its crash. */
-export function trustSuspects(consumer: Consumer, canPostpone: boolean): void {
+export function trustSuspects(consumer: Consumer): void {
   const { suspects } = parts.get(consumer) as Parts;
-  suspects.policy = canPostpone ? 'clear' : 'pass';
+  suspects.policy = 'clear';
 }
 
 /** How a node steers the consumer of a remote worker. */

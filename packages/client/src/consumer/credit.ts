@@ -26,12 +26,8 @@ const TOP_UP_PART = 4;
  * message may exceed it; the free bytes are then negative until it is taken.
  */
 export class CreditAccount {
-  /** True if the node of the current stream knows reserved credit and limits for groups. */
-  takesTurns = false;
-  /** True if that node knows `retries_below`. */
-  limitsRetries = false;
-  /** True if that node knows the size of tasks; null until it has attached a partition. */
-  #fillsTasks: boolean | null = null;
+  /** True once the current stream has a partition. Its pace and its limits apply from then on. */
+  #isAttached = false;
   readonly #shares: CreditShares;
   #grantedMessages = 0;
   #grantedBytes = 0;
@@ -74,21 +70,19 @@ export class CreditAccount {
 
   /** Messages that a new group gets at a time; 0: no limit. */
   get groupMessages(): number {
-    return this.takesTurns ? (this.#shares.demand.pace?.groupMessages ?? 0) : 0;
+    return this.#isAttached ? (this.#shares.demand.pace?.groupMessages ?? 0) : 0;
   }
 
   /** The size of tasks that the node is to fill; 0: none. */
   get taskMessages(): number {
-    return this.#fillsTasks === true && this.#wantsTasks ? (this.#shares.demand.pace?.taskMessages ?? 0) : 0;
+    return this.#isAttached && this.#wantsTasks ? (this.#shares.demand.pace?.taskMessages ?? 0) : 0;
   }
 
   /** A new stream begins without credit. */
   reset(): void {
-    this.takesTurns = false;
-    this.limitsRetries = false;
+    this.#isAttached = false;
     this.#retriesReceived = 0;
     this.#retriesBelow = 0;
-    this.#fillsTasks = null;
     this.#reserved = 0;
     this.#seeksQuiet = false;
     this.#grantedMessages = 0;
@@ -97,8 +91,8 @@ export class CreditAccount {
   }
 
   /** The node has attached a partition. */
-  attached(fillsTasks: boolean): void {
-    this.#fillsTasks = fillsTasks;
+  attached(): void {
+    this.#isAttached = true;
     if (this.#wantsTasks || Number.isFinite(this.#wantedRetries)) this.check();
   }
 
@@ -165,7 +159,7 @@ export class CreditAccount {
   }
 
   get #toSeek(): boolean {
-    return this.takesTurns && this.#shares.demand.pace?.seeksQuiet === true;
+    return this.#isAttached && this.#shares.demand.pace?.seeksQuiet === true;
   }
 
   get #wantedRetries(): number {
@@ -173,12 +167,12 @@ export class CreditAccount {
   }
 
   get #toRetryBelow(): number {
-    const wanted = this.limitsRetries ? this.#wantedRetries : Number.POSITIVE_INFINITY;
+    const wanted = this.#isAttached ? this.#wantedRetries : Number.POSITIVE_INFINITY;
     return Number.isFinite(wanted) ? this.#retriesReceived + this.#share(wanted) + 1 : 0;
   }
 
   get #toReserve(): number {
-    return this.takesTurns ? (this.#shares.demand.reservedMessages ?? 0) : 0;
+    return this.#isAttached ? (this.#shares.demand.reservedMessages ?? 0) : 0;
   }
 
   #share(all: number): number {
@@ -187,9 +181,9 @@ export class CreditAccount {
 
   #lackingMessages(): number {
     // The node would spread early credit over many groups, and their first tasks would be small.
-    if (this.#fillsTasks === null && this.#wantsTasks) return 0;
-    // The node would spend early credit on retries, because it can't be told their limit yet.
-    if (this.#fillsTasks === null && Number.isFinite(this.#wantedRetries)) return 0;
+    if (!this.#isAttached && this.#wantsTasks) return 0;
+    // The node would spend early credit on retries, because it does not have their limit yet.
+    if (!this.#isAttached && Number.isFinite(this.#wantedRetries)) return 0;
     const free = this.#share(this.#shares.demand.messages) - this.#waitingMessages;
     return Math.max(0, free) + Math.max(0, this.#toReserve - this.#waitingFirst) - this.#grantedMessages;
   }

@@ -110,11 +110,6 @@ export class DeliveredRun {
     return this.stored === null && this.lease.steps?.isTimerBefore(this.timestamp) === true;
   }
 
-  /** True if its node keeps to {@link Lease.groupMessages}. */
-  get takesTurns(): boolean {
-    return this.#account.takesTurns;
-  }
-
   /** It goes before the runs of busy groups, and uses reserved credit while it waits. */
   goFirst(now: number): void {
     this.#first = true;
@@ -252,11 +247,6 @@ export class DeliveredMessage implements ConsumedMessage {
     return this.#run.lease.recalled;
   }
 
-  /** True if its leader knows the option `keepFailures`. Not for applications. */
-  get canKeepFailures(): boolean {
-    return this.#run.lease.canKeepFailures;
-  }
-
   /** Its encoded size. Not for applications. */
   get bytes(): number {
     return bytesOf(this.#run.response, this.#run.row + this.#step, 1);
@@ -342,8 +332,7 @@ export class DeliveredMessage implements ConsumedMessage {
 
   /**
    * Parks the group whatever the poison policy is, and counts no failure. Call it on the first
-   * message that is not settled. A node of an earlier release postpones the group instead. Returns
-   * false if the lease is lost. Not for applications.
+   * message that is not settled. Returns false if the lease is lost. Not for applications.
    */
   park(reason: unknown): boolean {
     const row = { sequence: this.sequence, milliseconds: 0, reason: detailedReasonOf(reason) };
@@ -370,7 +359,7 @@ export class DeliveredMessage implements ConsumedMessage {
    */
   splitTask(last: DeliveredMessage): void {
     const { lease } = this.#run;
-    if (last !== this && !this.settled && lease.canSplit) lease.split(last.sequence);
+    if (last !== this && !this.settled) lease.split(last.sequence);
   }
 
   #tracedAck(): boolean {

@@ -303,7 +303,6 @@ export class HandlerPool {
       group.step = new StepChain(task, taskMessages, steps, this.#clock, this.#acknowledge.bind(this, lease));
     } else if (steps !== null) {
       group.step = new OpenStep(steps, task[0], lastOf(task).sequence, this.#clock);
-      if (group.step.isStale) return null;
     }
     return processChannel.hasSubscribers ? this.#tracedCall(task, group.step) : this.#call(task, group.step);
   }
@@ -437,7 +436,7 @@ export class HandlerPool {
     for (const { busy, run, runs, begunAt, milliseconds } of this.#groups.values()) {
       // A worker may never answer a lost task. Its group must not wait here for that.
       if (busy && run?.lease.ended === true && this.#intake.isRemote) dropAll(runs, now);
-      if (!busy || run === null || !run.takesTurns || run.lease.shed) continue;
+      if (!busy || run === null || run.lease.shed) continue;
       const { lease } = run;
       const each = Math.max(milliseconds, now - begunAt < LONG_MILLISECONDS ? 0 : now - begunAt);
       const tasks = Math.ceil((lease.last - lease.taken) / this.#pace.messagesInTask(run.messageBytes));

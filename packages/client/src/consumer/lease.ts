@@ -128,10 +128,6 @@ export class Lease {
   shed = false;
   /** True if its last task has messages for several calls of a remote handler. */
   isAhead = false;
-  /** True if its leader supports {@link split}. Nodes of earlier releases don't. */
-  canSplit = false;
-  /** True if the leader of its last delivery can postpone a message and keep its failures. */
-  canKeepFailures = false;
   /**
    * Until then it may wait for a handler, unless the handlers are overdue; monotonic. Null: it may
    * be given back at once. Infinity: it was given back once, and came again.

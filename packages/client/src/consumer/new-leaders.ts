@@ -8,7 +8,6 @@ import {
   encodeConsumeRequest,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import type { NodeName } from '../connection/cluster-view.ts';
 import type { BrokerConnection } from '../contracts/ports.ts';
 import { RESUME_MILLISECONDS } from './lease.ts';
 
@@ -20,10 +19,10 @@ const ATTACH_MILLISECONDS = 100;
 /** How a consumer reaches a partition's leader. */
 export interface LeaderAccess {
   readonly topic: string;
-  leaderOf(partition: number): NodeName | undefined;
-  connectionTo(node: NodeName): BrokerConnection;
+  leaderOf(partition: number): number | undefined;
+  connectionTo(node: number): BrokerConnection;
   /** An `open` that names no lease. */
-  openFor(node: NodeName): ConsumeOpen;
+  openFor(node: number): ConsumeOpen;
 }
 
 /**
@@ -86,7 +85,7 @@ export class NewLeaders {
   }
 
   /** Opens a stream without credit, and leaves it when the node's partitions are attached. */
-  #visit(node: NodeName): Promise<void> {
+  #visit(node: number): Promise<void> {
     const isLedThere = (partition: number): boolean => this.#access.leaderOf(partition) === node;
     return new Promise((resolve) => {
       const ended = (): void => {

@@ -12,15 +12,11 @@ import {
   decodeConsumeResponse,
   encodeConsumeRequest,
   NACK_BACKOFF,
-  postpones,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
-  SETTLEMENT_KIND_PARK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
@@ -33,9 +29,6 @@ import type { LeaseRegistry } from './lease-registry.ts';
 import { endsLease, type SentRow, SettlementLedger, settles } from './settlement-ledger.ts';
 import { LeaseSteps } from './steps/lease-steps.ts';
 import { firstUnreadable } from './unreadable-message.ts';
-
-/** How long a group waits in place of being parked, at a node that does not know PARK. */
-const UNPARKED_MILLISECONDS = 10_000;
 
 /** With this many collected settlements, the stream sends them without lingering. */
 const LINGER_ROWS_MAX = 1_024;
@@ -102,12 +95,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #leaving = false;
   /** Set by {@link awaitAnswers}. */
   #wait: AnswerWait | null = null;
-  /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
-  #knowsPostpone = false;
-  /** The same for a PARK row. */
-  #knowsPark = false;
-  /** True if the node can postpone a message and keep its failures. */
-  #keepsFailures = false;
   /** The events RECALLED that the next request confirms. */
   #recallsObeyed = 0;
   /** Until then, a worker may start calls of a recalled lease; monotonic milliseconds. */
@@ -140,7 +127,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   failed(lease: Lease, failure: Failure): void {
     this.#options.leases.failing.add(lease);
-    this.#ledger.failed(lease, this.#known(failure));
+    this.#ledger.failed(lease, failure);
     this.#schedule();
   }
 
@@ -257,27 +244,9 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (this.#wait !== null && !this.hasUnansweredRows) this.#options.owner.answered();
   }
 
-  /** The nearest settlement that the node knows. */
-  #known(failure: Failure): Failure {
-    if (postpones(failure.kind) && !this.#knowsPostpone) return { ...failure, kind: SETTLEMENT_KIND_NACK };
-    if (failure.kind !== SETTLEMENT_KIND_PARK || this.#knowsPark) return failure;
-    // A rejection could move a good message to the dead letters. Each node with steps can postpone.
-    return this.#knowsPostpone
-      ? { ...failure, kind: SETTLEMENT_KIND_POSTPONE, milliseconds: UNPARKED_MILLISECONDS }
-      : { ...failure, kind: SETTLEMENT_KIND_REJECT };
-  }
-
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
-    const { account } = this.#options;
-    // Filling tasks and postponing belong to the same release.
-    if (event.fillsTasks) this.#knowsPostpone = true;
-    if (event.parks) this.#knowsPark = true;
-    if (event.keepsFailures) this.#keepsFailures = true;
-    if (event.knowsSharedTimers) this.#ledger.knowsSharedTimers = true;
-    if (event.limitsRetries) account.limitsRetries = true;
-    if (event.takesTurns) account.takesTurns = true;
-    if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
+    if (event.kind === CONSUME_EVENT_KIND_ATTACHED) this.#options.account.attached();
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
       this.#ledger.answeredInPartition(partition, event.decidedRows, (sent) => this.#durable(sent));
     if (event.kind === CONSUME_EVENT_KIND_RECALLED) this.#recall(event);
@@ -357,10 +326,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     // loss was reported.
     const gone = lease.stream !== this && (kind === SETTLEMENT_KIND_ACK || !settles(kind));
     if (gone || code === 'NOT_LEADER') return;
-    if (code === 'UNSUPPORTED' && postpones(kind) && lease.stream === this) {
-      this.failed(lease, { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds, reason });
-      return;
-    }
     if (code !== 'OVERLOADED') {
       this.#options.listener.refused(sent, code);
       return;
@@ -399,7 +364,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         leases.attach(lease, this, tokenEpoch, counter);
         lease.subscription = this.#options.subscription;
         lease.generation = response.generation;
-        lease.canSplit = account.taskMessages > 0 || this.#hasSteps;
         // Only the first message of a lease starts its time; more messages do not renew it.
         lease.leaseMilliseconds = leaseMilliseconds;
         lease.renewed(now);
@@ -407,7 +371,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       const length = runLengths[run] as number;
       if (row + length > messages) throw new RangeError(`run ${run} has fewer messages than ${length}`);
       lease.leaseMilliseconds = leaseMilliseconds;
-      lease.canKeepFailures = this.#keepsFailures;
       const delivered = new DeliveredRun(lease, response, run, row, account);
       const lastBefore = lease.last;
       lease.came(delivered);
@@ -496,7 +459,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 }
 
 function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
-  const { stateRuns, states, timerKeeping, canReply, canRefuse = false, canShareTimers } = response;
+  const { stateRuns, states, timerKeeping, canRefuse = false } = response;
   let next = 0;
   runs.forEach((run, index) => {
     const { lease } = run;
@@ -505,8 +468,6 @@ function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRu
     if (lease.steps === null && run.stored === null && lease.group !== '') lease.release();
     lease.steps ??= new LeaseSteps();
     lease.steps.timerKeeping = timerKeeping;
-    lease.steps.canReply = canReply;
     lease.steps.canRefuse = canRefuse;
-    lease.steps.canShareTimers = canShareTimers;
   });
 }

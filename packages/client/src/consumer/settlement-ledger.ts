@@ -15,7 +15,7 @@ import {
 } from '@seriatim/protocol';
 import type { RefusedEvent } from './consumer-events.ts';
 import type { Failure, Lease, LeaseStream } from './lease.ts';
-import { type FinishedStep, withoutSharing } from './steps/lease-steps.ts';
+import type { FinishedStep } from './steps/lease-steps.ts';
 
 /** Maximum number of rows in one request. */
 const REQUEST_ROWS_MAX = 8_192;
@@ -50,8 +50,6 @@ class SettleColumns {
  * keeps them until they are answered.
  */
 export class SettlementLedger {
-  /** True once the stream's node has said that it knows `TimerChange.shared`. */
-  knowsSharedTimers = false;
   readonly #stream: LeaseStream;
   readonly #unansweredRowsMax: number;
   #dirty: Lease[] = [];
@@ -215,7 +213,7 @@ export class SettlementLedger {
       for (const step of lease.steps.unanswered(lease.ackedTo)) {
         if (step.lastSequence <= lease.ackSent) continue;
         if (!this.#hasSpace(columns)) return false;
-        columns.steps.push(this.knowsSharedTimers ? step : withoutSharing(step));
+        columns.steps.push(step);
         columns.stepBytes += step.bytes;
         if (step.effects?.emits.length) this.#lastEmitRow = this.#firstRow + this.unanswered;
         this.#addAck(columns, lease, step.lastSequence);

@@ -32,11 +32,6 @@ export class StatusWatch {
     this.#clock = clock;
   }
 
-  /** True if the last report was about a trouble. */
-  get troubled(): boolean {
-    return this.#reported === 'partial' || this.#reported === 'disconnected';
-  }
-
   /** A stream has received something. True if that is the first, or the first after a loss. */
   connects(): boolean {
     if (this.#reported !== null && this.#reported !== 'disconnected') return false;

@@ -1,5 +1,4 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import type { NodeName } from '../connection/cluster-view.ts';
 import type { NodeLink } from '../connection/node-link.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { Backoff } from '../runtime/backoff.ts';
@@ -9,8 +8,7 @@ import type { NodeStream } from './node-stream.ts';
 
 /** What the consumer keeps about a node, across the streams to it. */
 export interface StreamNode {
-  /** The node's id if the cluster relays streams, and otherwise its address. */
-  readonly name: NodeName;
+  readonly id: number;
   readonly account: CreditAccount;
   /** The node has one of `streams` equal parts of the credit. */
   readonly shares: { streams: number };
@@ -31,7 +29,7 @@ export interface StreamNode {
 /** The nodes to which a consumer has streams, or had them. They share its credit. */
 export class StreamNodes implements Iterable<StreamNode> {
   readonly #cluster: ClusterConnection;
-  readonly #nodes = new Map<NodeName, StreamNode>();
+  readonly #nodes = new Map<number, StreamNode>();
   readonly #demand: Demand;
   readonly #creditBytes: number;
   /** Since when no stream works, in monotonic milliseconds; null while one does. */
@@ -76,14 +74,9 @@ export class StreamNodes implements Iterable<StreamNode> {
   }
 
   /** Says why no message comes from a partition that `leader` leads. */
-  troubleOf(leader: NodeName | undefined): SeriatimError {
+  troubleOf(leader: number | undefined): SeriatimError {
     if (leader === undefined) return new SeriatimError('NO_LEADER', 'no leader is known');
-    const { error, heard } = this.#nodes.get(leader) ?? {};
-    if (error) return error;
-    if (typeof leader === 'number' || !heard)
-      return new SeriatimError('DEADLINE', `node ${leader} is silent`);
-    const message = `${leader} does not lead to the leader; give each node an address of its own, or upgrade the cluster to feature level 8, which relays streams`;
-    return new SeriatimError('NOT_LEADER', message);
+    return this.#nodes.get(leader)?.error ?? new SeriatimError('DEADLINE', `node ${leader} is silent`);
   }
 
   /**
@@ -111,9 +104,8 @@ export class StreamNodes implements Iterable<StreamNode> {
    * Chooses the link for the node's next stream: the advertised address where that works, and
    * otherwise a node that relays. It avoids the address through which the last stream failed.
    */
-  linkTo({ name, dialled, heard, error }: StreamNode): NodeLink {
-    if (typeof name === 'string') return this.#cluster.link(name);
-    const direct = this.#cluster.view.address(name);
+  linkTo({ id, dialled, heard, error }: StreamNode): NodeLink {
+    const direct = this.#cluster.view.address(id);
     // One broken connection is no reason to leave an address that worked.
     if (heard && dialled === direct) return this.#cluster.link(direct);
     // A node that only starts or stops would refuse a relayed stream too.
@@ -122,8 +114,8 @@ export class StreamNodes implements Iterable<StreamNode> {
   }
 
   /** As {@link linkTo}, also for a node that had no stream yet. */
-  linkToName(name: NodeName): NodeLink {
-    return this.linkTo(this.#nodes.get(name) ?? this.#add(name));
+  linkToId(id: number): NodeLink {
+    return this.linkTo(this.#nodes.get(id) ?? this.#add(id));
   }
 
   /** Ends every stream at once. */
@@ -138,23 +130,23 @@ export class StreamNodes implements Iterable<StreamNode> {
    * Divides the credit by the number of partitions that each node leads, so that all partitions
    * advance equally fast. Forgets the other nodes, if they have no stream and no messages here.
    */
-  share(wanted: ReadonlyMap<NodeName, number>): void {
-    for (const name of wanted.keys()) if (!this.#nodes.has(name)) this.#add(name);
-    for (const [name, { stream, account }] of this.#nodes) {
-      if (stream === null && !wanted.has(name) && !account.waits) this.#nodes.delete(name);
+  share(wanted: ReadonlyMap<number, number>): void {
+    for (const id of wanted.keys()) if (!this.#nodes.has(id)) this.#add(id);
+    for (const [id, { stream, account }] of this.#nodes) {
+      if (stream === null && !wanted.has(id) && !account.waits) this.#nodes.delete(id);
     }
-    const weightOf = ({ name }: StreamNode): number => wanted.get(name) ?? 1;
+    const weightOf = ({ id }: StreamNode): number => wanted.get(id) ?? 1;
     const all = [...this].reduce((sum, node) => sum + weightOf(node), 0);
     for (const node of this) node.shares.streams = all / weightOf(node);
   }
 
-  #add(name: NodeName): StreamNode {
+  #add(id: number): StreamNode {
     const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: 1 };
     const account = new CreditAccount(shares);
     const backoff = new Backoff(this.#cluster.backoff, this.#cluster.clock);
     const unopened = { stream: null, retryAt: 0, heard: false, dialled: '', openedAt: 0, error: null };
-    const node = { name, shares, account, backoff, ...unopened };
-    this.#nodes.set(name, node);
+    const node = { id, shares, account, backoff, ...unopened };
+    this.#nodes.set(id, node);
     return node;
   }
 }

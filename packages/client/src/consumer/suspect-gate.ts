@@ -23,8 +23,8 @@ const PAUSE_MILLISECONDS = 250;
  * alone. Everything else flows beside them.
  */
 export class SuspectGate {
-  /** `pass` skips the trial, so a crash counts no failure. `clear` also ends the suspicion. */
-  policy: 'try' | 'pass' | 'clear' = 'try';
+  /** `clear` ends the suspicion without a trial, so a crash counts no failure. */
+  policy: 'try' | 'clear' = 'try';
   readonly #intake: Intake;
   readonly #clock: Pick<ClientClock, 'schedule'>;
   /** Suspects that are tried together, before the next trial alone. */
@@ -60,7 +60,7 @@ export class SuspectGate {
 
   /** Adds messages that arrived. A suspect is one run with one message. */
   add(delivery: Delivery): void {
-    if (!delivery.suspect || this.policy === 'pass') {
+    if (!delivery.suspect) {
       // A new leader may not know of the suspect, and may send later messages of its group. They
       // must not overtake it.
       if (this.#kept.size > 0) for (const { lease } of delivery.runs) this.#give(lease);

@@ -1,7 +1,7 @@
 import { TASK_BYTES_MAX, TASK_MESSAGES_MAX } from '@seriatim/protocol';
 import type { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import type { Lease } from './lease.ts';
-import { settingStep } from './steps/step-message.ts';
+import { settingStep } from './steps/earlier/listed-timers.ts';
 
 /** The messages of one call of a handler: at least one, of one lease, in order. */
 export type Task = [DeliveredMessage, ...DeliveredMessage[]];

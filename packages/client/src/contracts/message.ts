@@ -22,7 +22,7 @@ export interface Receipt {
   readonly duplicate: boolean;
   /**
    * The route epoch that `sequence` belongs to, as in a stored message. It is missing if the node
-   * does not tell it, as below feature level 9.
+   * does not tell it.
    */
   readonly routeEpoch?: number;
 }
@@ -32,7 +32,7 @@ export interface TimerReceipt extends Receipt {
   readonly name: string;
   /**
    * Only from `cancelTimer`. False: no such timer was pending, so nothing was cancelled. It is
-   * missing if that is not known: in a `duplicate` receipt, and below feature level 9.
+   * missing in a `duplicate` receipt, because that is not known then.
    */
   readonly cancelled?: boolean;
 }

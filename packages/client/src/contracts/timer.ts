@@ -71,8 +71,6 @@ export interface TimerSharing {
   /**
    * The other subscriptions with steps also get the timer's message. Until it fires, their steps
    * can cancel or replace the timer by its name.
-   *
-   * At feature level 9, `setTimer` throws UNSUPPORTED for it. Below that, every timer is shared.
    * @defaultValue false
    */
   readonly shared?: boolean | undefined;

@@ -5,12 +5,6 @@ import type { CheckedDefinition } from './definition.ts';
 import type { EntityCluster } from './entity-cluster.ts';
 import { ENTITY_SUBSCRIPTION } from './envelope.ts';
 
-/**
- * For a cluster without `retryFor`. The pauses add up to less than an hour, so `ensure` turns
- * `retryFor` on after the upgrade.
- */
-const DELIVERIES_WITHOUT_RETRY_FOR = 100;
-
 /** Where a step sends to. */
 export interface Target {
   readonly type: 'entity' | 'topic';
@@ -36,13 +30,7 @@ export class EntitySetup {
     const { name, emitsTo, idWindowMs, retryForMilliseconds } = this.#definition;
     await this.#cluster.admin.topics.ensure({ name, idWindow: `${idWindowMs}ms` });
     for (const topic of emitsTo) await this.#cluster.admin.topics.ensure({ name: topic });
-    const targets = [name, ...emitsTo];
-    try {
-      await this.#ensureSubscription(targets, { retryFor: retryForMilliseconds });
-    } catch (error) {
-      if (!(error instanceof SeriatimError) || error.code !== 'UNSUPPORTED') throw error;
-      await this.#ensureSubscription(targets, { maxDeliveries: DELIVERIES_WITHOUT_RETRY_FOR });
-    }
+    await this.#ensureSubscription([name, ...emitsTo], { retryFor: retryForMilliseconds });
     this.#targets.add(keyOf({ type: 'entity', name }));
     for (const topic of emitsTo) this.#targets.add(keyOf({ type: 'topic', name: topic }));
   }
@@ -84,7 +72,7 @@ export class EntitySetup {
 
   async #ensureSubscription(
     emitsTo: readonly string[],
-    retries: { readonly retryFor?: number; readonly maxDeliveries?: number },
+    retries: { readonly retryFor?: number },
   ): Promise<void> {
     const place = { topic: this.#definition.name, name: ENTITY_SUBSCRIPTION };
     const settings = { steps: true, timersInOrder: true, emitsTo, ...retries };

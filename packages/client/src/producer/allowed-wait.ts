@@ -1,8 +1,5 @@
 import type { ProducerConfig } from './producer-config.ts';
 
-/** From this feature level on, a request can have `wait_ms`. */
-export const WAIT_LEVEL = 10;
-
 /** A call with a shorter timeout may need all of it for an election. */
 const TIMEOUT_MILLISECONDS_MIN = 10_000;
 /** A call gives way only during this first part of its timeout. */

@@ -54,8 +54,8 @@ export class EncodedMessages {
   readonly #bounds: number[];
   readonly #writer = new MessageWriter(0);
   /**
-   * The messages with a time stamp below 0 or from 2^53 on. Consumers of earlier releases can't
-   * skip that field, so they must find the group before it. Null if there are none.
+   * The messages with a time stamp below 0 or from 2^53 on. Their group comes before that field,
+   * as earlier releases wrote it. Null if there are none.
    */
   #groupFirst: Set<number> | null = null;
   #count = 0;

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { RefusalError } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { Features } from '../connection/features.ts';
+import { requireFeatureLevel } from '../connection/feature-level.ts';
 import { type SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
 import { randomWord } from '../runtime/random-word.ts';
@@ -13,7 +13,7 @@ import type { ProducerLanes } from './producer-lanes.ts';
 type IssuedIdentity = Omit<ProducerIdentity, 'generation'>;
 
 /** Not idempotent: the broker keeps no sequence of these messages. */
-const ANONYMOUS: IssuedIdentity = { producerId: 0, epoch: 0, featureLevel: 0 };
+const ANONYMOUS: IssuedIdentity = { producerId: 0, epoch: 0 };
 /**
  * Timeout of one request for an id, and how long it is retried before the producer checks whether
  * it still needs one.
@@ -30,12 +30,13 @@ export class IdentitySource {
   readonly #config: ProducerConfig;
   readonly #lanes: ProducerLanes;
   readonly #events: EventEmitter<ProducerEvents>;
-  readonly #features: Features;
   /**
    * Identifies this process when it opens its name, so that a retry does not take another epoch.
    */
   readonly #instance: string;
   #newestEpoch = 0;
+  /** The generation of the cluster whose feature level was checked last. */
+  #checkedGeneration: number | null = null;
   #current: ProducerIdentity | null = null;
   #asking: Promise<SeriatimError | null> | null = null;
 
@@ -49,7 +50,6 @@ export class IdentitySource {
     this.#config = config;
     this.#lanes = lanes;
     this.#events = events;
-    this.#features = new Features(cluster);
     this.#instance = randomWord(cluster.clock);
   }
 
@@ -107,27 +107,35 @@ export class IdentitySource {
 
   async #ask(): Promise<IssuedIdentity> {
     const { idempotent, producerName } = this.#config;
-    const supported =
-      producerName === null
-        ? this.#features.require('ORDERED_PRODUCE')
-        : this.#features.require('ORDERED_PRODUCE', 'OPEN_WRITER');
+    if (idempotent && producerName !== null) {
+      // An opening fences the running instance, so it waits for the check.
+      await this.#checkLevel();
+      return this.#open(producerName);
+    }
     // Both requests run at the same time, so that the first message waits less.
-    const identity = idempotent
-      ? (producerName === null ? this.#init() : this.#open(producerName)).catch(toSeriatimError)
-      : ANONYMOUS;
-    await supported;
+    const checked = this.#checkLevel();
+    const identity = idempotent ? this.#init().catch(toSeriatimError) : ANONYMOUS;
+    await checked;
     const known = await identity;
     if (known instanceof Error) throw known;
     return known;
+  }
+
+  async #checkLevel(): Promise<void> {
+    const { generation } = this.#cluster.identity;
+    if (this.#checkedGeneration === generation) return;
+    await this.#cluster.retrying('GetCapabilities', { timeout: ROUND_MILLISECONDS }, ({ connection }) =>
+      requireFeatureLevel(connection, ATTEMPT_MILLISECONDS),
+    );
+    this.#checkedGeneration = generation;
   }
 
   #init(): Promise<IssuedIdentity> {
     const limits = { timeout: ROUND_MILLISECONDS };
     return this.#cluster.retrying('InitProducer', limits, async ({ connection }) => {
       try {
-        const answer = await connection.call('InitProducer', {}, ATTEMPT_MILLISECONDS);
-        const { producerId, epoch, featureLevel = 0 } = answer;
-        return { producerId, epoch, featureLevel };
+        const { producerId, epoch } = await connection.call('InitProducer', {}, ATTEMPT_MILLISECONDS);
+        return { producerId, epoch };
       } catch (error) {
         // Stored at once, so that a call that times out meanwhile can say why.
         this.#lanes.obstacle = toSeriatimError(error);
@@ -147,9 +155,8 @@ export class IdentitySource {
       // The request needs a topic; any one will do.
       const [topic = ''] = this.#lanes.topics.keys();
       const request = { ...question, topic, previousEpoch: this.#newestEpoch };
-      const answer = await connection.call('OpenWriter', request, ROUND_MILLISECONDS);
-      const { producerId, epoch, opened, featureLevel = 0 } = answer;
-      if (opened) return { producerId, epoch, featureLevel };
+      const { producerId, epoch, opened } = await connection.call('OpenWriter', request, ROUND_MILLISECONDS);
+      if (opened) return { producerId, epoch };
       this.#newestEpoch = epoch;
       throw new RefusalError(
         'NOT_READY',

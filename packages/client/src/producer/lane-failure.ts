@@ -40,11 +40,10 @@ const CONDITION_FAILED: ReadonlySet<string> = new Set(['SEQUENCE_CONFLICT', 'ID_
  * True if a run that failed for good halts its group. A refused condition concerns only its own
  * send, so later calls go on: a producer that serves many web requests must not stop for one.
  */
-export function haltsGroup({ id, unknown, first, parts }: Run, { code }: RunRefusal): boolean {
+export function haltsGroup({ first, parts }: Run, { code }: RunRefusal): boolean {
   const mayHalt = ({ call }: Segment): boolean => !call.independent && call.order.neverHalts !== true;
   if (!mayHalt(first) && !parts?.some(({ segment }) => mayHalt(segment))) return false;
-  const lacksIds = code === 'UNSUPPORTED' && id !== undefined && !unknown;
-  return !CONDITION_FAILED.has(code) && !lacksIds;
+  return !CONDITION_FAILED.has(code);
 }
 
 /**

@@ -26,8 +26,6 @@ const BACKLOG_LANES = 32;
 export interface ProducerIdentity {
   readonly producerId: number;
   readonly epoch: number;
-  /** The cluster's feature level when it gave the identity; 0: the node did not say. */
-  readonly featureLevel: number;
   /** The client's cluster generation when it asked. The identity means nothing in another one. */
   readonly generation: number;
 }
@@ -65,8 +63,6 @@ export interface Run {
   firstSentAt: number;
   /** True if the last attempt could not store the run; see `late-retry.ts`. */
   probing: boolean;
-  /** Until then a retry needs no probe below feature level 9; monotonic milliseconds. */
-  safeUntil: number;
   /**
    * The error of a call in this run that was given up while later messages waited. They fail too,
    * unless the run is stored.

@@ -13,7 +13,6 @@ const CONTENT_CODES: ReadonlySet<string> = new Set([
   'INVALID_MESSAGE',
   'INVALID_REQUEST',
   'MESSAGE_TOO_LARGE',
-  'UNSUPPORTED',
 ]);
 
 /** Gives each send of a shared run the result that it would have had alone. */

@@ -1,11 +1,10 @@
 import type { Buffer } from 'node:buffer';
 import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
-import { WAIT_LEVEL } from './allowed-wait.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
-import { GUARDS_LEVEL, type Guard } from './guarded-sends.ts';
+import type { Guard } from './guarded-sends.ts';
 import type { Lane, LaneQueue, Part, ProducerIdentity, Run, TopicLanes } from './lane.ts';
-import { ageOf, needsAge, needsProbe } from './late-retry.ts';
+import { ageOf, needsProbe } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { idOf, type Segment, type SegmentQueue } from './segment-queue.ts';
 import type { SendOrder } from './send-call.ts';
@@ -45,8 +44,8 @@ const goesAlone = (segment: Segment): boolean =>
 
 /**
  * Tells whether a message may join a run, by its timers and those of the run's first message. The
- * broker refuses a run as a whole, so the message must bring no new reason for a refusal: an old
- * cluster refuses any change, and a full group refuses new timers. One call may fail as a whole.
+ * broker refuses a run as a whole, so the message must bring no new reason for a refusal: a full
+ * group refuses new timers. One call may fail as a whole.
  */
 function mayJoin(
   first: EncodedTimers | undefined,
@@ -143,8 +142,8 @@ export class RequestBuilder {
     run.inFlight = true;
     run.attempts++;
     if (!run.unknown) run.firstSentAt = this.#now;
-    else if (needsAge(run)) this.#hasAges = true;
-    run.probing = needsProbe(run, this.#now);
+    else this.#hasAges = true;
+    run.probing = needsProbe(run);
     lane.run = run;
     return true;
   }
@@ -192,7 +191,6 @@ export class RequestBuilder {
       parts,
       firstSentAt: 0,
       probing: false,
-      safeUntil: Number.NEGATIVE_INFINITY,
       givenUp: null,
       count,
       timerChanges: this.#timerChanges - changesBefore,
@@ -296,10 +294,10 @@ export class RequestBuilder {
     const runs = this.#runs;
     const { idempotent } = this.#config;
     const hasIds = this.#idBytes > 0;
-    const { producerId, epoch: producerEpoch, featureLevel } = (runs[0] as Run).identity;
+    const { producerId, epoch: producerEpoch } = (runs[0] as Run).identity;
     // A run that fills a request alone may leave no room for the field.
     const hasRoom = runs.length > 1 || this.bytes <= this.#bytesMax;
-    const mayWait = featureLevel >= WAIT_LEVEL && hasRoom && runs.every(({ attempts }) => attempts <= 1);
+    const mayWait = hasRoom && runs.every(({ attempts }) => attempts <= 1);
     writeOrderedProduceRequest(this.#writer, {
       topic: topic.name,
       producerId,
@@ -312,7 +310,7 @@ export class RequestBuilder {
       waitMs: mayWait ? waitMilliseconds : 0,
     });
     if (this.#partBytes > 0) writeOrderedProduceRequest(this.#writer, partFields(runs));
-    if (guard !== null && featureLevel >= GUARDS_LEVEL)
+    if (guard !== null)
       writeOrderedProduceRequest(this.#writer, {
         guardProducerId: guard.producerId,
         guardEpoch: guard.epoch,

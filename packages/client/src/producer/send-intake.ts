@@ -40,10 +40,10 @@ export interface SendOptions {
    * Makes it safe to repeat the call, from any process, for the topic's `idWindow`. A repeat stores
    * nothing, and gets the first receipts with `duplicate: true`. Other values under the same id in
    * the same group fail with ID_REUSED. All messages of the call must have one group, and fit into
-   * one request. Below feature level 9, the call fails with UNSUPPORTED.
+   * one request.
    *
    * - ID_REUSED means that the first send is stored. The error's `details.receipt` names the last
-   *   message of that send, unless it had only timers, or the node is of an earlier release.
+   *   message of that send, unless it had only timers.
    * - A repeat changes no timer. Its timers may differ only in their due times.
    * - A repeat gets no SEQUENCE_CONFLICT. A send that fails with a conflict leaves its id unused.
    * - After TOO_MANY_IDS, repeat the send when older ids have expired.

@@ -8,7 +8,6 @@ import { IdentitySource } from './identity-source.ts';
 import type { ProducerIdentity } from './lane.ts';
 import { LaneOpener } from './lane-opener.ts';
 import { LaneSweeper } from './lane-sweeper.ts';
-import { needsLifetime, topicSettings } from './late-retry.ts';
 import type { PinnedPosition } from './pinned-sequence.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
@@ -147,9 +146,8 @@ export class SendLoop {
     this.#held.began(request);
     const answer = await exchange(request, clock);
     this.#held.ended(request);
-    const settings = needsLifetime(request, answer) ? await topicSettings(request) : null;
     if (answer instanceof Error && isAbandoned(request)) await countFutileAttempt(request, answer);
-    this.#settlement.settle(request, answer, settings);
+    this.#settlement.settle(request, answer);
     this.calls.reviewRefused();
     this.#former.done(request, !(answer instanceof Error), clock.now() - began);
     this.#wake();

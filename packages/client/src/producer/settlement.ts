@@ -6,13 +6,11 @@ import {
   type OrderedProduceResponse,
   type PartitionError,
   RefusalError,
-  type TopicInfo,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
-import { copyOf, isAwaited, type Run, type RunRefusal, segmentsOf } from './lane.ts';
-import { abandonLane, dropRun, type FailureReason, returnRun, verdictOf } from './lane-failure.ts';
-import { retryDeadline } from './late-retry.ts';
+import { copyOf, type Run, type RunRefusal, segmentsOf } from './lane.ts';
+import { abandonLane, dropRun, returnRun, verdictOf } from './lane-failure.ts';
 import { PartSettlement } from './part-settlement.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
@@ -22,17 +20,6 @@ import { isStored, verdictsIn } from './shared-run.ts';
 
 /** Refusals that concern the caller, not a message. */
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
-
-/** Replaces the refusal of a node whose release does not know the field `timers`. */
-const TIMERS_UNSUPPORTED = {
-  code: 'UNSUPPORTED',
-  message: 'timers need feature level 8; upgrade the cluster',
-};
-/** The same for the field `run_ids`. */
-const IDS_UNSUPPORTED = {
-  code: 'UNSUPPORTED',
-  message: 'the id of a send needs feature level 9; upgrade the cluster',
-};
 
 const NO_REASON: RunRefusal = {
   code: 'INTERNAL',
@@ -59,18 +46,13 @@ export class Settlement {
     this.#idempotent = idempotent;
   }
 
-  /** `settings`: the result of `topicSettings`, if a probe needs it. */
-  settle(
-    request: BuiltRequest,
-    answer: OrderedProduceResponse | RefusalError,
-    settings: TopicInfo | null,
-  ): void {
+  settle(request: BuiltRequest, answer: OrderedProduceResponse | RefusalError): void {
     if (answer instanceof RefusalError) this.#failed(request, answer);
-    else this.#answered(request, answer, settings);
+    else this.#answered(request, answer);
     for (const { lane } of request.runs) this.#lanes.ready(lane);
   }
 
-  #answered(request: BuiltRequest, response: OrderedProduceResponse, settings: TopicInfo | null): void {
+  #answered(request: BuiltRequest, response: OrderedProduceResponse): void {
     const { topic, queues, runs } = request;
     const { view } = this.#cluster;
     for (const { partition, leader } of response.partitionResponses) {
@@ -99,7 +81,7 @@ export class Settlement {
           view.learnLeader(topic.name, error.partition, error.leaderAddress);
           if (error.leaderAddress === '') void this.#cluster.refresh(topic.name);
         }
-        if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, settings);
+        if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run);
         else this.#refused(request, run, error ?? NO_REASON);
       }
       first += count;
@@ -109,8 +91,7 @@ export class Settlement {
   /** Handles a request that was refused as a whole, or got no answer. */
   #failed(request: BuiltRequest, error: RefusalError): void {
     const { topic, link, queues, runs } = request;
-    const { reached, firstReceipt } = error;
-    const { code, message } = missingFeature(runs, error) ?? error;
+    const { code, message, reached, firstReceipt } = error;
     const refusal = { code, message, reached, firstReceipt, notApplied: error.outcome === 'not-applied' };
     if (error instanceof UnreachableError) {
       for (const { partition } of queues) {
@@ -133,17 +114,11 @@ export class Settlement {
   }
 
   /** Handles a probe's answer that the group does not have the run. */
-  #missing(request: BuiltRequest, run: Run, settings: TopicInfo | null): void {
+  #missing(request: BuiltRequest, run: Run): void {
     // The partition has answered, so its lanes need no pause.
     for (const queue of request.queues) queue.succeeded();
-    if (!isAwaited(run)) {
-      if (run.givenUp !== null) this.#lanes.beforeFailure();
-      dropRun(run, this.#cluster.clock.now());
-      return;
-    }
-    const verdict = retryDeadline(run, settings, this.#cluster.clock.now());
-    if (typeof verdict === 'number') run.safeUntil = verdict;
-    else this.#refused(request, run, verdict);
+    if (run.givenUp !== null) this.#lanes.beforeFailure();
+    dropRun(run, this.#cluster.clock.now());
   }
 
   #refused(request: BuiltRequest, run: Run, refusal: RunRefusal): void {
@@ -165,13 +140,6 @@ export class Settlement {
       abandonLane(lane, refusal);
     }
   }
-}
-
-/** Gives the true reason if a node of an earlier release has refused a field that the runs need. */
-function missingFeature(runs: readonly Run[], { code, message }: RefusalError): FailureReason | null {
-  if (code !== 'INVALID_REQUEST' || !message.includes('unknown field')) return null;
-  if (runs.some((run) => run.id !== undefined)) return IDS_UNSUPPORTED;
-  return runs.some((run) => run.timerChanges > 0) ? TIMERS_UNSUPPORTED : null;
 }
 
 /** Tells the calls what their cancels have found. Each placeholder has one timer change. */

@@ -17,8 +17,6 @@ import { type EncodedMessages, idBytes } from './encoded-messages.ts';
 import type { Lane, Part, PartVerdict, Run, RunRefusal } from './lane.ts';
 import { idOf, type Segment } from './segment-queue.ts';
 
-/** From this feature level, nodes accept `run_parts`. */
-const RUN_PARTS_LEVEL = 10;
 /** A run can't be split after a lost answer, so it stays below the usual limits of proxies. */
 const SHARED_BYTES_MAX = 256 * 1024;
 /** More than a message's tag and length, or than a part's length and empty id. */
@@ -40,7 +38,6 @@ export function sharingSends(lane: Lane, bytesMax: number, messagesMax: number):
   const { first } = lane.nextQueue;
   if (first === null || (first.count === 1 && first.behind === null)) return null;
   if (!first.call.independent && idOf(first) === undefined) return null;
-  if ((lane.identity?.featureLevel ?? 0) < RUN_PARTS_LEVEL) return null;
   const lengths = fittingSends(lane, Math.min(bytesMax, SHARED_BYTES_MAX), messagesMax);
   return lengths.length > 1 ? lengths : null;
 }

@@ -202,7 +202,7 @@ export class PartitionReader {
   /** The reader has checked its request, so only a node that lacks a field finds it invalid. */
   #explained(error: RefusalError): RefusalError {
     if (error.code !== 'INVALID_REQUEST') return error;
-    const message = `the node does not know this kind of read; upgrade all nodes (${error.message})`;
+    const message = `the node does not know this kind of read; upgrade the nodes first (${error.message})`;
     return new RefusalError('UNSUPPORTED', message);
   }
 

@@ -71,21 +71,6 @@ describe('cluster.admin', () => {
     expect(lost).toBe(1);
   });
 
-  it('asks another node if one is too old for a declaration, and fails if all are', async () => {
-    const { clock, admin, hooks } = setUp();
-    let oldAnswers = 1;
-    hooks.after = (name) => {
-      if (name === 'DeclareTopic' && oldAnswers-- > 0) throw new RefusalError('UNSUPPORTED', 'unknown call');
-    };
-    const create = () => clock.until(admin.topics.create({ name: 't', partitions: 2, replicas: 1 }));
-    expect(await create()).toMatchObject({ name: 't' });
-    oldAnswers = Number.POSITIVE_INFINITY;
-    await expect(create()).rejects.toMatchObject({
-      code: 'UNSUPPORTED',
-      message: expect.stringContaining('upgrade'),
-    });
-  });
-
   it('retries what may get better until its deadline and follows the hint to the leader', async () => {
     const { clock, admin, hooks } = setUp();
     let refusals = 3;
@@ -138,7 +123,7 @@ describe('cluster.admin', () => {
     expect((await clock.until(found)).partitions).toHaveLength(2);
   });
 
-  it('tells brokers with ordered messages from those without', async () => {
+  it('tells whether a node supports a request type', async () => {
     const { broker, clock, admin } = setUp();
     expect(await clock.until(admin.cluster.supports('ORDERED_PRODUCE'))).toBe(true);
     broker.requestTypes = [1, 2, 3, 11];

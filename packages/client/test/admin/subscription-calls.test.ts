@@ -130,6 +130,7 @@ describe('requests for subscriptions and groups', () => {
       state: 2,
       sinceMs: 5,
       settledSequence: 3,
+      headSequence: 4,
       lastSequence: 9,
       failures: 0,
       consumer: 'c',
@@ -153,7 +154,6 @@ describe('requests for subscriptions and groups', () => {
     await clock.until(admin.subscriptions.resume('t', 's'));
     expect(await clock.until(admin.groups.get('t', 's', 'g'))).toEqual({
       ...explained,
-      headSequence: explained.settledSequence + 1,
       state: 'held',
     });
     expect(await clock.until(admin.subscriptions.listActions('t', 's'))).toEqual([action]);

@@ -1,4 +1,4 @@
-import { type DescribeClusterRequest, METHODS, RefusalError } from '@seriatim/protocol';
+import type { DescribeClusterRequest } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
@@ -9,7 +9,7 @@ class BackgroundClock extends TestClock {
   readonly background = this.schedule;
 }
 
-/** An idle client. `running` says what each node answers; an older node has index 0. */
+/** An idle client. `running` says what each node answers. */
 function setUp(...endpoints: string[]) {
   const clock = new BackgroundClock();
   const running = new Map<string, { ids: number[]; metaIndex: number }>();
@@ -22,8 +22,6 @@ function setUp(...endpoints: string[]) {
       const node = running.get(address);
       if (node === undefined) throw new UnreachableError('PEER_UNREACHABLE', address);
       const { ids, metaIndex } = node;
-      const hasField = METHODS.DescribeCluster.requestSerialize(request).length > 0;
-      if (metaIndex === 0 && hasField) throw new RefusalError('INVALID_REQUEST', '');
       const nodes = ids.map((id) => ({ id, address: `n:${id}` }));
       return { clusterId: 'c', metaIndex, nodes, partitions: [] };
     };
@@ -31,7 +29,7 @@ function setUp(...endpoints: string[]) {
     return connection as unknown as BrokerConnection;
   };
   const cluster = new Cluster({ endpoints, clock, transport: { connect } });
-  const become = (ids: number[], metaIndex = 0): Promise<void> => {
+  const become = (ids: number[], metaIndex: number): Promise<void> => {
     running.clear();
     for (const id of ids) running.set(`n:${id}`, { ids, metaIndex });
     return clock.pass(15_001);
@@ -89,12 +87,6 @@ it('keeps an endpoint that no node advertises, and the link to a leader that is 
   expect(open).toContain('n:9');
 });
 
-it('learns from older nodes', async () => {
-  const { cluster, become } = setUp('n:1');
-  await become([1, 2]);
-  expect(cluster.view.candidates).toEqual(['n:1', 'n:2']);
-});
-
 it('asks only for nodes, about every 10 s, until it is closed', async () => {
   const { clock, cluster, requests, become } = setUp('n:1');
   await become([1, 2, 3], 1);
@@ -119,28 +111,4 @@ it('asks only for the leaders of the topics that it uses, and gathers repeated q
   expect(clock.now() - began).toBeLessThan(100);
   expect(await refresh('a', 'c')).toEqual([['a', 'c']]);
   expect(clock.now() - began).toBeGreaterThanOrEqual(100);
-});
-
-it('asks an older node for the leaders of all topics', async () => {
-  const { clock, cluster, requests, become } = setUp('n:1');
-  await become([1]);
-  requests.length = 0;
-  await clock.until(cluster.refresh('a'));
-  expect(requests).toEqual([{ nodesOnly: true, leadersOf: ['a'] }, { nodesOnly: false }]);
-});
-
-it('remembers an older node for ten minutes, and keeps the pause for new topics meanwhile', async () => {
-  const { clock, cluster, requests, become } = setUp('n:1');
-  await become([1]);
-  await clock.until(cluster.refresh('a'));
-  requests.length = 0;
-  const began = clock.now();
-  for (const topic of ['b', 'c', 'd']) await clock.until(cluster.refresh(topic));
-  expect(requests).toEqual(new Array(3).fill({ nodesOnly: false }));
-  expect(clock.now() - began).toBeGreaterThanOrEqual(300);
-  await become([1], 1);
-  await clock.pass(600_000);
-  requests.length = 0;
-  await clock.until(cluster.refresh('a'));
-  expect(requests).toEqual([{ nodesOnly: true, leadersOf: ['a'] }]);
 });

@@ -129,11 +129,14 @@ describe('leases', () => {
     const member = consumer();
     const messages: ConsumedMessage[] = [];
     void clock.until(
-      member.run(async (message) => {
-        messages.push(message);
-        message.extend(60_000);
-        await clock.sleep(5_000);
-      }),
+      member.run(
+        async (message) => {
+          messages.push(message);
+          message.extend(60_000);
+          await clock.sleep(5_000);
+        },
+        { concurrency: 1 },
+      ),
     );
     await clock.pass(4_000);
     const extensions = () => subscriptions.rows.filter(({ kind }) => kind === SETTLEMENT_KIND_EXTEND);

@@ -1,4 +1,3 @@
-import { decodeConsumeRequest } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { Demand, HandlerPace } from '../../src/consumer/demand.ts';
 import { setUp } from './consumer-setup.ts';
@@ -99,7 +98,8 @@ describe('the bytes of a consumer', () => {
     for (let message = 0; message < 500; message++) subscriptions.publish(0, 'g', 'x'.repeat(1000));
     const member = consumer({ creditBytes: 50_000 });
     const running = member.run(() => clock.sleep(10_000), { close: 20_000 });
-    await clock.pass(5000);
+    // After 100 ms, the group would count as slow, and its waiting messages would be dropped.
+    await clock.pass(95);
     const { delivered = 0 } = subscriptions.group(0, 'g').lease ?? {};
     expect(delivered).toBeGreaterThan(20);
     expect(delivered).toBeLessThan(70);
@@ -208,26 +208,5 @@ describe('Consumer.run', () => {
     expect(pace.groupMessages).toBe(100);
     expect([1_000, 50].map((milliseconds) => pace.messagesFor(milliseconds, 10, 1))).toEqual([100, 300]);
     expect([20_000, 1_000_000].map((bytes) => pace.messagesFor(10, bytes, 1))).toEqual([200, 4]);
-  });
-
-  it('sends nothing about turns or tasks to a node that has not offered them', async () => {
-    const { clock, transport, subscriptions, consumer, publish } = setUp(1);
-    const sent: ReturnType<typeof decodeConsumeRequest>[] = [];
-    transport.consume = (address, listener) => {
-      const call = subscriptions.consume(address, listener);
-      const send = (request: Buffer): void => {
-        sent.push(decodeConsumeRequest(request));
-        call.send(request);
-      };
-      return { send, cancel: () => call.cancel() };
-    };
-    publish(100, 2);
-    const member = consumer();
-    const running = member.run(() => clock.sleep(100), { messagesPerTask: 5 });
-    await clock.pass(1_000);
-    await clock.until(Promise.all([member.close(), running]));
-    expect(sent.length).toBeGreaterThan(5);
-    const none = { groupMessages: 0, reservedMessages: 0, seeksQuiet: false, settleGroupMessages: [] };
-    for (const request of sent) expect(request).toMatchObject({ ...none, taskMessages: 0 });
   });
 });

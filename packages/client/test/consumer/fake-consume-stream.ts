@@ -65,6 +65,7 @@ export class FakeStream {
   readonly #time: FakeTime;
   session = '';
   creditMessages = 0;
+  reservedMessages = 0;
   creditBytes = 0;
   creditMax = 0;
   rows = 0;

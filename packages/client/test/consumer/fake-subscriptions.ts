@@ -11,6 +11,7 @@ import {
   hasSettleReason,
   messageSize,
   NACK_BACKOFF,
+  postpones,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_EXTEND,
@@ -43,8 +44,6 @@ export class FakeSubscriptions {
   readonly #topic: string;
   readonly #partitions: PartitionState[];
   readonly streams: FakeStream[] = [];
-  /** False: the nodes have an earlier release. */
-  fillsTasks = false;
   /** In the order of their arrival. */
   readonly opens: { readonly address: string; readonly open: ConsumeOpen }[] = [];
   readonly rows: SeenRow[] = [];
@@ -202,6 +201,9 @@ export class FakeSubscriptions {
       this.#open(stream, request.open);
     }
     stream.creditMessages += request.creditMessages - request.withdrawMessages;
+    // No group counts as quiet here, so reserved credit stays unused.
+    stream.creditMessages -= request.reservedMessages - stream.reservedMessages;
+    stream.reservedMessages = request.reservedMessages;
     stream.creditBytes += request.creditBytes;
     stream.creditMax = Math.max(stream.creditMax, stream.creditMessages);
     this.#settle(stream, request);
@@ -247,8 +249,7 @@ export class FakeSubscriptions {
     }
     for (const [partition] of this.#partitions.entries()) {
       const leads = this.#broker.addresses[this.partition(partition).leader] === address;
-      if (leads)
-        stream.tell({ ...EVENT, kind: CONSUME_EVENT_KIND_ATTACHED, partition, fillsTasks: this.fillsTasks });
+      if (leads) stream.tell({ ...EVENT, kind: CONSUME_EVENT_KIND_ATTACHED, partition });
     }
   }
 
@@ -309,7 +310,7 @@ export class FakeSubscriptions {
     if (row.sequence !== state.settled + 1) return 'SETTLEMENT_OUT_OF_ORDER';
     const delay = row.milliseconds === NACK_BACKOFF ? this.backoffMilliseconds : row.milliseconds;
     this.#fail(state, delay);
-    state.parked ||= row.kind !== SETTLEMENT_KIND_NACK;
+    state.parked ||= row.kind !== SETTLEMENT_KIND_NACK && !postpones(row.kind);
     return '';
   }
 

@@ -1,4 +1,4 @@
-import { REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Consumer } from '../../src/consumer/consumer.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
@@ -6,7 +6,6 @@ import type { ConsumeCall, ConsumeListener } from '../../src/contracts/ports.ts'
 import { ADDRESSES, losses, setUp } from './consumer-setup.ts';
 
 const DOOR = 'door:1';
-const WITHOUT_RELAY = Object.values(REQUEST_TYPES).filter((type) => type !== REQUEST_TYPES.RELAY);
 const SILENT: ConsumeCall = { send: () => {}, cancel: () => {} };
 
 /** The endpoints lead to node 1. An address in `transport.down` drops packets. */
@@ -158,153 +157,6 @@ describe('a consumer with one address', () => {
     expect([0, 1, 2].map((at) => subscriptions.settled(at, `g${at}`))).toEqual([2, 2, 2]);
     expect(attempts).toEqual([1, 1, 1, 1, 1, 1]);
     expect(lost).toEqual([]);
-  });
-
-  it('names no node to old nodes, says what it misses, and recovers after their upgrade', async () => {
-    const { clock, broker, subscriptions, publish, advertiseDoor, start } = behind();
-    advertiseDoor();
-    broker.requestTypes = WITHOUT_RELAY;
-    publish(30, 6);
-    const { member, handled, said } = start();
-    await clock.pass(10_000);
-    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0]);
-    expect(handled).toHaveLength(10);
-    expect(said).toEqual(['connected', 'partial 1,2 NOT_LEADER']);
-    expect(member.status).toEqual({ state: 'partial', missingPartitions: [1, 2] });
-    broker.requestTypes = Object.values(REQUEST_TYPES);
-    await clock.pass(1_000);
-    expect(handled).toHaveLength(30);
-    expect(said).toEqual(['connected', 'partial 1,2 NOT_LEADER', 'complete']);
-  });
-});
-
-describe.each([
-  ['its first question fails', null],
-  ['the first node is starting', 0],
-  ['the cluster is upgraded', 7],
-])('a consumer that learns of the relay late, because %s', (_, firstLevel) => {
-  /** The cluster offers the relay after 300 ms. */
-  function late() {
-    const scene = behind();
-    const { clock, broker, transport } = scene;
-    const { requestTypes, featureLevel } = broker;
-    if (firstLevel === null)
-      transport.onCall = (_, name) => {
-        if (name === 'GetCapabilities') throw new UnreachableError('DEADLINE', 'no answer');
-      };
-    else Object.assign(broker, { requestTypes: WITHOUT_RELAY, featureLevel: firstLevel });
-    clock.schedule(300, () => {
-      transport.onCall = () => {};
-      Object.assign(broker, { requestTypes, featureLevel });
-    });
-    return scene;
-  }
-
-  it('replaces the streams that a proxy holds open to a failed node', async () => {
-    const { clock, publish, holdStreams, start } = late();
-    const muteStreams = holdStreams();
-    const { handled } = start();
-    await clock.pass(70_000);
-    muteStreams();
-    await clock.pass(41_000);
-    publish(30, 6);
-    await clock.pass(500);
-    expect(handled).toHaveLength(30);
-  });
-
-  it('starts at once, and keeps its leases when it changes to the relay', async () => {
-    const { clock, subscriptions, consumer, publish } = late();
-    publish(6, 3);
-    const member = consumer();
-    const lost = losses(member);
-    const attempts: number[] = [];
-    void member.run(({ attempt }) => {
-      attempts.push(attempt);
-      return clock.sleep(40_000);
-    });
-    await clock.pass(200);
-    expect(attempts).toHaveLength(3);
-    await clock.pass(81_000);
-    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0, 1, 2, 3]);
-    expect([0, 1, 2].map((at) => subscriptions.settled(at, `g${at}`))).toEqual([2, 2, 2]);
-    expect(attempts).toEqual([1, 1, 1, 1, 1, 1]);
-    expect(lost).toEqual([]);
-  });
-
-  it('repeats no message when it changes to the relay while answers are on their way', async () => {
-    const { clock, subscriptions, consumer, publish } = late();
-    subscriptions.answerMilliseconds = 50;
-    const member = consumer();
-    const lost = losses(member);
-    let handled = 0;
-    void member.run(() => void handled++);
-    for (let round = 0; round < 2_400; round++) {
-      publish(3, 3);
-      await clock.pass(30);
-    }
-    await clock.pass(1_000);
-    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0, 1, 2, 3]);
-    expect([handled, lost]).toEqual([7_200, []]);
-  });
-});
-
-describe('a consumer that changes to the relay', () => {
-  /** Its first question fails, so it changes when it asks again, after 5 s. */
-  async function beforeChange() {
-    const scene = behind();
-    scene.transport.onCall = (_, name) => {
-      if (name === 'GetCapabilities') throw new UnreachableError('DEADLINE', 'no answer');
-    };
-    const started = scene.start();
-    await scene.clock.pass(4_900);
-    scene.transport.onCall = () => {};
-    return { ...scene, ...started };
-  }
-
-  it('keeps its partitions although the node that it asks knows no leader', async () => {
-    const { clock, broker, subscriptions, member } = await beforeChange();
-    const all = broker.describe();
-    broker.describe = () => ({ ...all, partitions: all.partitions.map((one) => ({ ...one, leader: 0 })) });
-    await clock.pass(1_000);
-    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0, 1, 2, 3]);
-    expect(member.status).toEqual({ state: 'connected', missingPartitions: [] });
-  });
-
-  it('does not prefer a silent stream to the leader that the cluster names', async () => {
-    const { clock, broker, subscriptions, cluster } = await beforeChange();
-    const all = broker.describe();
-    const partitions = all.partitions.map((one) => ({ ...one, leader: 2, term: one.term + 1 }));
-    broker.describe = () => ({ ...all, partitions });
-    const { consume } = subscriptions;
-    subscriptions.consume = (address, listener) =>
-      address === 'n:2' ? SILENT : consume.call(subscriptions, address, listener);
-    await clock.pass(1_000);
-    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([0, 0, 0]);
-    expect(cluster.view.leaderNode('t', 0)).toBe(2);
-  });
-
-  it('does not let missing answers hold up a fail-over', async () => {
-    const { clock, subscriptions, publish, member } = await beforeChange();
-    subscriptions.answerMilliseconds = 'never';
-    publish(1, 1);
-    await clock.pass(400);
-    expect(subscriptions.opens).toHaveLength(3);
-    subscriptions.breakNode('n:2');
-    await clock.pass(300);
-    expect(member.status).toEqual({ state: 'connected', missingPartitions: [] });
-  });
-
-  it('remembers the offer if a later question of its start has no answer', async () => {
-    const { clock, transport, subscriptions, consumer } = behind();
-    let questions = 0;
-    // Each attempt to start asks twice: for the relay, and for steps.
-    transport.onCall = (_, name) => {
-      if (name === 'GetCapabilities' && [2, 3].includes(++questions))
-        throw new UnreachableError('DEADLINE', 'no answer');
-    };
-    void consumer({ steps: true }).run(() => {});
-    await clock.pass(10_000);
-    expect(subscriptions.opens.map(({ open }) => open.node)).toEqual([1, 2, 3]);
   });
 });
 

@@ -1,10 +1,4 @@
-import {
-  postpones,
-  SETTLEMENT_KIND_NACK,
-  SETTLEMENT_KIND_POSTPONE,
-  SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
-  SETTLEMENT_KIND_REJECT,
-} from '@seriatim/protocol';
+import { SETTLEMENT_KIND_PARK, SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES } from '@seriatim/protocol';
 import { expect, it, vi } from 'vitest';
 import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
@@ -39,37 +33,28 @@ it('recognises a subclass and the class of a second copy, but not the name alone
   expect(thrown.map(isPostpone)).toEqual([true, true, false, false]);
 });
 
-it.each([
-  ['of an earlier release', false, [SETTLEMENT_KIND_NACK]],
-  ['below feature level 8', true, [SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES, SETTLEMENT_KIND_NACK]],
-])('sends a NACK with the delay to a node %s', async (_node, fillsTasks, kinds) => {
+it('sends a postponement with its delay and its reason', async () => {
   const { clock, subscriptions, consumer, publish } = setUp(1);
-  subscriptions.fillsTasks = fillsTasks;
-  subscriptions.refuse = ({ kind }) => (postpones(kind) ? 'UNSUPPORTED' : '');
   publish(1, 1);
   const member = consumer();
   const handler = vi.fn().mockRejectedValueOnce(new Postpone('5s', '429'));
   const running = member.run(handler);
   await clock.pass(4_900);
-  expect(subscriptions.rows).toMatchObject(
-    kinds.map((kind) => ({ kind, milliseconds: 5_000, reason: '429' })),
-  );
+  expect(subscriptions.rows).toMatchObject([
+    { kind: SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES, milliseconds: 5_000, reason: '429' },
+  ]);
   await clock.pass(500);
   expect(handler).toHaveBeenCalledTimes(2);
   await clock.until(Promise.all([member.close(), running]));
 });
 
-it.each([
-  [true, { kind: SETTLEMENT_KIND_POSTPONE, milliseconds: 10_000 }],
-  [false, { kind: SETTLEMENT_KIND_REJECT }],
-])('replaces a PARK for a node of an earlier release; it can postpone: %s', async (fillsTasks, row) => {
+it('parks a group with a reason', async () => {
   const { clock, subscriptions, consumer, publish } = setUp(1);
-  subscriptions.fillsTasks = fillsTasks;
   publish(1, 1);
   const member = consumer();
   const running = member.run((message) => void message.park('bad state'));
   await clock.pass(500);
-  expect(subscriptions.rows).toMatchObject([{ ...row, reason: 'bad state' }]);
+  expect(subscriptions.rows).toMatchObject([{ kind: SETTLEMENT_KIND_PARK, reason: 'bad state' }]);
   await clock.until(Promise.all([member.close(), running]));
 });
 

@@ -37,13 +37,9 @@ it('ends with a quick attempt, a minute after the last slow one', () => {
   expect(limit.wanted(16)).toBe(Infinity);
 });
 
-it.each([
-  [true, 3],
-  [false, 0],
-])('gives a new stream credit only once it is attached; its node knows the limit: %s', (knows, below) => {
+it('gives a new stream credit only once it is attached', () => {
   const account = new CreditAccount({ demand: { messages: 4, retries: () => 2 }, bytes: 1_000, streams: 1 });
   expect([account.grant().messages, account.retriesBelow]).toEqual([0, 0]);
-  account.limitsRetries = knows;
-  account.attached(true);
-  expect([account.due, account.grant().messages, account.retriesBelow]).toEqual([true, 4, below]);
+  account.attached();
+  expect([account.due, account.grant().messages, account.retriesBelow]).toEqual([true, 4, 3]);
 });

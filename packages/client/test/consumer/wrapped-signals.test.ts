@@ -85,7 +85,6 @@ it.each(
   ]),
 )('settles $row.reason of a $how handler', async ({ fail, error, row }) => {
   const { clock, subscriptions, consumer, publish } = setUp(1);
-  subscriptions.fillsTasks = true;
   publish(1, 1);
   const member = consumer();
   const running = member.run(() => fail(error));

@@ -14,13 +14,11 @@ it.each([
 });
 
 it.each([
-  ['a request allows a wait', 10, {}, 2_000],
-  ['an older cluster does not get the field', 9, {}, undefined],
-  ['a call with a short timeout stops the waits of others', 10, { timeout: 5_000 }, undefined],
-  ['a call with a signal stops them too', 10, { signal: new AbortController().signal }, undefined],
-])('%s', async (_name, featureLevel, options, expected) => {
+  ['a request allows a wait', {}, 2_000],
+  ['a call with a short timeout stops the waits of others', { timeout: 5_000 }, undefined],
+  ['a call with a signal stops them too', { signal: new AbortController().signal }, undefined],
+])('%s', async (_name, options, expected) => {
   const { broker, clock, producer } = setUp({ partitions: 1 });
-  broker.featureLevel = featureLevel;
   const bulk = Array.from({ length: 200 }, (_, at) => ({ group: `g${at}`, value: 'v' }));
   const calls = [producer.send('t', bulk), producer.send('t', bulk.slice(0, 1), options)];
   await clock.until(Promise.all(calls));
@@ -34,7 +32,6 @@ it.each([
   ['that closes with a timeout', {}, { timeout: 1_000 }],
 ])('a producer %s does not give way', async (_name, options, closing) => {
   const { broker, clock, producer } = setUp({ partitions: 1, ...options });
-  broker.featureLevel = 10;
   const calls = [1, 2].map(() => producer.send('t', messagesOf(200, 200)));
   await clock.until(Promise.all([...calls, producer.close(closing)]));
   expect(broker.requests[0].walked.waitMs).toBeUndefined();

@@ -5,9 +5,8 @@ import { messagesOf, setUp } from './producer-setup.ts';
 const MESSAGE = { group: 'g0', value: 'urgent' };
 
 /** A producer with bulk in flight. The node holds it back for as long as it may. */
-async function withHeldBulk(featureLevel = 10) {
+async function withHeldBulk() {
   const { broker, clock, producer, transport } = setUp({ partitions: 1 });
-  broker.featureLevel = featureLevel;
   const held = new Map<string, (value?: unknown) => void>();
   transport.hold = (bytes) => {
     const { topic, producerId, producerEpoch, waitMs, stopWaiting } = new MessageWalker().orderedProduce(
@@ -53,11 +52,8 @@ it('repeats a stop_waiting that is lost', async () => {
   expect(await clock.until(producer.send('t', MESSAGE, { timeout: 500 }))).toMatchObject({ sequence: 2 });
 });
 
-it.each([
-  ['for a call with time to spare', 10, 20_000],
-  ['to an older cluster', 9, 500],
-])('sends no stop_waiting %s', async (_name, featureLevel, timeout) => {
-  const { clock, producer, stops } = await withHeldBulk(featureLevel);
-  await clock.until(producer.send('t', MESSAGE, { timeout }));
+it('sends no stop_waiting for a call with time to spare', async () => {
+  const { clock, producer, stops } = await withHeldBulk();
+  await clock.until(producer.send('t', MESSAGE, { timeout: 20_000 }));
   expect(stops()).toBe(0);
 });

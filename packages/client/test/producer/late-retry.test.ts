@@ -1,20 +1,15 @@
-import { PROBE_SEQUENCE, type TopicInfo } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import type { Fate } from '../support/fake-transport.ts';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 const MINUTE = 60_000;
 
-/**
- * The first attempt meets `fate`. Then the producer is cut off until `reconnect`. The broker has an
- * earlier release, so the producer applies its own rule, unless a test sets `featureLevel`.
- */
-function setUpCut(fate: 'answer lost' | 'request lost', settings: Partial<TopicInfo>, options = {}) {
+/** The first attempt meets `fate`. Then the producer is cut off until `reconnect`. */
+function setUpCut(fate: 'answer lost' | 'request lost', options = {}) {
   const backoff = { first: 5_000, max: 5_000 };
   const parts = setUp({ partitions: 1, timeout: 60 * MINUTE, quiet: true, backoff, ...options });
   const { broker, transport, producer } = parts;
-  broker.featureLevel = 8;
-  Object.assign(broker.topic('t').info, settings);
   const fates = [fate];
   transport.fate = () => fates.shift() ?? 'refused';
   return {
@@ -26,56 +21,31 @@ function setUpCut(fate: 'answer lost' | 'request lost', settings: Partial<TopicI
   };
 }
 
-it.each([
-  ['its time to live', { retentionMs: 3_000, groupTtlMs: 6_000 }, 10_000, {}],
-  ['a full topic', { retentionMs: 5 * MINUTE }, 9 * MINUTE, {}],
-  ['retention by size', { retentionMs: 600 * MINUTE, retentionBytes: 1_000_000 }, 9 * MINUTE, {}],
-  [
-    'its time to live, for a named producer',
-    { retentionMs: 3_000, groupTtlMs: 6_000 },
-    10_000,
-    { producerName: 'p' },
-  ],
-])(
-  'does not send a message again if %s may have ended the group',
-  async (_name, settings, outage, options) => {
-    const { clock, send, reconnect, endGroup, stored } = setUpCut('answer lost', settings, options);
-    const sent = failure(send('charge'));
-    await clock.pass(outage);
-    endGroup();
-    reconnect();
-    expect(await clock.until(sent)).toMatchObject({
-      code: 'WRITER_UNKNOWN',
-      outcome: 'unknown',
-      message: expect.stringContaining('the topic may end a group after'),
-    });
-    expect(stored()).toEqual(['charge']);
-  },
-);
+it('does not send a message again after the node has refused its age', async () => {
+  const { clock, transport, send, reconnect, endGroup, stored } = setUpCut('answer lost');
+  const sent = failure(send('charge'));
+  await clock.pass(MINUTE);
+  endGroup();
+  transport.beforeProduce = () => {
+    transport.beforeProduce = () => {};
+    throw new RefusalError('WRITER_UNKNOWN', 'the group may have ended');
+  };
+  reconnect();
+  expect(await clock.until(sent)).toMatchObject({ code: 'WRITER_UNKNOWN', outcome: 'unknown' });
+  await clock.pass(MINUTE);
+  expect(stored()).toEqual(['charge']);
+});
 
 it('gives the original receipt however late, while the group lives', async () => {
-  const { clock, send, reconnect } = setUpCut('answer lost', { retentionMs: 3_000, groupTtlMs: 6_000 });
+  const { clock, send, reconnect } = setUpCut('answer lost');
   const sent = send('charge');
   await clock.pass(MINUTE);
   reconnect();
   expect(await clock.until(sent)).toMatchObject({ sequence: 1, duplicate: true });
 });
 
-it.each([
-  ['keeps its messages for ever', { retentionMs: 0, groupTtlMs: 1_000 }, 9 * MINUTE],
-  ['keeps its messages for long', { retentionMs: 60 * MINUTE }, 9 * MINUTE],
-  ['keeps its groups for long', { retentionMs: 1_000 }, 4 * MINUTE],
-])('stores a lost message after an outage if the topic %s', async (_name, settings, outage) => {
-  const { clock, send, reconnect, stored } = setUpCut('request lost', settings);
-  const sent = Promise.all([send('1'), send('2')]);
-  await clock.pass(outage);
-  reconnect();
-  await clock.until(sent);
-  expect(stored()).toEqual(['1', '2']);
-});
-
 it('does not store a message again after its timeout, and the group goes on', async () => {
-  const { clock, send, reconnect, endGroup, stored } = setUpCut('answer lost', {}, { timeout: 20_000 });
+  const { clock, send, reconnect, endGroup, stored } = setUpCut('answer lost', { timeout: 20_000 });
   expect(await clock.until(failure(send('charge')))).toMatchObject({ outcome: 'unknown' });
   endGroup();
   const next = send('next');
@@ -85,7 +55,7 @@ it('does not store a message again after its timeout, and the group goes on', as
 });
 
 it('fails a send that waited behind a message that timed out and is not stored', async () => {
-  const { clock, producer, send, reconnect, stored } = setUpCut('request lost', {});
+  const { clock, producer, send, reconnect, stored } = setUpCut('request lost');
   const first = failure(producer.send('t', { group: 'a', value: '1' }, { timeout: 1_000 }));
   await clock.pass(100);
   const second = failure(send('2'));
@@ -137,7 +107,7 @@ it('refuses a delayed attempt after a later message, if a conflict came in betwe
 });
 
 it('does not change its id again and again after many messages have timed out', async () => {
-  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {}, { lanesMax: 4 });
+  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', { lanesMax: 4 });
   await clock.until(failure(producer.send('t', messagesOf(20, 20), { timeout: 1_000 })));
   reconnect();
   await clock.pass(MINUTE);
@@ -152,7 +122,7 @@ it.each([
   [23, 'its old', true],
   [25, 'a new', false],
 ])('%i hours after a timeout, a crowded producer sends the group with %s id', async (hours, _id, isOld) => {
-  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {}, { lanesMax: 2 });
+  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', { lanesMax: 2 });
   await clock.until(failure(producer.send('t', { group: 'a', value: 'lost' }, { timeout: 1_000 })));
   reconnect();
   await clock.pass(hours * 60 * MINUTE);
@@ -185,21 +155,8 @@ it('counts that day from the end of the retries', async () => {
   expect(broker.requests.at(-1)?.walked.producerId).toBe(broker.requests[0]?.walked.producerId);
 });
 
-it.each([0, 8])('probes, and gives no age, at feature level %i', async (featureLevel) => {
-  const { clock, broker, send, reconnect, stored } = setUpCut('request lost', {});
-  broker.featureLevel = featureLevel;
-  const sent = send('1');
-  await clock.pass(MINUTE);
-  reconnect();
-  await clock.until(sent);
-  expect(broker.requests.map(({ walked }) => walked.runExpectedSequences[0])).toContain(PROBE_SEQUENCE);
-  expect(broker.requests.filter(({ walked }) => walked.runAgesMs !== undefined)).toEqual([]);
-  expect(stored()).toEqual(['1']);
-});
-
-it('gives the age of a retry in place of a probe at feature level 9, and 0 for other runs', async () => {
-  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {});
-  broker.featureLevel = 9;
+it('gives the age of a retry, and 0 for other runs', async () => {
+  const { clock, broker, producer, send, reconnect } = setUpCut('request lost');
   const began = clock.now();
   const sent = send('1');
   await clock.pass(MINUTE);
@@ -215,9 +172,8 @@ it('gives the age of a retry in place of a probe at feature level 9, and 0 for o
   expect(requests.flatMap(({ runExpectedSequences }) => runExpectedSequences)).toEqual([]);
 });
 
-it('gives no age at feature level 9 while no attempt may have stored the run', async () => {
+it('gives no age while no attempt may have stored the run', async () => {
   const { clock, broker, transport, producer } = setUp({ partitions: 1, quiet: true });
-  broker.featureLevel = 9;
   await clock.until(producer.send('t', { group: 'a', value: '1' }));
   const fates: Fate[] = ['refused'];
   transport.fate = () => fates.shift() ?? 'ok';
@@ -225,9 +181,8 @@ it('gives no age at feature level 9 while no attempt may have stored the run', a
   expect(broker.requests.map(({ walked }) => walked.runAgesMs)).toEqual([undefined, undefined]);
 });
 
-it('only probes a run that nobody awaits, also at feature level 9', async () => {
-  const { clock, broker, producer, send, reconnect, stored } = setUpCut('request lost', {});
-  broker.featureLevel = 9;
+it('only probes a run that nobody awaits', async () => {
+  const { clock, producer, send, reconnect, stored } = setUpCut('request lost');
   await clock.until(failure(producer.send('t', { group: 'a', value: 'lost' }, { timeout: 1_000 })));
   const next = send('next');
   reconnect();

@@ -291,21 +291,6 @@ describe('OrderedProducer: its end, and watching it', () => {
   });
 });
 
-describe('OrderedProducer and servers without ordered produce', () => {
-  it('says what they lack, in one clear error', async () => {
-    const { broker, clock, producer } = setUp();
-    broker.requestTypes = [1, 2, 3, 4, 5];
-    const error = await clock.until(failure(producer.send('t', { group: 'a', value: 'x' })));
-    expect(error).toMatchObject({ code: 'UNSUPPORTED', retryable: false, outcome: 'not-applied' });
-    expect(error.message).toMatch(/ORDERED_PRODUCE \(22\)/);
-    // It was upgraded meanwhile.
-    broker.requestTypes = [1, 2, 3, 22];
-    expect(await clock.until(producer.send('t', { group: 'a', value: 'x' }))).toMatchObject({
-      sequence: 1,
-    });
-  });
-});
-
 it('refuses an option that does not exist', async () => {
   const options = { timeout: 1_000, delay: 5_000 };
   const { clock, producer } = setUp();

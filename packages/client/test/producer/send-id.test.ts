@@ -1,21 +1,17 @@
 /** What a producer checks and sends for an id. `packages/testing` tests the answers of a node. */
-import { encodeOrderedProduceResponse, MESSAGE_STATUS_REPEAT, RefusalError } from '@seriatim/protocol';
+import { encodeOrderedProduceResponse, MESSAGE_STATUS_REPEAT } from '@seriatim/protocol';
 import { expect, it, vi } from 'vitest';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 const message = { group: 'g', value: 'v' };
 
-it.each([
-  [9, [2, 1, 1, 2, 1, 3, 1]],
-  [10, [2, 9]],
-])('at feature level %i, puts sends with and without ids into runs of %j', async (featureLevel, counts) => {
+it('lets sends with and without ids share runs', async () => {
   const { clock, broker, producer } = setUp();
-  broker.featureLevel = featureLevel;
   const ids = [undefined, undefined, 'a', 'b', undefined, null, 'c'];
   const sends = ids.map((id, at) => producer.send('t', { group: 'g', value: `${at}` }, { id }));
   const list = producer.send('t', [message, message, message], { id: 'd' });
   await clock.until(Promise.all([...sends, list, producer.send('t', message)]));
-  expect(broker.requests.map(({ walked }) => walked.count)).toEqual(counts);
+  expect(broker.requests.map(({ walked }) => walked.count)).toEqual([2, 9]);
   expect(broker.group('t', 'g').join('')).toBe('0123456vvvv');
 });
 
@@ -61,23 +57,6 @@ it.each([
     message: expect.stringContaining(text),
   });
   expect(broker.requests).toEqual([]);
-});
-
-it.each([
-  ['INVALID_REQUEST', 'unknown field: 8'],
-  ['UNSUPPORTED', 'the feature level is 8'],
-] as const)('fails only the send with an id if a node answers %s', async (code, text) => {
-  const { clock, producer, transport } = setUp({ partitions: 1 });
-  transport.beforeProduce = (_address, bytes) => {
-    if (bytes.includes('pay-17')) throw new RefusalError(code, text);
-  };
-  const calls = [
-    failure(producer.send('t', message, { id: 'pay-17' })),
-    producer.send('t', { group: 'other', value: 'v' }),
-  ];
-  const refused = { code: 'UNSUPPORTED', outcome: 'not-applied' };
-  expect(await clock.until(Promise.all(calls))).toMatchObject([refused, { sequence: 1 }]);
-  expect(await clock.until(producer.send('t', message))).toMatchObject({ sequence: 1 });
 });
 
 it('lets no delayed attempt of a repeat arrive behind the next message', async () => {

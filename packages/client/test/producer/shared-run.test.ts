@@ -1,15 +1,14 @@
 /** Which sends share a run, and its failures. `packages/testing` tests the verdicts of a node. */
-import { MessageWalker, RefusalError } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import type { SeriatimError } from '../../src/contracts/error.ts';
 import type { SendOptions } from '../../src/producer/send-intake.ts';
 import { sharingSends } from '../../src/producer/shared-run.ts';
 import { setUp } from './producer-setup.ts';
 
-function sharing(featureLevel = 10) {
+function sharing() {
   const setup = setUp({ partitions: 1 });
   const { broker, clock, producer } = setup;
-  broker.featureLevel = featureLevel;
   const send = (value: string, options: SendOptions = {}) =>
     producer.send('t', { group: 'g', value }, { id: value, ...options }).then(
       ({ sequence }) => sequence,
@@ -36,20 +35,6 @@ it('keeps a send with an expected sequence or a timer out of a shared run', asyn
   const first = [send('a'), send('b'), send('c', { expectedSequence: 2 }), send('d'), send('e')];
   await clock.until(Promise.all([...first, producer.send('t', timed, { id: 'f' }), send('g')]));
   expect(sizes()).toEqual([2, 1, 2, 1, 1]);
-});
-
-it.each([
-  [9, 0],
-  [10, 1],
-])('sends one by one to a node that knows no parts, at feature level %i', async (level, expected) => {
-  const { sendAll, transport } = sharing(level);
-  let refusals = 0;
-  transport.beforeProduce = (_address, bytes) => {
-    if (new MessageWalker().orderedProduce(bytes).parts === undefined) return;
-    refusals++;
-    throw new RefusalError('INVALID_REQUEST', 'unknown field: 10');
-  };
-  expect([await sendAll(['a', 'b', 'c']), refusals]).toEqual([[1, 2, 3], expected]);
 });
 
 it.each([
@@ -107,7 +92,7 @@ it('does not make two parts of an independent send, whose rest must fail with it
   const callOf = () => ({ independent: true, order: { messages: { size: () => 1 } }, next: () => 0 });
   const lengths = (...calls) => {
     const first = calls.reduceRight((behind, call) => ({ call, behind, count: 2, head: 0 }), null);
-    return sharingSends({ nextQueue: { first }, identity: { featureLevel: 10 } }, 1000, 1000);
+    return sharingSends({ nextQueue: { first } }, 1000, 1000);
   };
   // A run that was put back leaves its send in two segments.
   const split = callOf();

@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { fakeMessage } from '../../src/index.ts';
 import { failure, setUp } from './producer-setup.ts';
@@ -85,23 +84,6 @@ it.each<[string, unknown, string]>([
   await expect(clock.until(producer.send('t', { ...plain, timers: timers as never }))).rejects.toThrow(text);
 });
 
-it.each([
-  ['INVALID_REQUEST', 'unknown field: 7'],
-  ['UNSUPPORTED', 'the feature level is 7'],
-] as const)('fails only the send with timers if a node answers %s', async (code, text) => {
-  const { clock, producer, transport } = setUp();
-  transport.beforeProduce = (_address, bytes) => {
-    if (bytes.includes('unpaid')) throw new RefusalError(code, text);
-  };
-  const calls = [
-    producer.send('t', plain),
-    failure(producer.send('t', { ...plain, timers: { unpaid: null } })),
-    failure(producer.schedule('t', { group: 'other', name: 'unpaid', ...timer })),
-  ];
-  const refused = { code: 'UNSUPPORTED', outcome: 'not-applied' };
-  expect(await clock.until(Promise.all(calls))).toMatchObject([{ sequence: 1 }, refused, refused]);
-});
-
 it('batches sends, but keeps placeholders and each call that sets timers apart', async () => {
   const { clock, producer, broker } = setUp();
   const send = () => producer.send('t', plain);
@@ -125,20 +107,6 @@ it.each([
   expect(producer.pendingBytes).toBeGreaterThan(12_000);
   await clock.until(sent);
   expect(broker.requests.map(({ walked }) => walked.count)).toEqual([2, 2]);
-});
-
-it('does not repeat a placeholder after its group may have ended, even without retention', async () => {
-  const { clock, producer, broker, transport } = setUp({ partitions: 1, quiet: true });
-  broker.featureLevel = 8;
-  Object.assign(broker.topic('t').info, { retentionMs: 0, groupTtlMs: 6_000 });
-  transport.fate = () => 'request lost';
-  const calls = [failure(producer.schedule('t', { group: 'a', ...timer })), producer.send('t', plain)];
-  await clock.pass(10_000);
-  transport.fate = () => 'ok';
-  expect(await clock.until(Promise.all(calls))).toMatchObject([
-    { code: 'WRITER_UNKNOWN', outcome: 'unknown' },
-    { sequence: 1 },
-  ]);
 });
 
 it('reads the timer of a message from the last headers with those names', () => {

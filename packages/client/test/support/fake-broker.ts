@@ -56,12 +56,10 @@ export class FakeBroker {
     { readonly producerId: number; readonly epoch: number; readonly instance: string }
   >();
   readonly openings: OpenWriterRequest[] = [];
-  /** What InitProducer reports. At no level does this broker judge the ages of runs. */
+  /** What GetCapabilities and InitProducer report. */
   featureLevel = FEATURE_LEVEL;
   /** Behind gRPC, ListTopics is never answered. */
   stalled = false;
-  /** Behind gRPC, DescribeCluster refuses the field `nodesOnly`, as the first release does. */
-  refusesNodesOnly = false;
   /** Requests per node, for tests of where things are sent. */
   readonly requests: { readonly node: number; readonly walked: WalkedOrderedProduce }[] = [];
 

@@ -1,11 +1,13 @@
 import type { Buffer } from 'node:buffer';
-import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerDuplexStream, type ServerOptions } from '@grpc/grpc-js';
 import {
   brokerService,
   type DeclareTopicRequest,
   type DescribeClusterRequest,
   type DescribeTopicRequest,
   type DescribeTrafficResponse,
+  decodeProduceCall,
+  encodeProduceReply,
   type FetchRequest,
   type GetRouteRequest,
   GRPC_MESSAGE_BYTES_MAX,
@@ -27,6 +29,27 @@ export class FakeBalance {
   readonly moves: MoveGroupsRequest[] = [];
 }
 
+/** Serves OrderedProduceStream. `produce` gives the response to a request, or throws a refusal. */
+export function produceStreamHandler(
+  produce: (request: Buffer) => Buffer,
+): (stream: ServerDuplexStream<Buffer, Buffer>) => void {
+  const answerTo = (request: Buffer): Buffer | RefusalError => {
+    try {
+      return produce(request);
+    } catch (error) {
+      if (error instanceof RefusalError) return error;
+      throw error;
+    }
+  };
+  return (stream) => {
+    stream.on('data', (bytes: Buffer) => {
+      const { call, request } = decodeProduceCall(bytes);
+      stream.write(encodeProduceReply({ call, answer: answerTo(request) }));
+    });
+    stream.on('end', () => stream.end());
+  };
+}
+
 /** A FakeBroker behind real gRPC, for one of its nodes. */
 export async function serveFake(
   broker: FakeBroker,
@@ -39,13 +62,10 @@ export async function serveFake(
   server.addService(brokerService, {
     GetCapabilities: unaryHandler(async () => ({
       requestTypes: Object.values(REQUEST_TYPES),
+      featureLevel: broker.featureLevel,
       version: 'fake',
     })),
-    DescribeCluster: unaryHandler(async (request: DescribeClusterRequest) => {
-      if (request.nodesOnly && broker.refusesNodesOnly)
-        throw new RefusalError('INVALID_REQUEST', 'unknown field');
-      return broker.describe(request);
-    }),
+    DescribeCluster: unaryHandler(async (request: DescribeClusterRequest) => broker.describe(request)),
     ListTopics: unaryHandler(async () => {
       if (broker.stalled) await new Promise(() => {});
       return { topics: [...broker.topics.values()].map(({ info }) => info) };
@@ -66,6 +86,7 @@ export async function serveFake(
     OpenWriter: unaryHandler(async (request: OpenWriterRequest) => broker.openWriter(request)),
     InitProducer: unaryHandler(async () => broker.initProducer()),
     OrderedProduce: unaryHandler(async (bytes: Buffer) => broker.orderedProduce(node, bytes)),
+    OrderedProduceStream: produceStreamHandler((bytes) => broker.orderedProduce(node, bytes)),
     GetRoute: unaryHandler(async ({ topic, group }: GetRouteRequest) => ({
       route: broker.route(topic, group),
     })),

@@ -9,8 +9,6 @@ import { insideTransaction, type RelayConnection } from './relay-connection.ts';
 import { TermEnded } from './term-ended.ts';
 
 const EXPIRY = "clock_timestamp() + interval '5 seconds'";
-/** After a slower mark, this process may have been paused, so it checks its lease again. */
-const MARK_MILLISECONDS_MAX = 1_000;
 const FIRST_RETRY_MILLISECONDS = 100;
 const RETRY_MILLISECONDS_MAX = 10_000;
 
@@ -80,7 +78,6 @@ export class Lease {
    * gone: somebody has skipped them, or the server has lost their asynchronous commit.
    */
   async mark(marks: readonly { readonly batch: Batch; readonly mark: Mark }[]): Promise<Set<string>> {
-    const began = performance.now();
     const written = await this.#write<{ places: number[]; transaction: string }>(
       this.#tables.calls.mark,
       marks.map(({ batch: { topic, hex }, mark }, place) => ({ topic, hex, mark, place })),
@@ -90,8 +87,6 @@ export class Lease {
       !(await queryJson(this.#database, HAS_COMMITTED, [written.transaction]))
     )
       throw insideTransaction();
-    // Below feature level 10, no guard stops a paused relay in a partition that was created since.
-    if (performance.now() - began > MARK_MILLISECONDS_MAX) await this.#update(`expires_at = ${EXPIRY}`);
     const places = new Set(written.places);
     return new Set(marks.filter((_, place) => places.has(place)).map(({ batch }) => keyOf(batch)));
   }

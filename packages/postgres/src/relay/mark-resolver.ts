@@ -1,8 +1,9 @@
 import { type Cluster, type DescribeTopicResponse, SeriatimError } from '@seriatim/client';
-import { RUN_AGES_LEVEL, toSeriatimError } from '@seriatim/client/internal';
+import { toSeriatimError } from '@seriatim/client/internal';
 import type { RowKey } from '../outbox/row-codec.ts';
 import { outboxIdOf } from '../outbox-id.ts';
 import type { Batch, Mark, Outcome, Position } from './batch.ts';
+import { hasCheckableAge } from './earlier/mark-age.ts';
 
 /** How many messages of a restored group the relay reads to find its own. */
 const SEARCHED_MESSAGES_MAX = 100_000;
@@ -17,12 +18,12 @@ export interface Interrupted {
 }
 
 /** True for a name's first send that has left no trace, if the broker can check its age. */
-export function needsProbe({ batch, mark: { before }, now }: Interrupted): boolean {
+export function needsProbe({ batch, mark, now }: Interrupted): boolean {
+  const { before } = mark;
   if (now.clusterId !== before.clusterId || before.own > 0 || now.own > 0) return false;
   // The database's clock has gone back, so the age is unknown.
   if (batch.markedAt > performance.now()) return false;
-  // Below that level, the broker keeps no former settings. So the level at the mark counts.
-  return before.featureLevel >= RUN_AGES_LEVEL;
+  return hasCheckableAge(mark);
 }
 
 /** The outcome of a marked send of which the broker has no evidence left. */

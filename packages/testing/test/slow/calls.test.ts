@@ -353,7 +353,7 @@ describe('a call that is not stored', () => {
   it('stores nothing in a cluster that knows no calls', async () => {
     const { broker, call } = await setUp((connection) => {
       const ask = connection.call.bind(connection);
-      const old = { requestTypes: [REQUEST_TYPES.GET_STATE] };
+      const old = { featureLevel: 8, requestTypes: [REQUEST_TYPES.GET_STATE] };
       connection.call = (name, ...rest) =>
         name === 'GetCapabilities' ? Promise.resolve(old as never) : ask(name, ...rest);
     });

@@ -3,7 +3,6 @@ import { Cluster, SeriatimError } from 'seriatim';
 import { outbox } from 'seriatim/postgres';
 import { TestBroker } from 'seriatim/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { SendLoop } from '../../../../packages/client/src/producer/send-loop.ts';
 import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { begin, eventually, newScene, PAUSE_POINTS, to, usePostgres } from './scene.ts';
 
@@ -486,38 +485,25 @@ it('works in a schema that was renamed', async () => {
   expect(await values()).toEqual(['1']);
 });
 
-it.each([
-  [0, 'with'],
-  [5_000, 'without'],
-])(
-  'repeats nothing in a new topic if a relay notices %i ms of its pause, %s a guard',
-  async (noticed, guard) => {
-    const { pool, broker, commit, expireLease, relay, drained, values } = await newScene();
-    const guardSends = vi.spyOn(SendLoop.prototype, 'guardSends');
-    onTestFinished(() => guardSends.mockRestore());
-    if (guard === 'without') guardSends.mockImplementation(() => {});
-    let wake: (() => void) | undefined;
-    const query = async (text: string, given: string[]) => {
-      // The broker answers sooner than the database can say that the lease is lost.
-      if (wake !== undefined) await broker.advance('1s');
-      const answer = await pool.query(text, given);
-      if (text.includes('_mark"')) await new Promise<void>((resolve) => (wake = resolve));
-      return answer;
-    };
-    await commit(to('a', 'deleted'));
-    const paused = relay(outbox(Object.create(pool, { query: { value: query } })));
-    await eventually(() => wake !== undefined);
-    const now = performance.now.bind(performance);
-    const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + noticed);
-    onTestFinished(() => clock.mockRestore());
-    await expireLease();
-    relay();
-    await drained();
-    await broker.cluster.admin.topics.delete('orders');
-    await broker.cluster.admin.topics.create({ name: 'orders' });
-    wake?.();
-    await paused.close();
-    expect(guardSends).toHaveBeenCalled();
-    expect(await values()).toEqual([]);
-  },
-);
+it('repeats nothing in a new topic after a pause of the relay', async () => {
+  const { pool, broker, commit, expireLease, relay, drained, values } = await newScene();
+  let wake: (() => void) | undefined;
+  const query = async (text: string, given: string[]) => {
+    // The broker answers sooner than the database can say that the lease is lost.
+    if (wake !== undefined) await broker.advance('1s');
+    const answer = await pool.query(text, given);
+    if (text.includes('_mark"')) await new Promise<void>((resolve) => (wake = resolve));
+    return answer;
+  };
+  await commit(to('a', 'deleted'));
+  const paused = relay(outbox(Object.create(pool, { query: { value: query } })));
+  await eventually(() => wake !== undefined);
+  await expireLease();
+  relay();
+  await drained();
+  await broker.cluster.admin.topics.delete('orders');
+  await broker.cluster.admin.topics.create({ name: 'orders' });
+  wake?.();
+  await paused.close();
+  expect(await values()).toEqual([]);
+});

@@ -4,7 +4,6 @@ import {
   deskService,
   type PreviewRetentionRequest,
   type PreviewRetentionResponse,
-  REQUEST_TYPES,
   RefusalError,
   subscriptionsService,
   unaryHandler,
@@ -43,7 +42,6 @@ async function seriatim(
   const server = new Server();
   onTestFinished(() => server.forceShutdown());
   server.addService(brokerService, {
-    GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     DescribeTopic: unaryHandler(async ({ name }: { name: string }) => ({
       topic,
@@ -117,7 +115,7 @@ describe('a command that destroys data', () => {
     ['topic delete t', 'This deletes topic t with 1,500 messages and all its subscriptions.\n'],
     [
       'topic delete ledger',
-      'This deletes topic ledger with 1,500 messages and all its subscriptions. Their states and unsent emits are lost too.\n',
+      'This deletes topic ledger with 1,500 messages and all its subscriptions. Their states are lost too. Their unsent emits are still sent.\n',
     ],
     [
       'topic delete t --discard-emits',

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Step, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
+import { type Step, TIMER_KEEPING_BROKER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
 
 export const NO_STATE: Buffer = Buffer.alloc(0);
 
@@ -13,29 +13,14 @@ export interface FinishedStep extends Step {
   readonly firstDue: number;
 }
 
-/**
- * The step for a node that does not know `TimerChange.shared`. Only a step from below feature level
- * 9 can meet such a node with a shared timer, and that level shares every timer.
- */
-export function withoutSharing(step: FinishedStep): FinishedStep {
-  const { effects, listsNoTimers } = step;
-  if (listsNoTimers || !effects?.timers.some(({ shared }) => shared)) return step;
-  const timers = effects.timers.map((change) => ({ ...change, shared: false }));
-  return { ...step, effects: { ...effects, timers } };
-}
-
 /** What a lease keeps in a subscription with steps. */
 export class LeaseSteps {
   /** The encoded StoredState that the next step begins with. */
   stored: Uint8Array = NO_STATE;
   /** The TimerKeeping of the newest delivery. */
-  timerKeeping: number = TIMER_KEEPING_CONSUMER;
-  /** True if the node of the newest delivery takes replies. */
-  canReply = false;
-  /** True if that node also takes the mark of a refusal. */
+  timerKeeping: number = TIMER_KEEPING_BROKER;
+  /** True if the node of the newest delivery takes the mark of a refusal. */
   canRefuse = false;
-  /** True if the node of the newest delivery takes shared timers. */
-  canShareTimers = false;
   #firstDue = Number.POSITIVE_INFINITY;
   readonly #finished: FinishedStep[] = [];
 

@@ -13,12 +13,10 @@ import {
   type Reply,
   STATE_BYTES_MAX,
   STEP_BYTES_MAX,
-  STEP_HEADER,
   STEP_SENDS_MAX,
   STEP_TIMER_BYTES_MAX,
   type StoredTimer,
   TIMER_HEADERS_MAX,
-  TIMER_KEEPING_CONSUMER,
   type TimerChange,
 } from '@seriatim/protocol';
 import { invalidArgument } from '../../contracts/arguments.ts';
@@ -34,11 +32,11 @@ import type { ClientClock } from '../../contracts/ports.ts';
 import { checkLimit, readNamedTimer, type TimerInput, timerName } from '../../contracts/timer-input.ts';
 import { plainName } from '../consumer-config.ts';
 import type { DeliveredMessage } from '../delivery.ts';
+import { listedTimerOf } from './earlier/listed-timers.ts';
 import { type FinishedStep, type LeaseSteps, NO_STATE } from './lease-steps.ts';
-import { withTimer } from './listed-timers.ts';
 import { readReplyOptions } from './reply-target.ts';
 import type { Step } from './step.ts';
-import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
+import { encoded, traced, withoutStepHeader } from './step-message.ts';
 import { TracedMessages } from './traced-messages.ts';
 
 /** More than an emit, a timer change or a reply needs in a request besides its content. */
@@ -46,15 +44,10 @@ const FRAMING_BYTES = 160;
 const NO_FIELD = new Uint8Array(0);
 const NO_REPLIES: readonly Reply[] = [];
 
-export type StepStart = Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'> &
-  Partial<Pick<LeaseSteps, 'canRefuse' | 'canShareTimers'>>;
+export type StepStart = Pick<LeaseSteps, 'stored' | 'canRefuse'>;
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements Step {
-  /**
-   * Below feature level 9: true for a timer that was cancelled or replaced. No handler may get it.
-   */
-  readonly isStale: boolean = false;
   readonly #clock: ClientClock;
   readonly #first: DeliveredMessage;
   readonly #lastSequence: number;
@@ -62,17 +55,14 @@ export class OpenStep implements Step {
   #state: Uint8Array;
   /** The handler's copy of the state. */
   #copy: Buffer | undefined;
-  /** False if the broker keeps the timers. The list then only loses those of earlier releases. */
-  readonly #listsTimers: boolean;
-  #live: readonly StoredTimer[];
+  /** The timers that earlier releases listed beside the state. A step only removes them. */
+  #listed: readonly StoredTimer[];
   #firstDue = Number.POSITIVE_INFINITY;
   /** True if the StoredState has changed. */
   #hasChanged = false;
   readonly #emits: Emit[] = [];
   #timers: readonly TimerChange[] = [];
-  readonly #canReply: boolean;
   readonly #canRefuse: boolean;
-  readonly #canShareTimers: boolean;
   /** By the sequence that each one answers. */
   #replies: Map<number, Reply> | null = null;
   /** Of all replies, and of the messages of all emits and timers. */
@@ -81,7 +71,7 @@ export class OpenStep implements Step {
   #hasEnded = false;
 
   constructor(
-    { stored, timerKeeping, canReply, canRefuse = false, canShareTimers = false }: StepStart,
+    { stored, canRefuse }: StepStart,
     first: DeliveredMessage,
     lastSequence: number,
     clock: ClientClock,
@@ -92,19 +82,10 @@ export class OpenStep implements Step {
     this.#lastSequence = lastSequence;
     this.#checksum = stored.length === 0 ? 0 : crc32(stored);
     this.#state = state;
-    this.#live = timers;
-    this.#canReply = canReply;
+    this.#listed = timers;
     this.#canRefuse = canRefuse;
-    this.#listsTimers = timerKeeping === TIMER_KEEPING_CONSUMER;
-    this.#canShareTimers = canShareTimers || this.#listsTimers;
-    if (!this.#listsTimers && timers.length === 0) return;
-    const setBy = settingStep(first);
-    if (setBy === null) return;
-    const name = first.timer?.name ?? '';
-    // A replay can form other tasks, but both steps contain the message that has set the timer.
-    const isListed = timers.some((one) => one.name === name && one.sequence <= setBy);
-    if (isListed) this.#unlist(name);
-    this.isStale = !isListed && this.#listsTimers;
+    const handled = listedTimerOf(first, timers);
+    if (handled !== undefined) this.#unlist(handled.name);
   }
 
   get state(): Buffer | undefined {
@@ -178,27 +159,16 @@ export class OpenStep implements Step {
   ): void {
     this.#checkGroup();
     const input = readNamedTimer(name, timer, contentReader(convert));
-    if (input.shared && !this.#canShareTimers)
-      throw new SeriatimError('UNSUPPORTED', 'shared timers need feature level 10; upgrade the cluster');
     const content = withoutStepHeader(input.content ?? { value: '' });
     const headers = content.headers ?? [];
     checkLimit('INVALID_MESSAGE', headers.length, 'headers in a timer', TIMER_HEADERS_MAX - 1);
-    const stepHeader = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
-    const marked = this.#listsTimers ? { ...content, headers: [...headers, stepHeader] } : content;
     const room = STEP_TIMER_BYTES_MAX - timestampField.length;
-    const message = this.#encode(marked, timestampField, room, TIMER_HEADERS_MAX);
+    const message = this.#encode(content, timestampField, room, TIMER_HEADERS_MAX);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
-    const { sequence, timestamp } = this.#first;
-    const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);
-    const afterDue = now + (input.afterMs ?? 0);
-    const dueMs = Math.max(input.atMs ?? 0, afterDue);
-    const live = this.#listsTimers ? withTimer(this.#live, { name, sequence, dueMs }, timestamp) : null;
     this.#checkRoom(name, message);
     this.#changeTimer(input, message);
-    this.#firstDue = Math.min(this.#firstDue, input.atMs ?? afterDue);
-    if (live === null) return;
-    this.#live = live;
-    this.#hasChanged = true;
+    const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), this.#first.timestamp);
+    this.#firstDue = Math.min(this.#firstDue, input.atMs ?? now + (input.afterMs ?? 0));
   }
 
   cancelTimer(name: string): void {
@@ -216,8 +186,6 @@ export class OpenStep implements Step {
   /** Keeps `value` without a copy. Sequence 0 is the last message. Not for applications. */
   replyTo(given: number, value: Buffer, refused = false): void {
     const sequence = given === 0 ? this.#lastSequence : given;
-    if (!this.#canReply)
-      throw new SeriatimError('UNSUPPORTED', 'replies need feature level 9; upgrade the cluster');
     if (this.#first.group === '')
       throw new SeriatimError('INVALID_GROUP', 'a message without a group has no caller, and takes no reply');
     if (sequence < this.#first.sequence || sequence > this.#lastSequence)
@@ -229,25 +197,15 @@ export class OpenStep implements Step {
     this.#replies.set(sequence, { sequence, value, refused: refused && this.#canRefuse });
   }
 
-  /** Not for applications. */
-  get canReply(): boolean {
-    return this.#canReply;
-  }
-
-  /** Not for applications. */
-  get canShareTimers(): boolean {
-    return this.#canShareTimers;
-  }
-
   /** Call it before the first effect. Its result drops all effects. Not for applications. */
   savepoint(): () => void {
     const state = this.#state;
-    const live = this.#live;
+    const listed = this.#listed;
     const hadChanged = this.#hasChanged;
     return () => {
       if (this.#hasEnded) return;
       this.#replace(state);
-      this.#live = live;
+      this.#listed = listed;
       this.#hasChanged = hadChanged;
       this.#firstDue = Number.POSITIVE_INFINITY;
       this.#emits.length = 0;
@@ -272,7 +230,7 @@ export class OpenStep implements Step {
 
   finish(): FinishedStep {
     this.end();
-    const stored = { state: this.#state, timers: this.#live };
+    const stored = { state: this.#state, timers: this.#listed };
     const state = this.#hasChanged ? encodeStoredState(stored) : NO_STATE;
     const clearsState = this.#hasChanged && state.length === 0;
     const replies = this.#replies === null ? NO_REPLIES : [...this.#replies.values()];
@@ -284,7 +242,7 @@ export class OpenStep implements Step {
       lastSequence: this.#lastSequence,
       attempt: this.#first.attempt,
       checksum: this.#checksum,
-      listsNoTimers: !this.#listsTimers,
+      listsNoTimers: true,
       firstDue: this.#firstDue,
       effects: { state, clearsState, emits, timers, replies },
       bytes: state.length + bytes + FRAMING_BYTES * parts,
@@ -343,8 +301,8 @@ export class OpenStep implements Step {
   }
 
   #unlist(name: string): void {
-    if (!this.#live.some((one) => one.name === name)) return;
-    this.#live = this.#live.filter((one) => one.name !== name);
+    if (!this.#listed.some((one) => one.name === name)) return;
+    this.#listed = this.#listed.filter((one) => one.name !== name);
     this.#hasChanged = true;
   }
 }

@@ -23,7 +23,7 @@ export class StepChain {
   readonly #stepMessages: number;
   readonly #steps: LeaseSteps;
   /** What the worker was told. It holds for the whole task, whatever later deliveries say. */
-  readonly #start: StepStart;
+  readonly #start: StepStart & Pick<LeaseSteps, 'timerKeeping'>;
   readonly #clock: ClientClock;
   readonly #acknowledge: Acknowledge;
   /** The index of the open step's first message. */
@@ -37,11 +37,11 @@ export class StepChain {
     clock: ClientClock,
     acknowledge: Acknowledge,
   ) {
-    const { stored, timerKeeping, canReply, canRefuse, canShareTimers } = steps;
+    const { stored, timerKeeping, canRefuse } = steps;
     this.#task = task;
     this.#stepMessages = stepMessages;
     this.#steps = steps;
-    this.#start = { stored, timerKeeping, canReply, canRefuse, canShareTimers };
+    this.#start = { stored, timerKeeping, canRefuse };
     this.#clock = clock;
     this.#acknowledge = acknowledge;
     this.step = this.#open();

@@ -1,4 +1,4 @@
-/** The messages that steps send, and the header that marks their timers. */
+/** The messages that steps send. */
 import type { Buffer } from 'node:buffer';
 import {
   encodeMessage,
@@ -6,27 +6,12 @@ import {
   type MessageContent,
   messageSize,
   STEP_HEADER,
-  TIMER_HEADER,
   WireWriter,
 } from '@seriatim/protocol';
 import { headersProblem, isContent } from '../../contracts/message-input.ts';
 import { tracingChannel } from '../../contracts/tracing.ts';
-import type { DeliveredMessage } from '../delivery.ts';
 
 const emitChannel = tracingChannel('seriatim:emit');
-
-/**
- * The sequence of the step that set this message's timer; null if no step of its subscription did.
- * A step puts its header last, and the broker adds two. In any other place, the header is a copy.
- */
-export function settingStep(message: DeliveredMessage): number | null {
-  const { headers, subscription } = message;
-  const stepHeader = headers.at(-3);
-  if (stepHeader?.name !== STEP_HEADER) return null;
-  if (headers.at(-2)?.name !== TIMER_HEADER || !message.timer) return null;
-  const [, name, sequence] = /^(.+):(\d+)$/.exec(stepHeader.value.toString()) ?? [];
-  return name === subscription ? Number(sequence) : null;
-}
 
 /**
  * Drops a step header that was copied from a timer. The message would look like a stale timer. It

@@ -54,8 +54,7 @@ export interface Step {
   cancelTimer(name: string): void;
   /**
    * Answers the caller of a message with up to 64 KiB, once. The caller gets the reply after the
-   * commit. In a step of several messages, `to` names the message. Throws UNSUPPORTED below feature
-   * level 9.
+   * commit. In a step of several messages, `to` names the message.
    *
    * It is safe to reply even if no caller is waiting. The consumer sends a step with a reply at
    * once, without its `linger`.

@@ -4,9 +4,8 @@ import { expect, it } from 'vitest';
 import type { SeriatimError, Step } from '../../../src/index.ts';
 import { setUpSteps, stored } from './step-setup.ts';
 
-function setUp(canReply = true) {
+function setUp() {
   const fake = setUpSteps();
-  fake.delivery.canReply = canReply;
   const replies = () =>
     fake
       .steps()
@@ -34,14 +33,6 @@ it('sends a step with a reply at once, also behind a step that lingers', async (
   expect(rows()).toEqual([]);
   await deliver(null, ['a', '']);
   expect(replies()).toEqual(['2=a', '3=']);
-});
-
-it('refuses a reply that the node does not know, and sends none', async () => {
-  const { consumer, deliver, replies, failures } = setUp(false);
-  void consumer().run((_message, step) => step.reply('a'));
-  await deliver(stored(), ['a']);
-  expect(failures).toEqual(['1: replies need feature level 9; upgrade the cluster']);
-  expect(replies()).toEqual([]);
 });
 
 it.each([false, true])('marks a refusal only if the node takes the mark: %s', async (canRefuse) => {

@@ -15,6 +15,7 @@ import {
   type RefusalError,
   type Step,
   TIMER_DUE_HEADER,
+  TIMER_KEEPING_BROKER,
   WireWriter,
 } from '@seriatim/protocol';
 import type { Consumer } from '../../../src/consumer/consumer.ts';
@@ -33,7 +34,7 @@ export function setUpSteps(fake = setUp(1)) {
   let stream: ConsumeListener | undefined;
   let sequence = 1;
   /** Further fields of each delivery. */
-  const delivery: { canReply?: boolean; canShareTimers?: boolean; timerKeeping?: number } = {};
+  const delivery: { canRefuse?: boolean; timerKeeping: number } = { timerKeeping: TIMER_KEEPING_BROKER };
   const say = (response: Response, body: Buffer[] = []) =>
     stream?.response(encodeConsumeResponse(response, body));
   transport.consume = (_address, listener) => {
@@ -43,9 +44,7 @@ export function setUpSteps(fake = setUp(1)) {
       requests.push(request);
       if (request.open === null) return;
       const held = request.open.resumeGroups.map(() => ({ kind: CONSUME_EVENT_KIND_HELD, ...LEASE }));
-      clock.schedule(1, () =>
-        say({ events: [{ kind: CONSUME_EVENT_KIND_ATTACHED, fillsTasks: true, parks: true }, ...held] }),
-      );
+      clock.schedule(1, () => say({ events: [{ kind: CONSUME_EVENT_KIND_ATTACHED }, ...held] }));
     };
     return { send, cancel: () => {} };
   };

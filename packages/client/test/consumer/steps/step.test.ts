@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
-import { CONSUME_EVENT_KIND_LEASE_LOST, REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
+import { CONSUME_EVENT_KIND_LEASE_LOST, GROUP_TIMERS_MAX, RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { type ConsumedMessage, Postpone, RejectMessage, type Step } from '../../../src/index.ts';
 import { fired, LEASE, sentBy, setUpSteps, stateOf, stored } from './step-setup.ts';
@@ -111,8 +111,7 @@ it.each<[string, number, (step: Step, index: number) => void]>([
   ['topic:', 0, (step) => step.emit('a b', LARGE)],
   ['1025 emits', 1024, (step) => step.emit('t', { group: 'h', value: '' })],
   ['bytes of messages', 2, (step) => step.emit('t', LARGE)],
-  ['33 pending timers', 32, (step, index) => step.setTimer(`${index}`, TIMER)],
-  ['cancelTimer() frees a name: "0", "1", "2"', 32, (step, index) => step.setTimer(`${index}`, TIMER)],
+  ['new timers in one step', GROUP_TIMERS_MAX, (step, index) => step.setTimer(`${index}`, TIMER)],
   ["bytes in a step's timer", 0, (step) => step.setTimer('a', { after: 1, value: Buffer.alloc(2048) })],
 ])('refuses at the call: %s', async (text, allowed, call) => {
   const { consumer, deliver, rows } = setUpSteps();
@@ -144,27 +143,13 @@ it('makes one step of a task, and sends the last change of each timer', async ()
   await deliver(stored('x'), ['a', 'b']);
   expect(rows()).toEqual(['ack 2']);
   expect(steps()).toMatchObject([
-    { firstSequence: 1, effects: { state: stored('', { a: 1 }), timers: [{ name: 'a', afterMs: 1000 }] } },
-  ]);
-  expect(steps().flatMap(sentBy)).toEqual([{ group: '', value: 'late', headers: ['seriatim-step=s:2'] }]);
-});
-
-it.each([1, 9])('hides only stale timers, with %i messages per task', async (messagesPerTask) => {
-  const { consumer, deliver, rows, steps } = setUpSteps();
-  const seen: string[] = [];
-  void consumer().run(
-    (messages, step) => {
-      seen.push(...messages.map(({ value }) => `${value}`));
-      step.cancelTimer('a');
+    {
+      firstSequence: 1,
+      listsNoTimers: true,
+      effects: { clearsState: true, timers: [{ name: 'a', afterMs: 1000 }] },
     },
-    { messagesPerTask },
-  );
-  const copy = { value: 'copy', headers: fired('a', 's:7').headers.slice(0, 1) };
-  const timers = [fired('a', 's:7'), fired('b', 's:7'), fired('b', 's:8'), fired('b', 's:8')];
-  await deliver(stored('', { a: 7, b: 8 }), ['paid', ...timers, fired('a', 'other:7'), copy]);
-  expect(seen).toEqual(['paid', 'b s:8', 'a other:7', 'copy']);
-  expect(steps()[3]?.effects?.clearsState).toBe(true);
-  expect(rows().at(-1)).toBe('ack 7');
+  ]);
+  expect(steps().flatMap(sentBy)).toEqual([{ group: '', value: 'late', headers: [] }]);
 });
 
 it('reports the problem of a refused step as a failure', async () => {
@@ -186,35 +171,8 @@ it('reports a parked group once if a failure follows the refused step', async ()
   expect(parked).toEqual([1]);
 });
 
-it.each([
-  [1, 's:3'],
-  [3, 's:2'],
-])('a replay with %i messages per task accepts the timer %s', async (messagesPerTask, setBy) => {
-  const { consumer, deliver } = setUpSteps();
-  const seen: number[] = [];
-  void consumer().run(
-    (messages, step) => {
-      seen.push(...messages.map(({ sequence }) => sequence));
-      if (messages.some(({ sequence }) => sequence === 2)) step.setTimer('a', TIMER);
-    },
-    { messagesPerTask },
-  );
-  await deliver(stored(), ['a', 'b', 'c', fired('a', setBy)]);
-  expect(seen).toEqual([1, 2, 3, 4]);
-});
-
 it('refuses loops', () => {
   const consumer = setUpSteps().consumer();
   expect(() => consumer.batches()).toThrow('run()');
   expect(() => consumer[Symbol.asyncIterator]()).toThrow('run()');
-});
-
-it('opens no stream to a cluster without steps', async () => {
-  const { consumer, broker, clock, requests } = setUpSteps();
-  broker.requestTypes = broker.requestTypes.filter((type) => type !== REQUEST_TYPES.GET_STATE);
-  await expect(clock.until(consumer().run(append))).rejects.toMatchObject({
-    code: 'UNSUPPORTED',
-    message: expect.stringContaining('feature level 8'),
-  });
-  expect(requests).toEqual([]);
 });

@@ -1,5 +1,4 @@
 import {
-  CONSUME_EVENT_KIND_ATTACHED,
   SETTLEMENT_KIND_POSTPONE_WHOLE,
   SETTLEMENT_KIND_POSTPONE_WHOLE_KEEPING_FAILURES,
   SETTLEMENT_KIND_RELEASE,
@@ -13,10 +12,8 @@ const FORGETTING = new Postpone('1h', '', { keepFailures: false });
 
 /** The kinds of the rows that a step of two messages causes if it throws `error`. */
 async function kindsAfter(error: Error): Promise<number[]> {
-  const { clock, consumer, deliver, requests, say } = setUpSteps();
+  const { consumer, deliver, requests } = setUpSteps();
   void consumer().run(() => Promise.reject(error), { messagesPerTask: 2 });
-  await clock.pass(100);
-  say({ events: [{ kind: CONSUME_EVENT_KIND_ATTACHED, fillsTasks: true }] });
   await deliver(stored(), ['a', 'b']);
   return requests.flatMap(({ settleKinds }) => settleKinds);
 }

@@ -58,19 +58,16 @@ describe('Consumer, after a broken stream', () => {
     await clock.until(member.close());
   });
 
-  it('numbers its streams once the cluster has level 10, also if it started earlier', async () => {
-    const { clock, broker, subscriptions, consumer, publish } = setUp(1);
-    broker.featureLevel = 9;
+  it('numbers its streams', async () => {
+    const { clock, subscriptions, consumer, publish } = setUp(1);
     publish(1, 1);
     const member = consumer();
     await clock.until(take(member, 1));
-    for (const level of [9, 10, 10]) {
-      broker.featureLevel = level;
-      await clock.pass(66_000);
+    for (let round = 0; round < 2; round++) {
       subscriptions.breakNode('n:1');
       await clock.pass(300);
     }
-    expect(subscriptions.opens.map(({ open }) => open.streamNumber ?? 0)).toEqual([0, 0, 1, 2]);
+    expect(subscriptions.opens.map(({ open }) => open.streamNumber)).toEqual([1, 2, 3]);
     await clock.until(member.close());
   });
 
